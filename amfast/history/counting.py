@@ -26,6 +26,8 @@ TURNS_MAX: Final = 200
 _ALERTS_A_WORK: Final = 10
 _MISSED_AFTER_NS: Final = 5 * NS
 """A member is not found to be lost any sooner."""
+_ARRIVAL_NS: Final = 60 * NS
+"""An alert may take this long to reach a node."""
 _NAME_CHARS_MAX: Final = 200
 _NAME: Final = re.compile(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
 _ANNOTATIONS: Final = b'},"annotations":{'
@@ -60,7 +62,8 @@ class Counts(NamedTuple):
 def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
     """Count in this node's database. Raises TooMuch, and what the reader raises."""
     wanted = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
-    since_ns = max(question.since_ns, keep_from_ns, min(_first_ns(reader), read_extent(reader).since_ns))
+    began_ns = read_extent(reader).since_ns
+    since_ns = max(question.since_ns, keep_from_ns, min(_first_ns(reader), began_ns))
     tally, work = _Tally(question, _names(reader), _members(reader, question.groups)), 0
     reunions, with_old_starts = _Reunions(), []
     for row in reader.between(since_ns, question.until_ns):
@@ -77,7 +80,9 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
                 else:
                     tally.add(news, wanted)
     for entry in with_old_starts:
-        if news := _begun_since(entry, reunions.parted_ns(entry.at_ns)):
+        # A new node gets all alerts that fire already. Its predecessor may be gone, with the record of their starts.
+        inherited_ns = began_ns - _ARRIVAL_NS if 0 <= entry.at_ns - began_ns < FLUSH_NS else 0
+        if news := _begun_since(entry, max(reunions.parted_ns(entry.at_ns), inherited_ns)):
             tally.add(news, wanted)
     return Counts(since_ns, tally.series, tally.noisiest(), tally.groups)
 

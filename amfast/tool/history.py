@@ -29,6 +29,8 @@ _NAMES_SHOWN: Final = 3
 _NOT_FOUND: Final = 404
 _NEAR_S: Final = 12 * 3600
 """Within this time, a time of day is clear without a date."""
+_ARRIVAL_NS: Final = 300 * NS
+"""An alert may take this long to be recorded, without that its start needs a word."""
 _DAY: Final = "24h"
 _OTHER_WORDS: Final = {"ack": "silence", "acked": "silenced", "FAILED": "reloaded"}
 """Some entries of these kinds are printed with another word than their kind."""
@@ -225,8 +227,20 @@ def describe(entry: Mapping[str, Any]) -> str:
     """Describe an entry of the history in a sentence."""
     kind = entry["event"]
     if kind in CHANGES:
-        return f"{kind:9}  {_alerts(entry)}{_ENDS.get(entry.get('endedBy', ''), '')}"
+        return f"{kind:9}  {_alerts(entry)}{_ENDS.get(entry.get('endedBy', ''), '')}{_older_start(entry)}"
     return _SENTENCES[kind](entry) if kind in _SENTENCES else str(kind)
+
+
+def _older_start(entry: Mapping[str, Any]) -> str:
+    """A new node records the alerts that fire already, which must not read as if its start had set them off."""
+    starts = [
+        alert["startsAt"] for alert in entry["alerts"] if "startsAt" in alert and entry["event"] == "fired"
+    ]
+    latest = max(starts, key=times.order, default=entry["at"])
+    if times.order(entry["at"]) - times.order(latest) < _ARRIVAL_NS:
+        return ""
+    which = "" if len(starts) == entry["total"] else "some "
+    return f" ({which}had begun by {_clock(latest)})"
 
 
 def _node(entry: Mapping[str, Any], coverage: Coverage) -> str:

@@ -215,3 +215,18 @@ def test_the_notifications_of_both_sides_of_a_partition_are_counted(tmp_path: Pa
         nodes.pass_s(300)
         assert len({notification.node for notification in nodes.notified}) == 2
         assert nodes.get("history/counts?steps=1")["notified"] == [len(nodes.notified)]
+
+
+def test_the_alerts_that_fire_through_a_replacement_of_all_nodes_are_not_counted_again(
+    tmp_path: Path,
+) -> None:
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        nodes.post(DOWN)
+        nodes.pass_s(3600)
+        for index in range(2):
+            nodes.replace(index)
+            nodes.pass_s(60)
+            nodes.post(DOWN, began_s=nodes.now_s - 30)
+        nodes.post({"alertname": "New"}, began_s=10)
+        nodes.pass_s(60)
+        assert nodes.get("history/counts?steps=1&since=30m")["fired"] == [1]

@@ -78,3 +78,10 @@ receivers: [{name: team, webhook_configs: [{url: 'http://team/'}]}]
         assert len(lines) == 4
 
     run_node(main, tmp_path, config=config)
+
+
+def test_an_alert_that_began_long_before_it_was_recorded_is_shown_with_its_start() -> None:
+    alert = {"labels": {"alertname": "Down"}, "startsAt": "2026-01-01T08:00:00.000Z"}
+    entry = {"event": "fired", "total": 1, "alerts": [alert]}
+    assert describe(entry | {"at": "2026-01-01T08:01:00.000Z"}) == "fired      Down"
+    assert describe(entry | {"at": "2026-01-01T09:00:00.000Z"}).startswith("fired      Down (had begun by ")
