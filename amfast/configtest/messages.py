@@ -24,12 +24,16 @@ from amfast.config.url import Url
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import Format, Mail
+from amfast.receivers.opsgenie import PRIORITIES
+from amfast.receivers.pagerduty import SEVERITIES
 from amfast.template import gotime, zones
 from amfast.template.loading import load_templates
 
 _YES: Final = {"ok": True, "success": True, "errcode": 0, "code": 0, "access_token": "TOKEN", "issues": []}
 ACCEPTED: Final = Answer(200, json.dumps(_YES).encode(), {"content-type": "application/json"})
 """An answer that every kind of receiver takes for success."""
+_PAGERDUTY_TEXTS: Final = {"summary": "description", "source": "source"}
+"""The fields of an event that must not be blank, with their keys in the configuration."""
 _URL: Final = "https://secret.invalid/"
 
 
@@ -88,6 +92,8 @@ class Messages:
         _check_request(url, headers, config)
         if lacking := self._config and _lacking_addressee(self._config, url, body):
             raise HttpError(f"{lacking} renders to nothing, which the service refuses", retry=False)
+        if fault := self._config and _refused_field(self._config, body):
+            return Answer(400, json.dumps({"message": f"{fault} is not valid"}).encode(), ACCEPTED.headers)
         if method != "GET":
             self._texts += _texts_of((body or b"").decode("utf-8", "replace") or urlsplit(url).query)
         return ACCEPTED
@@ -139,6 +145,20 @@ def _lacking_addressee(config: IntegrationConfig, url: str, body: bytes | None) 
         return "room_id"
     if config.kind == "jira" and "fields" in message and isinstance(message["fields"], dict):
         return "project" if message["fields"].get("project") == {"key": ""} else ""
+    return ""
+
+
+def _refused_field(config: IntegrationConfig, body: bytes | None) -> str:
+    """The key for which a service refuses a page, so that a node sends a simpler one; empty if there is none."""
+    if config.kind == "pagerduty" and (event := json.loads(body or b"{}")).get("event_action") == "trigger":
+        payload = event["payload"]
+        if payload["severity"] not in SEVERITIES:
+            return "severity"
+        return next((key for field, key in _PAGERDUTY_TEXTS.items() if not payload[field].strip()), "")
+    if config.kind == "opsgenie" and "alias" in (alert := json.loads(body or b"{}")):
+        if alert.get("priority", PRIORITIES[0]) not in PRIORITIES:
+            return "priority"
+        return "" if alert["message"].strip() else "message"
     return ""
 
 

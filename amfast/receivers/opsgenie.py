@@ -32,7 +32,7 @@ _DESCRIPTION: Final = default("opsgenie.default.description")
 _MESSAGE: Final = default("opsgenie.default.message")
 _ALWAYS: Final = ("alias", "message", "details", "source")
 """These fields are sent even if they are empty."""
-_PRIORITIES: Final = ("P1", "P2", "P3", "P4", "P5")
+PRIORITIES: Final = ("P1", "P2", "P3", "P4", "P5")
 _RESPONDERS: Final = ("team", "user", "escalation", "schedule")
 
 Alert = Mapping[str, Any]
@@ -155,7 +155,7 @@ def acceptable(alert: Alert, fallback: FallbackTexts) -> Alert:
         **alert,
         "message": alert["message"] if alert["message"].strip() else _message(_MESSAGE, fallback),
         "responders": [one for one in responders if one["type"] in _RESPONDERS],
-        "priority": priority if priority in _PRIORITIES else "",
+        "priority": priority if priority in PRIORITIES else "",
         "source": cut_to_chars(alert["source"], _SOURCE_CHARS),
         "entity": cut_to_chars(alert.get("entity", ""), _ENTITY_CHARS),
         "tags": [one[:_ITEM_CHARS] for one in alert.get("tags", ())[:_TAGS]],

@@ -28,7 +28,8 @@ _SUMMARY_LIMIT: Final = Limit(1024)
 _SUMMARY: Final = default("pagerduty.default.description")
 _SOURCE: Final = "Alertmanager"
 _SEVERITY: Final = "error"
-_SEVERITIES: Final = {name: name for name in ("critical", "error", "warning", "info")} | {"none": "info"}
+SEVERITIES: Final = ("critical", "error", "warning", "info")
+_NEAREST_SEVERITY: Final = {name: name for name in SEVERITIES} | {"none": "info"}
 
 Event = Mapping[str, Any]
 
@@ -170,7 +171,7 @@ def acceptable(event: Event, summary: str) -> Event:
     changed = {
         "summary": payload["summary"] if payload["summary"].strip() else summary,
         "source": payload["source"] if payload["source"].strip() else _SOURCE,
-        "severity": _SEVERITIES.get(payload["severity"].strip().lower(), _SEVERITY),
+        "severity": _NEAREST_SEVERITY.get(payload["severity"].strip().lower(), _SEVERITY),
     }
     kept = {name: value for name, value in event.items() if name not in ("images", "links")}
     return {**kept, "payload": {**payload, **changed}}

@@ -670,3 +670,19 @@ def test_an_addressee_that_renders_to_nothing_fails_the_test(run: Run, kind: str
     assert (
         run(PAGE.replace("severity: page", "team: web"), "notified: [{receiver: a}]", config=config)[0] == 0
     )
+
+
+@pytest.mark.parametrize(
+    ("integration", "key"),
+    [
+        ("pagerduty_configs: [{routing_key: k, severity: page}]", "severity"),
+        ("pagerduty_configs: [{routing_key: k, description: '{{ .CommonLabels.none }}'}]", "description"),
+        ("opsgenie_configs: [{api_key: k, priority: page}]", "priority"),
+    ],
+)
+def test_a_page_that_its_service_would_refuse_at_first_is_a_warning(
+    run: Run, integration: str, key: str
+) -> None:
+    config = f"route: {{receiver: a}}\nreceivers: [{{name: a, {integration}}}]"
+    status, out = run(WARNING, "notified: [{receiver: a}]", config=config)
+    assert (status, "refused at first" in out, f"{key} is not valid" in out) == (0, True, True), out
