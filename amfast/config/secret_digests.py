@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from amfast.config.empty_lists import empty_lists
+from amfast.config.file_names import FILE_NAMES, file_names_digest
 from amfast.config.kinds import Secret
 from amfast.config.schema import Block, rows_of
 from amfast.config.types import Config
@@ -81,6 +82,7 @@ def digest(secrets: Mapping[str, Secret], salt: str) -> str:
 def digests(config: Config) -> dict[str, str]:
     """All digests, the ``salt``, which is the hash of the files, and the lists that are not printed."""
     answer = {"salt": f"{config.hash_of_both:012x}", EMPTY_LISTS: " ".join(empty_lists(config))}
+    answer[FILE_NAMES] = file_names_digest(config)
     for file, secrets in secrets_by_file(config).items():
         answer |= {file: digest(secrets, answer["salt"]), VARIABLES_OF[file]: variables_digest(secrets)}
     return answer

@@ -36,6 +36,7 @@ _DIGESTS: Final = (
     "extra",
     "originalVariables",
     "extraVariables",
+    "fileNames",
     "emptyLists",
     "templates",
 )
@@ -102,7 +103,7 @@ def run(options: Options, call: Call) -> int:
 def _verdict(options: Options, call: Call) -> Verdict:
     from amfast.replay.compare import compare  # noqa: PLC0415 - slow to load
     from amfast.replay.printed import UnreadableError  # noqa: PLC0415
-    from amfast.replay.verdict import judge, without_present  # noqa: PLC0415
+    from amfast.replay.verdict import Outcome, judge, without_present  # noqa: PLC0415
 
     try:
         old, new = _configurations(options, call)
@@ -125,10 +126,25 @@ def _verdict(options: Options, call: Call) -> Verdict:
         flaws=[*flaws, *_new_holes(old, new)],
         are_templates_changed=are_templates_changed,
     )
+    if not options.present and verdict.outcome is not Outcome.CHANGES:
+        verdict = replace(verdict, unknown=[*verdict.unknown, *_doubts_about_node(new, call)])
     has_changes = verdict.changes_secret or any(finding.settings for finding in verdict.findings)
     return replace(
         verdict, caveat=caveat, failing=_failing(call) if has_changes and not options.events else ()
     )
+
+
+def _doubts_about_node(new: Config, call: Call) -> Iterator[str]:
+    """The questions that remain, because what one node prints may not be all of the present configuration."""
+    from amfast.config.file_names import FILE_NAMES, file_names_digest  # noqa: PLC0415 - slow to load
+
+    if (names := file_names_digest(new)) and _digests(call).get(FILE_NAMES, names) != names:
+        yield "whether all file names lead to the same files, as one is written otherwise. --present shows which"
+    call.api.restart_timeout()
+    with suppress(AmfastError), formats.expected():  # Alertmanager has no health, and a proxy may refuse it.
+        for problem in call.api.get("/cluster")["problems"]:
+            if problem["kind"] == "configuration":
+                yield f"whether anything changes for the other members, as {problem['text']}"
 
 
 def _failing(call: Call) -> list[str]:

@@ -458,7 +458,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [salt, original, extra, originalVariables, extraVariables, emptyLists, templates]
+                required: [salt, original, extra, originalVariables, extraVariables, emptyLists, templates, fileNames]
                 properties:
                   salt: {type: string}
                   original: {type: string}
@@ -466,6 +466,7 @@ paths:
                   originalVariables: {type: string}
                   extraVariables: {type: string}
                   templates: {type: string, description: The digest of the template files; empty if there are none.}
+                  fileNames: {type: string, description: The digest of the file names in the first file as they are written; empty if there are none.}
                   emptyLists: {type: string, description: 'The paths of the empty lists that the status leaves out, with spaces between them.'}
         <<: *reading
 

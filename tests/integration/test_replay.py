@@ -10,6 +10,7 @@ import pytest
 
 from amfast.model.timestamp import Time, format_nano
 from amfast.tool.__main__ import main
+from tests.e2e.ports import free_port
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import PostSink
 from tests.support.waiting import wait_until
@@ -136,3 +137,33 @@ def test_a_template_with_which_the_reload_would_fail_is_an_error(
     with closing(OurAlertmanager(tmp_path, config)) as node:
         assert main(["replay", f"--alertmanager.url={node.url}", f"--config.file={new / 'a.yml'}"]) == 1
     assert b"own.tmpl" in capsysbinary.readouterr().err
+
+
+def test_a_shorter_name_of_a_secret_file_is_not_taken_for_the_same(
+    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+) -> None:
+    config = f"route: {{receiver: a}}\nreceivers: [{{name: a, webhook_configs: [{{url_file: {tmp_path}/db/url}}]}}]"
+    with closing(OurAlertmanager(tmp_path, config)) as node:
+        words = ["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path / 'new.yml'}"]
+        (tmp_path / "new.yml").write_text(f"# A comment\n{config}")
+        assert main(words) == 0
+        (tmp_path / "new.yml").write_text(config.replace(f"{tmp_path}/", ""))
+        assert main(words) == 3
+        assert b"whether all file names lead to the same files" in capsysbinary.readouterr().out
+
+
+def test_a_file_that_has_reached_only_the_asked_member_is_not_called_unchanged(
+    tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+) -> None:
+    config, gossip = "route: {receiver: a}\nreceivers: [{name: a}]\n", f"127.0.0.1:{free_port()}"
+    (other := tmp_path / "other").mkdir()
+    joining = "--cluster.listen-address=127.0.0.1:0", f"--cluster.peer={gossip}"
+    with (
+        closing(OurAlertmanager(tmp_path, config, more=[f"--cluster.listen-address={gossip}"])) as node,
+        closing(OurAlertmanager(other, config, more=joining)) as peer,
+    ):
+        words = ["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path / 'alertmanager.yml'}"]
+        assert main(words) == 0
+        peer.reload(config.replace("receiver: a", "receiver: a, group_wait: 1m"))
+        wait_until(lambda: main(words) == 3)
+        assert b"whether anything changes for the other members" in capsysbinary.readouterr().out

@@ -11,6 +11,7 @@ import pytest
 import yaml
 
 from amfast.config.empty_lists import empty_lists
+from amfast.config.file_names import FILE_NAMES, file_names_digest
 from amfast.config.load import loads
 from amfast.config.receivers import BLOCKS, BUILT
 from amfast.config.schema import rows_of
@@ -223,3 +224,17 @@ def test_a_failing_integration_whose_url_may_change_is_named() -> None:
         judged(FIRST.replace("hunter2", "mended")), failing=["team/webhook[0]", "other/slack[0]"]
     )
     assert "Failing now: team/webhook[0]. The replay takes everything as delivered" in in_words(verdict)
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_same"),
+    [
+        ("texts/*", "./texts/*", True),
+        ("texts/*", "*", False),
+        ("../ca", "ca", False),
+        (".token", "am/.token", False),
+    ],
+)
+def test_file_names_are_compared_as_they_are_written(before: str, after: str, is_same: bool) -> None:
+    new = loads(FIRST.replace(before, after), "", extra=EXTRA)
+    assert (file_names_digest(new) == at_node()[1][FILE_NAMES]) == is_same

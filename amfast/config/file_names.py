@@ -1,0 +1,42 @@
+"""Lets the tool find out whether a file names the same files as the configuration of a node.
+
+A node prints some names with its own folder in front. So the printed ``/etc/secrets/key`` does not show whether its
+file has ``secrets/key`` or ``key``.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import posixpath
+from collections.abc import Iterator
+from typing import Final
+
+from amfast.config.kinds import JoinedName
+from amfast.config.schema import Block, rows_of
+from amfast.config.types import Config
+
+FILE_NAMES: Final = "fileNames"
+_DIGEST_BYTES: Final = 8
+
+
+def file_names_digest(config: Config) -> str:
+    """The digest of the names that the first file has for notifications, as written; empty if it has none."""
+    names = {*_names_in(config.templates, is_file=True), *_names_in(config.global_)}
+    for receiver in config.receivers:
+        names.update(
+            _names_in(receiver.integrations[: len(receiver.integrations) - len(receiver.extra.robots)])
+        )
+    return hashlib.sha256(json.dumps(sorted(names)).encode()).digest()[:_DIGEST_BYTES].hex() if names else ""
+
+
+def _names_in(value: object, *, is_file: bool = False) -> Iterator[str]:
+    if isinstance(value, str) and value and is_file:
+        yield posixpath.normpath(value.written if isinstance(value, JoinedName) else value)
+    elif isinstance(value, Block):
+        for row in rows_of(type(value)):
+            if row.kind is not None:
+                yield from _names_in(getattr(value, row.field), is_file=row.name.endswith(("_file", "files")))
+    elif isinstance(value, tuple):
+        for item in value:
+            yield from _names_in(item, is_file=is_file)
