@@ -22,10 +22,9 @@ from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.config.url import Url
 from amfast.model.notification import Integration, Notification, NotifyError
+from amfast.receivers import opsgenie, pagerduty, pushover
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import Format, Mail
-from amfast.receivers.opsgenie import PRIORITIES
-from amfast.receivers.pagerduty import SEVERITIES
 from amfast.template import gotime, zones
 from amfast.template.loading import load_templates
 
@@ -92,7 +91,7 @@ class Messages:
         _check_request(url, headers, config)
         if lacking := self._config and _lacking_addressee(self._config, url, body):
             raise HttpError(f"{lacking} renders to nothing, which the service refuses", retry=False)
-        if fault := self._config and _refused_field(self._config, body):
+        if fault := self._config and _refused_field(self._config, url, body):
             return Answer(400, json.dumps({"message": f"{fault} is not valid"}).encode(), ACCEPTED.headers)
         if method != "GET":
             self._texts += _texts_of((body or b"").decode("utf-8", "replace") or urlsplit(url).query)
@@ -148,18 +147,19 @@ def _lacking_addressee(config: IntegrationConfig, url: str, body: bytes | None) 
     return ""
 
 
-def _refused_field(config: IntegrationConfig, body: bytes | None) -> str:
+def _refused_field(config: IntegrationConfig, url: str, body: bytes | None) -> str:
     """The key for which a service refuses a page, so that a node sends a simpler one; empty if there is none."""
     if config.kind == "pagerduty" and (event := json.loads(body or b"{}")).get("event_action") == "trigger":
         payload = event["payload"]
-        if payload["severity"] not in SEVERITIES:
+        if payload["severity"] not in pagerduty.SEVERITIES:
             return "severity"
         return next((key for field, key in _PAGERDUTY_TEXTS.items() if not payload[field].strip()), "")
     if config.kind == "opsgenie" and "alias" in (alert := json.loads(body or b"{}")):
-        if alert.get("priority", PRIORITIES[0]) not in PRIORITIES:
+        if "priority" in alert and alert["priority"] not in opsgenie.PRIORITIES:
             return "priority"
         return "" if alert["message"].strip() else "message"
-    return ""
+    priority = dict(parse_qsl(urlsplit(url).query)).get("priority", "0") if config.kind == "pushover" else "0"
+    return "" if priority.strip() in pushover.PRIORITIES else "priority"
 
 
 def _without_secrets(config: Any) -> IntegrationConfig:  # noqa: ANN401 - the keys depend on the kind

@@ -30,7 +30,7 @@ _URL_TITLE_CHARS: Final = 100
 _QUERY_CHARS_SURE: Final = 4000
 """Every server accepts a query of this length."""
 _MESSAGE: Final = default("pushover.default.message")
-_PRIORITIES: Final = ("-2", "-1", "0", "1", "2")
+PRIORITIES: Final = ("-2", "-1", "0", "1", "2")
 _NO_DEVICES: Final = "no active devices"
 _MAY_REFUSE: Final = re.compile(rb'"(?:info"|errors"|status": *0)')
 """Only an answer that has this is worth parsing."""
@@ -122,7 +122,7 @@ def _message(config: PushoverConfig, fallback: FallbackTexts) -> str:
 def acceptable(message: Fields, fallback: FallbackTexts) -> Fields:
     """Return the message without what Pushover may refuse: invalid priorities and times, devices and sounds."""
     priority = message["priority"].strip()
-    if priority not in _PRIORITIES:
+    if priority not in PRIORITIES:
         priority = "2" if fallback.texts.as_listed().is_firing else "0"
     return {
         **message,

@@ -678,6 +678,7 @@ def test_an_addressee_that_renders_to_nothing_fails_the_test(run: Run, kind: str
         ("pagerduty_configs: [{routing_key: k, severity: page}]", "severity"),
         ("pagerduty_configs: [{routing_key: k, description: '{{ .CommonLabels.none }}'}]", "description"),
         ("opsgenie_configs: [{api_key: k, priority: page}]", "priority"),
+        ("pushover_configs: [{user_key: k, token: t, priority: page}]", "priority"),
     ],
 )
 def test_a_page_that_its_service_would_refuse_at_first_is_a_warning(
