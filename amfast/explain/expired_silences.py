@@ -26,7 +26,7 @@ class ExpiredSilences:
         self._expired: list[Silence] | None = None
 
     async def matching(self, labels: Labels, firing: Span) -> list[Silence]:
-        """Those that have held at some time of a firing. An acknowledgement mutes only its own incident."""
+        """Those that have held at some time of a firing."""
         candidates = []
         for some in batches(await self._all()):
             candidates += [
@@ -44,9 +44,7 @@ class ExpiredSilences:
             self._expired, now_ns = [], self._clock.now_ns()
             for some in portions(self._silences.list()):
                 self._expired += [
-                    silence
-                    for silence in some
-                    if silence.starts_at_ns < silence.ends_at_ns <= now_ns and not silence.is_acknowledgement
+                    silence for silence in some if silence.starts_at_ns < silence.ends_at_ns <= now_ns
                 ]
                 await self._clock.pause()
         return self._expired

@@ -238,11 +238,9 @@ class _Explainer:
         if about.is_over:
             about = await self._with_past(about, fingerprint, alert)
             ends_at_ns = ends_at_ns and _end_ns(alert, about.past)
-            if (past := about.past) is not None and past.mutes:
-                expired = await self._expired.matching(
-                    labels, Span(past.arrived_ns, past.ends_at_ns or now_ns)
-                )
-                add_unrecorded_silences(past, [*expired, *stored])
+            if (past := about.past) is not None and past.ends_at_ns is not None:
+                expired = await self._expired.matching(labels, Span(past.arrived_ns, past.ends_at_ns))
+                add_unrecorded_silences(past, label_fingerprint(labels), [*expired, *stored])
         groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
         if about.evidence is None and self._needs_history(about, alert, groups):
             about = await self._with_past(about, fingerprint, alert)

@@ -320,23 +320,30 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
                 past.acknowledged_earlier = [mute]
 
 
-def add_unrecorded_silences(past: Past, silences: Iterable[Silence]) -> None:
-    """Add the silences that held from the start of the last firing beside its mutes, or have taken over from one.
+def add_unrecorded_silences(past: Past, fingerprint: int, silences: Iterable[Silence]) -> None:
+    """Add the silences that have mattered to the last firing although no flush has recorded them.
 
-    A flush records only one cause, and may not have come at all.
+    A flush records only one cause, and may not have come at all. So a silence counts if it held from the start beside
+    another mute, or has taken over from one. It also counts if it has kept the incident from growing old enough to
+    escalate, and an acknowledgement counts in any case.
     """
+    ends_ns, since_ns = past.ends_at_ns or 0, past.since_ns or past.arrived_ns
+    could_escalate = any(0 < route.min_age_ns <= ends_ns - since_ns for route in past.routes)
     for silence in sorted(silences, key=lambda silence: silence.starts_at_ns):
-        ended_ns = max(mute.known_end_ns for mute in past.mutes.values())
-        began_ns = silence.acknowledged_at_ns if silence.is_acknowledgement else silence.starts_at_ns
-        times = PastMute(ended_ns, began_ns, silence.ends_at_ns, is_end_known=True)
-        words = _silenced(silence.created_by, silence.comment, is_acknowledged=silence.is_acknowledgement)
-        if silence.starts_at_ns <= ended_ns < min(silence.ends_at_ns, past.ends_at_ns or 0):
+        is_acknowledgement = silence.is_acknowledgement
+        began_ns = silence.acknowledged_at_ns if is_acknowledgement else silence.starts_at_ns
+        is_of_other_incident = is_acknowledgement and (
+            began_ns < since_ns or not silence.has_named(fingerprint)
+        )
+        if is_of_other_incident or silence.starts_at_ns >= ends_ns or silence.ends_at_ns <= past.arrived_ns:
+            continue
+        muted_until_ns = max((mute.known_end_ns for mute in past.mutes.values()), default=0)
+        times = PastMute(max(began_ns, past.arrived_ns), began_ns, silence.ends_at_ns, is_end_known=True)
+        words = _silenced(silence.created_by, silence.comment, is_acknowledged=is_acknowledgement)
+        if silence.starts_at_ns <= muted_until_ns < min(silence.ends_at_ns, ends_ns):
             past.mutes[words] = _joined(past.mutes.get(words, times), times)
-        elif (
-            silence.starts_at_ns - NS <= past.arrived_ns < silence.ends_at_ns
-            and not silence.is_acknowledgement
-        ):
-            past.mutes.setdefault(words, times._replace(found_ns=past.arrived_ns))
+        elif is_acknowledgement or could_escalate or (past.mutes and began_ns - NS <= past.arrived_ns):
+            past.mutes.setdefault(words, times)
 
 
 def _joined(first: PastMute, second: PastMute) -> PastMute:

@@ -290,11 +290,17 @@ def _between_flushes(
     was_muted = past.mutes_earlier or route.group_id in past.first_muted
     if route.min_age_ns and was_muted and not _has_escalated(past, route):
         return ""  # It is not recorded how much of its age was muted, and did not count.
+    if past.routes and not (route.has_joined or route.min_age_ns):
+        return ""  # The first flush of a group does not wait for the group_interval.
     had_ns, due_ns = ends_ns - past.arrived_ns, age_ns - route.min_age_ns
     if length_ns < route.group_interval_ns:
         brief = f"it fired for only {format_duration(length_ns // NS * NS)}"
     elif route.min_age_ns and 0 <= due_ns < route.group_interval_ns:
-        brief = f"it ended {format_duration(due_ns // NS * NS)} after it had reached the min_age"
+        # The history has no inhibition or time interval that came and went between two flushes.
+        return (
+            f"it fired only {format_duration(due_ns // NS * NS)} longer than the min_age, for which muted time does "
+            f"not count, and a group that has escalated is sent every {format_duration(route.group_interval_ns)}"
+        )
     elif 0 < had_ns < route.group_interval_ns:
         brief = f"it ended {format_duration(had_ns // NS * NS)} after it had arrived"
     else:

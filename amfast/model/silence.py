@@ -103,6 +103,10 @@ class Silence:
             return None
         return self._fingerprints(NAMED) - self._fingerprints(RELEASED)
 
+    def has_named(self, fingerprint: int) -> bool:
+        """Whether it is or was for this alert, provided that it matches."""
+        return self.named_alerts is None or fingerprint in self._fingerprints(NAMED)
+
     def naming(self, fingerprints: Iterable[int] | None) -> Silence:
         """The acknowledgement for these alerts only; with None, for all that it matches."""
         annotations = {name: text for name, text in self.annotations.items() if name not in (NAMED, RELEASED)}

@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.nodes import Nodes
 from tests.unit.explain.test_changed_since import text
-from tests.unit.explain.test_explain_past import CONFIG, PAGE, said
+from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, said
 
 
 @pytest.fixture
@@ -127,3 +127,43 @@ def test_the_last_repeat_of_a_slower_prometheus_is_no_firing_of_its_own(
     expected = "it was inhibited by RackDown." if is_inhibited else "was notified at 08:01:00Z that it fired."
     assert "It last fired from 08:00:30Z to 08:03:02Z" in text(nodes)
     assert expected in text(nodes)
+
+
+@pytest.fixture
+def escalating(tmp_path: Path) -> Iterator[Nodes]:
+    routes = "receiver: pager, continue: true}\n  - {matchers: [severity=page], receiver: lead}"
+    config = CONFIG.replace("receiver: pager}", routes)
+    with Nodes(config, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
+        nodes.post(PAGE)
+        nodes.pass_s(360)
+        yield nodes
+
+
+def test_a_silence_between_two_flushes_is_named_if_it_has_prevented_an_escalation(escalating: Nodes) -> None:
+    escalating.silence("instance=a", for_s=240)
+    escalating.pass_s(720)
+    escalating.post(PAGE, began_s=1080, ends_in_s=0)
+    escalating.pass_s(3600)
+    assert "until 08:10:30Z, and the rest of its time was less than the min_age of 15m." in text(escalating)
+
+
+def test_an_acknowledgement_is_named_although_every_flush_has_found_an_inhibition_first(
+    escalating: Nodes,
+) -> None:
+    escalating.request("POST", "/acknowledgements?filter=instance=a", {"createdBy": "ada"})
+    escalating.post({"alertname": "RackDown"})
+    escalating.pass_s(840)
+    escalating.post(PAGE, began_s=1200, ends_in_s=0)
+    escalating.pass_s(3600)
+    assert "acknowledged by ada" in text(escalating)
+
+
+def test_the_group_interval_is_not_blamed_for_a_first_flush_that_a_reload_has_put_off(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(10)
+    nodes.config = CONFIG.replace("group_wait: 30s", "group_wait: 5m")
+    nodes.reload()
+    nodes.pass_s(50)
+    nodes.post(PAGE, began_s=60, ends_in_s=0)
+    nodes.pass_s(3600)
+    assert "Nobody was notified that it fired: the reason is not recorded." in text(nodes)

@@ -269,7 +269,7 @@ def test_an_alert_that_is_old_enough_to_escalate_can_still_end_between_two_flush
         fire(nodes, SLOW | {"instance": "a"}, 960)
         nodes.pass_s(900)
         assert (
-            "after it had reached the min_age, and changes" in of_notifications(nodes, "filter=instance=a")[0]
+            "longer than the min_age, for which muted time" in of_notifications(nodes, "filter=instance=a")[0]
         )
 
 
