@@ -93,12 +93,14 @@ def test_a_large_group_names_six_pods_and_each_row_draws_its_last_day(
     laptop.goto(nodes.url)
     row = laptop.locator(".row", has_text="Crashing")
     expect(row.locator(".hosts.partial .label")).to_have_count(6)
-    expect(row.locator(".hours title")).to_contain_text("130 alerts began to fire since")
+    # Its alerts had begun hours before the node's record.
+    expect(row.locator(".hours title")).to_contain_text(re.compile("^0 alerts began to fire since"))
+    row = laptop.locator(".row", has_text="Many00")
+    expect(row.locator(".hours title")).to_contain_text(re.compile("^1 alert began to fire since"))
     expect(row.locator(".hours path")).to_have_attribute("d", re.compile(r"^M69 [^M]*$"))
     expect(row.locator(".hours .known")).to_have_attribute(
         "x", "69"
     )  # Earlier hours are not known to be quiet.
-    expect(laptop.locator(".row", has_text="HostDown").locator(".hours title")).to_contain_text("2 alerts")
 
 
 def test_critical_is_the_loudest_colour_in_both_themes_and_the_zone_is_no_tab(
