@@ -287,7 +287,14 @@ class _Explainer:
             return False
         if any(_may_have_been_late(group, alert.starts_at_ns) for group in groups):
             return True
-        if alert.starts_at_ns < self._parts.loaded_ns:
+        pages_ns = [
+            integration.last.at_ns
+            for integration in integrations
+            if integration.last and integration.last.fires
+        ]
+        if alert.starts_at_ns < self._parts.loaded_ns or any(
+            0 < (at_ns or 0) < alert.starts_at_ns for at_ns in pages_ns
+        ):
             return True
         is_muted_throughout = any(one.starts_at_ns <= alert.starts_at_ns for one in about.silences)
         return not is_muted_throughout and any(

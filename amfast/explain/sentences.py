@@ -265,7 +265,10 @@ def _firing(about: Explanation, group: Group, one: Integration, name: str) -> st
 
 def _of_which_firing(about: Explanation, last: LastNotification) -> str:
     """The log has an alert as firing until its resolution is sent, also if it has ended and begun again."""
-    is_earlier = (last.at_ns or about.now_ns) + ARRIVAL_NS < (about.starts_at_ns or 0) <= about.now_ns
+    notified_ns = last.at_ns or about.now_ns
+    is_earlier = notified_ns + ARRIVAL_NS < (about.starts_at_ns or 0) <= about.now_ns
+    if about.past is not None and about.past.ends_at_ns is None and 0 < about.past.arrived_ns <= notified_ns:
+        is_earlier = False  # Its sender has named a start that lay ahead.
     return " of an earlier firing" if is_earlier else ""
 
 

@@ -167,3 +167,10 @@ def test_the_group_interval_is_not_blamed_for_a_first_flush_that_a_reload_has_pu
     nodes.post(PAGE, began_s=60, ends_in_s=0)
     nodes.pass_s(3600)
     assert "Nobody was notified that it fired: the reason is not recorded." in text(nodes)
+
+
+def test_the_page_of_an_alert_whose_start_lay_ahead_is_not_put_to_an_earlier_firing(nodes: Nodes) -> None:
+    for _ in range(3):
+        nodes.post(PAGE, began_s=-300, ends_in_s=300)  # That is how a report with only an end is taken.
+        nodes.pass_s(200)
+    assert "pager/webhook[0] was notified at 08:01:00Z; this repeats" in text(nodes)
