@@ -56,6 +56,7 @@ from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time
 from amfast.model.version import API_VERSION
+from amfast.mute.in_force import MutesInForce
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import NamedIntervals
 from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
@@ -137,6 +138,7 @@ class App:
             options, clock, environment, self._recording, self._store, history_store
         )
         self._muted_by = LastMutes(), LastMutes()
+        self._mutes_in_force = MutesInForce()
         """What inhibition and silences have muted, as far as the history knows."""
         self._explain_thread = SearchThread(clock)
         self._origins = AllowedOrigins(options.web_cors_origin)
@@ -471,6 +473,7 @@ class App:
                     may_block=self._environment.may_block,
                 ),
                 NamedIntervals(config.intervals),
+                *self._mutes_in_force.note(config, clock.now_ns()),
             )
         )
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from amfast.dispatch.flush import MARGIN_US, NO_ESCALATION, Background, Escalation, Flush, spacing_ns
@@ -11,6 +11,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.incident import QUIET_S
 from amfast.model.news import only
 from amfast.model.notification import ESCALATION_LABEL
+from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.notify import ages
 from amfast.notify.ages import Reading
@@ -208,8 +209,8 @@ class MinAge(Stage):
                 alert_hash, before = alerts.hashes[position], earlier[position]
                 is_muted = alert_hash not in audible
                 mutes = [
-                    *stops.of(alerts, position),
-                    *inhibited.get(position, ()),
+                    *_not_before(stops.of(alerts, position), muters.intervals_since_ns),
+                    *_not_before(inhibited.get(position, ()), muters.inhibitions_since_ns),
                     *silenced.get(position, ()),
                 ]
                 if before.is_muted and saved[alert_hash].is_contradicted(mutes, known_since_ns):
@@ -263,6 +264,11 @@ class MinAge(Stage):
                 earlier[position] = reading
             await self._context.clock.pause()
         return earlier
+
+
+def _not_before(mutes: Iterable[Span], since_ns: int) -> Iterator[Span]:
+    """Cut off the time before these mutes came into force. What muted an alert then is in its reading."""
+    return (Span(max(mute.since_ns, since_ns), mute.until_ns) for mute in mutes if mute.until_ns > since_ns)
 
 
 def _is_escalated(background: Background, alert_hash: int, began_ns: int) -> bool:

@@ -68,6 +68,9 @@ class Muters(NamedTuple):
     inhibitions: Muter
     silences: Silencer
     intervals: TimeIntervals
+    inhibitions_since_ns: int = 0
+    """Before this time the inhibition rules may have been others. The same goes for the time intervals."""
+    intervals_since_ns: int = 0
 
 
 class Stage(ABC):

@@ -1,0 +1,46 @@
+"""Remembers since when the inhibition rules and the time intervals of the configuration are in force.
+
+A rule that a reload adds at 10:10 has muted nothing at 10:05, although its source fired then.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from amfast.config.types import Config, Route
+
+
+class InForceSince(NamedTuple):
+    """When a reload has last changed each. Otherwise it is the start, as the last process may have had others."""
+
+    inhibitions_ns: int = 0
+    intervals_ns: int = 0
+
+
+class MutesInForce:
+    """Compares each configuration with the one before."""
+
+    def __init__(self) -> None:
+        self._known: tuple[object, object] = None, None
+        self._since = InForceSince()
+
+    def note(self, config: Config, now_ns: int) -> InForceSince:
+        """Take a configuration that comes into force."""
+        rules, intervals = config.inhibit_rules, (config.intervals, set(_uses(config.route, "")))
+        known_rules, known_intervals = self._known
+        self._known = rules, intervals
+        self._since = InForceSince(
+            self._since.inhibitions_ns if rules == known_rules else now_ns,
+            self._since.intervals_ns if intervals == known_intervals else now_ns,
+        )
+        return self._since
+
+
+def _uses(route: Route, inherited: str) -> Iterator[tuple[str, tuple[str, ...], tuple[str, ...]]]:
+    """Yield the receiver and the time intervals of each route that has any."""
+    receiver = route.receiver or inherited
+    if route.mute_time_intervals or route.active_time_intervals:
+        yield receiver, route.mute_time_intervals, route.active_time_intervals
+    for child in route.routes:
+        yield from _uses(child, receiver)
