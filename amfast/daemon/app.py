@@ -107,8 +107,7 @@ class App:
         flush_clock: Clock | None = None,
     ) -> None:
         self._options = options
-        self._clock = clock
-        self._flush_clock = flush_clock or clock
+        self._clock, self._flush_clock = clock, flush_clock or clock
         self._random = rng
         self._started_us = clock.monotonic_us()
         self._recording = Recording(self._new_uuid)
@@ -138,8 +137,8 @@ class App:
             options, clock, environment, self._recording, self._store, history_store
         )
         self._muted_by = LastMutes(), LastMutes()
-        self._mutes_in_force = MutesInForce()
         """What inhibition and silences have muted, as far as the history knows."""
+        self._mutes_in_force = MutesInForce()
         self._explain_thread = SearchThread(clock)
         self._origins = AllowedOrigins(options.web_cors_origin)
         self._web_settings = parts.web_settings(options)
