@@ -12,7 +12,7 @@ from amfast.config.types import Config, Route
 
 
 class InForceSince(NamedTuple):
-    """When a reload has last changed each. Otherwise it is the start, as the last process may have had others."""
+    """When a reload last changed the rules and the intervals, or else when the process started."""
 
     inhibitions_ns: int = 0
     intervals_ns: int = 0

@@ -30,7 +30,7 @@ _NOT_FOUND: Final = 404
 _NEAR_S: Final = 12 * 3600
 """Within this time, a time of day is clear without a date."""
 _ARRIVAL_NS: Final = 300 * NS
-"""An alert may take this long to be recorded, without that its start needs a word."""
+"""The start of an alert is shown if it was recorded later than this."""
 _DAY: Final = "24h"
 _OTHER_WORDS: Final = {"ack": "silence", "acked": "silenced", "FAILED": "reloaded"}
 """Some entries of these kinds are printed with another word than their kind."""
