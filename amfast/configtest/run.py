@@ -24,7 +24,7 @@ from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRef
 from amfast.model.timestamp import NS
 from amfast.receivers.fallback_texts import FAILED
 from amfast.replay.node import Node, longest_wait_ns
-from amfast.replay.past import Change, Past
+from amfast.replay.past import Change, Past, with_repeats
 from amfast.web.ports import AlertFilter
 
 EXPLAINED_MAX: Final = 10
@@ -177,6 +177,7 @@ class _Play:
         self._changes = sorted(
             (change for alert in alerts for change in self._changes_of(alert)), key=attrgetter("at_ns")
         )
+        self._reports = with_repeats(self._changes)
         self.node = Node(
             config,
             self._begin_ns,
@@ -230,7 +231,7 @@ class _Play:
         """Have the changes of alerts arrive at their times, from a time until the next restart."""
         begin_ns = self._begin_ns
         until_ns = min((at_ns for at_ns in self._test.restarts_ns if at_ns >= from_ns), default=end_ns)
-        changes = [change for change in self._changes if from_ns <= change.at_ns - begin_ns <= until_ns]
+        changes = [change for change in self._reports if from_ns <= change.at_ns - begin_ns <= until_ns]
         self.node.play(Past(begin_ns, begin_ns + end_ns, [*repeats, *changes]))
 
     def _changes_of(self, alert: file.Alert) -> Iterator[Change]:
@@ -244,7 +245,8 @@ class _Play:
             fires = Change(starts_ns, dict(alert.labels), starts_ns, None, dict(alert.annotations))
             yield fires
             if to_ns is not None:
-                yield replace(fires, at_ns=self._begin_ns + to_ns, ends_ns=self._begin_ns + to_ns)
+                ends_ns = self._begin_ns + to_ns
+                yield replace(fires, at_ns=ends_ns, ends_ns=ends_ns, is_resolution=True)
 
     def _refusing(self, step: file.Silence | file.Acknowledgement, at_ns: int, work: Any) -> None:  # noqa: ANN401
         """Do what a person does. The test fails if the node refuses it."""

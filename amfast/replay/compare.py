@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final, Literal, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
@@ -15,7 +15,7 @@ from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.dedup import REPEAT
 from amfast.replay.node import Node, Record, RecordedNotification, longest_wait_ns, named
-from amfast.replay.past import Past
+from amfast.replay.past import Past, with_repeats
 
 Kind = Literal["less", "more", "later", "earlier"]
 KINDS: Final[tuple[Kind, ...]] = ("less", "more", "later", "earlier")
@@ -84,7 +84,7 @@ def compare(
     are taken to go on firing. ``on_progress`` is called now and then with the part that is done.
     """
     near_ns = past.end_ns + min(max(longest_wait_ns(old), longest_wait_ns(new)), AHEAD_NS) + TOLERANCE_NS
-    runs = []
+    played, runs = replace(past, changes=with_repeats(past.changes)), []
     for number, (config, reloaded) in enumerate(((old, None), (new, None), (old, new))):
 
         def show(now_ns: int, number: int = number) -> None:
@@ -92,7 +92,7 @@ def compare(
                 on_progress((number + (now_ns - past.begin_ns) / max(past.end_ns - past.begin_ns, 1)) / 3)
 
         with Node(config, past.begin_ns) as node:
-            node.play(past)
+            node.play(played)
             node.run_until(past.end_ns, show)
             if reloaded is not None:
                 node.reload(reloaded)

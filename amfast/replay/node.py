@@ -33,7 +33,7 @@ from amfast.model.timestamp import NS, Time, format_nano
 from amfast.notify.delivery import Target
 from amfast.receivers.only_changes import OnlyChanges
 from amfast.replay.checks import Checks
-from amfast.replay.past import Change, Past
+from amfast.replay.past import Change, Past, with_repeats
 from amfast.replay.skipping import FAR_NS, Skipping
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
@@ -356,7 +356,7 @@ class Node:
 def replay(config: Config, past: Past) -> list[RecordedNotification]:
     """All notifications that a node with this configuration would have sent, in order."""
     with Node(config, past.begin_ns) as node:
-        node.play(past)
+        node.play(replace(past, changes=with_repeats(past.changes)))
         node.run_until(past.end_ns)
     return node.record.notifications
 

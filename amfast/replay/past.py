@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from operator import attrgetter
 from typing import Final
 
 from amfast.model.silence import Silence
@@ -11,6 +12,9 @@ from amfast.model.timestamp import NS
 
 _ARRIVAL_NS: Final = 60 * NS
 """A new alert may take this long to arrive."""
+_RESEND_NS: Final = 60 * NS
+_RESOLVED_RETENTION_NS: Final = 900 * NS
+"""Prometheus repeats a resolution for this long."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +28,28 @@ class Change:
     ends_ns: int | None = None
     """None while the alert fires; otherwise its end, which is not later than ``at_ns``."""
     annotations: Mapping[str, str] = field(default_factory=dict)
+    is_resolution: bool = False
+    """Whether the sender has reported this end. Otherwise the alert has expired."""
+
+
+def with_repeats(changes: Sequence[Change]) -> list[Change]:
+    """Add the repeats of each resolution, as Prometheus sends them until the alert fires again.
+
+    They matter because each puts the alert into its group again. A group that another alert has begun meanwhile then
+    has news for its next flush, and a resolution that a mute had held back goes out after all.
+    """
+    repeats: list[Change] = []
+    next_ns: dict[frozenset[tuple[str, str]], int] = {}
+    for change in reversed(changes):
+        alert = frozenset(change.labels.items())
+        if change.is_resolution:
+            until_ns = change.at_ns + _RESOLVED_RETENTION_NS
+            times_ns = range(
+                change.at_ns + _RESEND_NS, min(until_ns, next_ns.get(alert, until_ns)), _RESEND_NS
+            )
+            repeats += (replace(change, at_ns=at_ns) for at_ns in times_ns)
+        next_ns[alert] = change.at_ns
+    return sorted((*changes, *repeats), key=attrgetter("at_ns"))
 
 
 @dataclass(frozen=True, slots=True)

@@ -54,14 +54,18 @@ class _Timeline:
             self._changes.append(Change(at_ns, dict(key), starts_ns))
         self._fires[key] = starts_ns, until_ns
 
-    def ended(self, at_ns: int, labels: Mapping[str, str], ends_ns: int) -> None:
-        """An alert was reported as ended."""
+    def ended(
+        self, at_ns: int, labels: Mapping[str, str], ends_ns: int, *, has_expired: bool = False
+    ) -> None:
+        """An alert has ended."""
         key = tuple(sorted(labels.items()))
         self._time_out(key, at_ns)
         if key in self._fires:
             starts_ns, _ = self._fires.pop(key)
             # The history keeps the changes of one second as one entry, with the time of the first.
-            self._changes.append(Change(max(at_ns, ends_ns), dict(key), starts_ns, ends_ns))
+            self._changes.append(
+                Change(max(at_ns, ends_ns), dict(key), starts_ns, ends_ns, is_resolution=not has_expired)
+            )
 
     def end_with(self, firing: Iterable[tuple[Mapping[str, str], int]], begin_ns: int, end_ns: int) -> None:
         """Have just these alerts fire at the end. Each is given with its start."""
@@ -190,7 +194,8 @@ def _add_entries(timeline: _Timeline, entries: Sequence[Any]) -> None:
                 timeline.fires(at_ns, alert["labels"], _ns(alert["startsAt"]))
         elif entry["event"] == "ended":
             for alert in entry["alerts"]:
-                timeline.ended(at_ns, alert["labels"], _ns(alert["endsAt"]))
+                has_expired = alert.get("endedBy") == "expiry"
+                timeline.ended(at_ns, alert["labels"], _ns(alert["endsAt"]), has_expired=has_expired)
         elif entry["event"] == "silence":
             silence = entry["silence"]
             _add_silence(timeline, silence, tuple(map(_written_set, silence["matchers"])))

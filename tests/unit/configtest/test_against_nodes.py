@@ -264,7 +264,7 @@ class WholeNode(Nodes):
             for at_ms in range(alert["from"], alert.get("to", DURATION_S * 1000), 60_000):
                 yield at_ms, partial(self._report, alert, 240)
             if "to" in alert:
-                yield alert["to"], partial(self._report, alert, 0)
+                yield from self._resolutions(alert)
         for silence in test["silences"]:
             from_s, for_s = silence["from"] / 1000, (silence["to"] - silence["from"]) / 1000
             yield 0, partial(self.silence, *silence["matchers"], from_s=from_s, for_s=for_s)
@@ -276,6 +276,15 @@ class WholeNode(Nodes):
                 yield failure["to"], partial(setattr, self.receivers[host], "mode", "well")
         for at_ms in test["restarts"]:
             yield at_ms, partial(self._restart, at_ms)
+
+    def _resolutions(self, alert: dict[str, Any]) -> Iterator[tuple[int, Callable[[], object]]]:
+        """Prometheus reports a resolution for 15 minutes, unless the alert fires again."""
+        same = (other for other in self._test["alerts"] if other["labels"] == alert["labels"])
+        until_ms = min(
+            [alert["to"] + 900_000, *(other["from"] for other in same if other["from"] > alert["to"])]
+        )
+        for at_ms in range(alert["to"], until_ms, 60_000):
+            yield at_ms, partial(self._report, alert, (alert["to"] - at_ms) / 1000)
 
     def _report(self, alert: dict[str, Any], ends_in_s: float) -> None:
         self.post(alert["labels"], ends_in_s=ends_in_s, began_s=self.now_s - BEGIN_S - alert["from"] / 1000)

@@ -687,3 +687,14 @@ def test_a_page_that_its_service_would_refuse_at_first_is_a_warning(
     config = f"route: {{receiver: a}}\nreceivers: [{{name: a, {integration}}}]"
     status, out = run(WARNING, "notified: [{receiver: a}]", config=config)
     assert (status, "refused at first" in out, f"{key} is not valid" in out) == (0, True, True), out
+
+
+def test_the_repeated_resolution_of_a_blip_reaches_the_group_that_a_later_alert_begins(run: Run) -> None:
+    alerts = [
+        "alerts:",
+        "- {labels: {alertname: HostDown, severity: page, instance: blip}, to: 10s}",
+        "- {labels: {alertname: HostDown, severity: page, instance: db1}, from: 200s}",
+        "duration: 10m",
+    ]
+    expected = "notified: [{receiver: pager, status: resolved, matchers: [instance=blip], count: 1}]"
+    assert run(*alerts, expected) == PASSED

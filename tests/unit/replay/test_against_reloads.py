@@ -9,6 +9,7 @@ import copy
 import json
 import os
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from random import Random
@@ -23,7 +24,7 @@ from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.replay.compare import compare
 from amfast.replay.node import Node, longest_wait_ns
-from amfast.replay.past import Past
+from amfast.replay.past import Past, with_repeats
 from amfast.replay.sources import of_node
 from amfast.sim.contract.loop import START_NS
 from tests.support.nodes import Nodes
@@ -126,7 +127,7 @@ def config_of(its: Files) -> Config:
 
 
 def story(draw: Random, nodes: Nodes) -> Iterator[tuple[int, Callable[[], object]]]:
-    """Alerts fire, end and fire again, and people silence and acknowledge them at any node."""
+    """Alerts fire, end and fire again as from Prometheus, and people silence and acknowledge them at any node."""
     seconds = draw.sample(range(2, 50, 2), 24)
 
     def times(count: int, last_minute: int = 13) -> list[int]:
@@ -139,8 +140,12 @@ def story(draw: Random, nodes: Nodes) -> Iterator[tuple[int, Callable[[], object
             "severity": draw.choice(("critical", "warning")),
             "instance": str(number),
         }
-        for step, at_s in enumerate(times(draw.choice((1, 1, 2, 2, 3)))):
-            yield at_s, partial(nodes.post, labels, ends_in_s=0 if step == 1 else 100_000)
+        changes_s = times(draw.choice((1, 1, 2, 2, 3)))
+        for at_s in changes_s[::2]:
+            yield at_s, partial(nodes.post, labels)
+        for ends_s in changes_s[1:2]:
+            for at_s in range(ends_s, min([ends_s + 900, *changes_s[2:]]), 60):
+                yield at_s, partial(nodes.post, labels, ends_in_s=ends_s - at_s, began_s=at_s - changes_s[0])
     for _ in range(draw.randrange(3)):
         (from_s,), (to_s,), matcher = times(1), times(1, 18), draw.choice(MATCHERS)
         node = draw.randrange(len(nodes.nodes))
@@ -160,10 +165,16 @@ def lived(
     first, extra = json.dumps(old["first"]), json.dumps(old["extra"])
     cluster = Nodes(first, draw.choice((1, 2, 3)), " ".join(RECEIVERS), extra, peer_timeout_s=PEER_TIMEOUT_S)
     with cluster.with_histories(folder) as nodes:
-        for at_s, step in sorted(story(draw, nodes), key=lambda one: one[0]):
-            nodes.until(at_s)
-            step()
-        nodes.until(RELOAD_S - 1)
+        steps = sorted(story(draw, nodes), key=lambda one: one[0])
+
+        def play(since_s: float, until_s: float) -> None:
+            for at_s, step in steps:
+                if since_s <= at_s < until_s:
+                    nodes.until(at_s)
+                    step()
+            nodes.until(until_s)
+
+        play(0, RELOAD_S - 1)
         asked = draw.randrange(len(nodes.nodes))
         entries = nodes.get("history?limit=1000&alerts=100&event=fired&event=ended&event=silence", asked)
         alerts, silences = nodes.get("alerts", asked), nodes.get("silences", asked)
@@ -172,7 +183,7 @@ def lived(
         if new is not None:
             nodes.config, nodes.extra = json.dumps(new["first"]), json.dumps(new["extra"])
             nodes.reload()
-        nodes.until(end_s)
+        play(RELOAD_S, end_s)
     past = of_node(entries["entries"], alerts, silences, START_NS, START_NS + RELOAD_S * NS)
     return past, [
         Notified(one.receiver, one.group, sorted(one.firing), sorted(one.resolved), one.time_us / 1e6)
@@ -186,7 +197,7 @@ def fingerprints(alerts: list[Labels]) -> list[str]:
 
 def replayed(old: Config, new: Config, past: Past, end_s: float) -> list[Notified]:
     with Node(old, past.begin_ns) as node:
-        node.play(past)
+        node.play(replace(past, changes=with_repeats(past.changes)))
         node.run_until(past.end_ns)
         node.reload(new)
         node.run_until(START_NS + round(end_s * NS))
