@@ -453,6 +453,7 @@ class App:
         """The stages that every flush passes under a configuration."""
         mutes, clock, recording = self._queries.mutes, self._flush_clock, self._recording
         marks = partial(mutes.inhibition_marks, inhibitor)
+        in_force = self._mutes_in_force.note(config, clock.now_ns())
         return build_stages(
             Muters(
                 RecordingInhibitor(
@@ -462,6 +463,7 @@ class App:
                     recording,
                     self._muted_by[0],
                     may_block=self._environment.may_block,
+                    rules_since_ns=in_force.inhibitions_ns,
                 ),
                 RecordingSilences(
                     self._silences,
@@ -472,7 +474,7 @@ class App:
                     may_block=self._environment.may_block,
                 ),
                 NamedIntervals(config.intervals),
-                *self._mutes_in_force.note(config, clock.now_ns()),
+                *in_force,
             )
         )
 

@@ -294,7 +294,7 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         by = mention.entry["by"]
         # Earlier versions have not recorded when a mute began.
         began_ns = max(mention.at_ns, _ns(by["startsAt"])) if "startsAt" in by else mention.at_ns
-        # An inhibition has the start of its source, which may be older than the rule.
+        # Earlier versions give an inhibition the start of its source, which may be older than the rule.
         has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
         ends_ns = _ns(by["endsAt"]) if "endsAt" in by else mention.inhibition.ends_ns

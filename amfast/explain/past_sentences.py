@@ -203,7 +203,7 @@ def _expired(about: Explanation) -> str:
             continue
         period = period_of(gap)
         return f"It expired, so the problem may go on, or its resolution was missed: there is no record {period}."
-    return _EXPIRED
+    return f"{_EXPIRED} The history would not show a later one." if about.state == "absent" else _EXPIRED
 
 
 def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str]:

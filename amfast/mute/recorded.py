@@ -105,10 +105,15 @@ class RecordingInhibitor:
         last: LastMutes | None = None,
         *,
         may_block: bool = False,
+        rules_since_ns: int = 0,
     ) -> None:
-        """With ``may_block`` a search holds the event loop to its end, which suits virtual time."""
+        """With ``may_block`` a search holds the event loop to its end, which suits virtual time.
+
+        ``rules_since_ns`` is explained in :mod:`amfast.mute.in_force`.
+        """
         self._searches = _Searches(clock, may_block=may_block)
         self._inhibitor = inhibitor
+        self._rules_since_ns = rules_since_ns
         self._marks = marks
         self._clock = clock
         self._recording = recording
@@ -172,16 +177,20 @@ class RecordingInhibitor:
             labels,
             label_fingerprint(labels),
             source.fingerprint,
-            0 if keep is None else self._inhibited_since_ns(key, alerts.now_ns),
+            0
+            if keep is None
+            else self._inhibited_since_ns(key, alerts.starts_ns(position, 1)[0], alerts.now_ns),
         )
         if record is not None:
             record(event)
         if keep is not None:
             keep(event)
 
-    def _inhibited_since_ns(self, key: int, now_ns: int) -> int:
+    def _inhibited_since_ns(self, key: int, starts_ns: int, now_ns: int) -> int:
         spans = self._inhibitor.spans(key, now_ns)
-        return min((span.since_ns for span in spans if span.until_ns > now_ns), default=now_ns)
+        since_ns = min((span.since_ns for span in spans if span.until_ns > now_ns), default=now_ns)
+        # If the former rules had inhibited an alert that fired then, a flush would have recorded that.
+        return max(since_ns, self._rules_since_ns) if starts_ns < self._rules_since_ns else since_ns
 
 
 class RecordingSilences:

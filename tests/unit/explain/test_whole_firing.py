@@ -174,3 +174,26 @@ def test_the_page_of_an_alert_whose_start_lay_ahead_is_not_put_to_an_earlier_fir
         nodes.post(PAGE, began_s=-300, ends_in_s=300)  # That is how a report with only an end is taken.
         nodes.pass_s(200)
     assert "pager/webhook[0] was notified at 08:01:00Z; this repeats" in text(nodes)
+
+
+def test_an_inhibition_begins_with_the_reload_that_has_added_its_rule(tmp_path: Path) -> None:
+    without_rule = CONFIG.replace("alertname=RackDown", "alertname=Other")
+    with Nodes(without_rule, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        nodes.post(PAGE, {"alertname": "RackDown"})
+        nodes.pass_s(1800)
+        nodes.config = CONFIG
+        nodes.reload()
+        nodes.pass_s(900)
+        nodes.post(PAGE, began_s=2700, ends_in_s=0)
+        nodes.pass_s(3000)
+        assert "inhibited by RackDown from 08:30:30Z" in text(nodes)
+
+
+def test_a_late_resolution_is_not_denied_once_the_node_has_dropped_the_alert(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(420)
+    nodes.post(PAGE, began_s=420, ends_in_s=-200)
+    assert "Its sender has resolved it since." in text(nodes)
+    nodes.pass_s(4000)
+    assert "so the problem may go on. The history would not show a later one." in text(nodes)
