@@ -14,7 +14,8 @@ import pytest
 from tests.fuzz.seeds import seeds
 from tests.fuzz.targets import TARGETS
 
-RUNS = 20_000
+RUNS = dict.fromkeys(TARGETS, 20_000) | {"alerts": 4_000, "shared": 10_000}
+"""One input of these two targets takes as long as several of the others."""
 SEEDED_AND_QUICK = "-seed=1", "-entropic_scale_per_exec_time=1"
 
 
@@ -44,9 +45,9 @@ def test_a_short_run_of_the_fuzzer_finds_nothing(target: str, build: Path) -> No
     artifacts = build / target
     artifacts.mkdir()
     # If it looked for new inputs every second, it would run the known ones again, perhaps after the last run.
-    options = f"-runs={RUNS}", "-reload=0", *SEEDED_AND_QUICK, f"-artifact_prefix={artifacts}/"
+    options = f"-runs={RUNS[target]}", "-reload=0", *SEEDED_AND_QUICK, f"-artifact_prefix={artifacts}/"
     output = _run("tests/fuzz/build", "--built", str(build), target, *options)
-    assert f"Done {RUNS} runs" in output
+    assert f"Done {RUNS[target]} runs" in output
     assert list(artifacts.iterdir()) == []
 
 
