@@ -47,7 +47,7 @@ def alert(name: str, severity: str, minutes: int = 5, **labels: str) -> dict[str
 def nodes(installation: Installation) -> Installation:
     installation.post_alerts(
         [
-            *(alert("HostDown", "critical", team="db", instance=f"db{number}") for number in (1, 2)),
+            *(alert("HostDown", "critical", 0, team="db", instance=f"db{number}") for number in (1, 2)),
             *(alert("Crashing", "warning", 200 - n, team="shop", pod=f"cart-{n}") for n in range(130)),
             *(alert(f"Many{n:02}", "info", n, team="many") for n in range(70)),
             alert("Watchdog", "none"),
@@ -101,6 +101,7 @@ def test_a_large_group_names_six_pods_and_each_row_draws_its_last_day(
     expect(row.locator(".hours .known")).to_have_attribute(
         "x", "69"
     )  # Earlier hours are not known to be quiet.
+    expect(laptop.locator(".row", has_text="HostDown").locator(".hours title")).to_contain_text("2 alerts")
 
 
 def test_critical_is_the_loudest_colour_in_both_themes_and_the_zone_is_no_tab(

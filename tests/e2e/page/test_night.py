@@ -180,6 +180,7 @@ def test_a_link_follows_its_alerts_to_other_routes(nodes: Installation, visitor:
         expect(page.locator(".moved")).to_contain_text("still fire")
         expect(page.locator(".about .facts")).to_contain_text("receiver others")
     nodes.post_alerts([alert("moved", host="b")])
+    page.goto("about:blank")
     page.goto(nodes.url + LINK.format("moved"))
     expect(page.get_by_role("heading", name="Still firing")).to_be_visible()
     expect(page.locator(".row")).to_have_count(2)
