@@ -117,7 +117,7 @@ def test_each_retest_takes_the_next_address_that_has_failed():
         assert warnings(nodes) == [UNDELIVERED % "other"]
         assert "refused" in retest(nodes, "page")[1]["integrations"][0]["error"]
         assert (failing(nodes), warnings(nodes)) == ([], [UNDELIVERED % "other"])
-        nodes.pass_s(3 * 86_400)
+        nodes.freeze_s(3 * 86_400)
         assert warnings(nodes) == []
 
 
