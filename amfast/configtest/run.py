@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple
 from amfast.config.types import Config, IntegrationConfig, Route
 from amfast.configtest import file, pace
 from amfast.configtest.messages import Messages
-from amfast.configtest.verdict import SLACK_NS, Problem, Sent, after, held_back, problems
+from amfast.configtest.verdict import SLACK_NS, Problem, Sent, after, held_back, next_counted_ns, problems
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
@@ -78,11 +78,30 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
             if any(held_back(test, whom, refused, result.sent, end_ns)):
                 text = f"passes only if the service of {whom} takes more than its pace of {pace.in_words([rate])}"
                 result.warnings[f"{test.name!r} {text}, which a node keeps after a refusal"] = None
+    if not result.problems:
+        result.warnings |= dict.fromkeys(_counts_cut_short(test, config, messages, end_ns))
     if not result.problems and _ends_before_any_wait(test, config):
         result.warnings[
             f"{test.name!r} ends before the group_wait or min_age of its alerts, so nobody can be notified"
         ] = None
     return result
+
+
+def _counts_cut_short(test: file.Test, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
+    """Warn of each ``count`` that holds only because the test ends by default before a repeat is due."""
+    open_ended = [one for one in test.notified or () if one.count is not None and one.by_ns is None]
+    if test.duration_ns or not open_ended:
+        return
+    repeat_ns = max(route.options.repeat_interval_ns for route in build_routes(config.route).walk())
+    acknowledged_ns = max((wish.at_most_ns for wish in test.acknowledgements), default=0)
+    later_ns = end_ns + min(repeat_ns + acknowledged_ns + longest_wait_ns(config), file.DURATION_MAX_NS)
+    sent = _played(test, config, messages, later_ns).result.sent
+    for expectation in open_ended:
+        if (next_ns := next_counted_ns(expectation, sent, end_ns)) is not None:
+            yield (
+                f"the count in line {expectation.line} holds only until {test.name!r} ends at {after(end_ns)}, "
+                f"as a further notification would come at {after(next_ns)}: give by, or a duration"
+            )
 
 
 def _ends_before_any_wait(test: file.Test, config: Config) -> bool:

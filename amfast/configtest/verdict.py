@@ -68,6 +68,12 @@ def held_back(
                 yield from _unmet(own, expected, sent, end_ns)
 
 
+def next_counted_ns(wanted: Expectation, sent: Sequence[Sent], end_ns: int) -> int | None:
+    """The time of the first notification after the end of a test that an expectation would have counted."""
+    later = (one for one in sent if one.at_ns > end_ns + SLACK_NS)
+    return next((one.at_ns for one in later if _fits(wanted, one) and _has_texts(wanted, one)), None)
+
+
 def after(at_ns: int) -> str:
     """A time within a test, as the file would have it."""
     return format_duration(at_ns // NS * NS if at_ns % NS <= SLACK_NS else at_ns // 10**6 * 10**6)

@@ -505,7 +505,10 @@ def test_the_pace_of_a_receiver_is_kept_and_can_be_turned_off(run: Run) -> None:
 
 def test_a_test_without_a_duration_lasts_until_a_pace_has_let_all_through(run: Run) -> None:
     files = {"config": receiver_with(TEAMS), "extra": "receivers: {team: {pace: 1/10m}}"}
-    assert run(storm(4), "notified: [{receiver: team, count: 4}]", **files) == PASSED
+    status, out = run(storm(4), "notified: [{receiver: team, count: 4}]", **files)
+    verdict, warning = out.splitlines(keepends=True)
+    assert (status, verdict) == PASSED
+    assert "holds only until 'it' ends at 35m1s" in warning
 
 
 @pytest.mark.parametrize(("second", "status"), [("${ONE}", 1), ("${OTHER}", 0)])
@@ -698,3 +701,21 @@ def test_the_repeated_resolution_of_a_blip_reaches_the_group_that_a_later_alert_
     ]
     expected = "notified: [{receiver: pager, status: resolved, matchers: [instance=blip], count: 1}]"
     assert run(*alerts, expected) == PASSED
+
+
+@pytest.mark.parametrize(
+    ("lines", "next_at"),
+    [
+        (["notified: [{receiver: pager, count: 1}]"], "4h"),
+        (["notified: [{receiver: pager, by: 1m}, {receiver: pager, after: 6m, count: 0}]"], "4h"),
+        (["notified: [{receiver: pager, by: 1h, count: 1}]"], None),
+        (["duration: 1h", "notified: [{receiver: pager, count: 1}]"], None),
+        (["notified: [{receiver: pager}, {receiver: chat, count: 0}]"], None),
+    ],
+)
+def test_a_count_that_holds_only_as_the_test_ends_by_default_gets_a_warning(
+    run: Run, lines: list[str], next_at: str | None
+) -> None:
+    status, out = run(PAGE, *lines, config=CONFIG.replace("receiver: lead", "receiver: pager"))
+    assert status == 0, out
+    assert (f"a further notification would come at {next_at}" in out) if next_at else (status, out) == PASSED
