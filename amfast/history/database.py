@@ -186,6 +186,10 @@ class Database:
                 self._give_back()
             return self._too_large
 
+    def take_revived(self) -> set[int]:
+        """See :meth:`LastProcess.take_revived`."""
+        return set() if self._last_process is None else self._last_process.take_revived()
+
     def _add_batch(self, batch: Batch, mutes: dict[int, set[str]]) -> None:
         for item in batch:
             if isinstance(item, list):

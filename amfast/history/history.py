@@ -377,6 +377,8 @@ class History:
     def _note_written(self, written: Written, progress: Progress, finder: Finder) -> None:
         self._lost += written.too_large
         self._size = written.size
+        if written.revived:
+            finder.watch_revived(written.revived)
         if written.was_removed:
             self._begin_anew(finder)
             self._keep_gap("it was removed, as the disk was full", (0, progress.since_ns))

@@ -28,6 +28,7 @@ class LastProcess:
         self._starts_ns, self._over = last_firings(reader)
         self._revived_ends_ns: dict[int, int] = {}
         """The recorded ends of the alerts that were restored as firing."""
+        self._revived: set[int] = set()
         self._until_ns = now_ns + _COMPARED_NS
 
     def without_repeated(self, found: Changes) -> Changes:
@@ -46,6 +47,11 @@ class LastProcess:
         hashes, ends, reports = (number_bytes(end[column] for end in new_ends) for column in range(3))
         return found._replace(ended=hashes, ended_at=ends, reported_at=reports)
 
+    def take_revived(self) -> set[int]:
+        """The alerts that were found since the last call to be restored as firing, although they have ended."""
+        revived, self._revived = self._revived, set()
+        return revived
+
     def forget_if_old(self, now_ns: int) -> None:
         """Free the memory once nothing more can be repeated."""
         if now_ns > self._until_ns:
@@ -55,7 +61,9 @@ class LastProcess:
         """The file of alerts may have a firing from before the last one that was recorded."""
         if (over := self._over.get(alert)) is not None and start_ns <= over[0]:
             self._revived_ends_ns[alert] = over[1]
+            self._revived.add(alert)
             return False
+        self._revived_ends_ns.pop(alert, None)
         recorded_ns = self._starts_ns.pop(alert, None)
         return recorded_ns is None or (start_ns > recorded_ns if is_restored else start_ns != recorded_ns)
 

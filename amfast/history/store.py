@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import tempfile
 import threading
+from collections.abc import Collection
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -36,6 +37,8 @@ class Written(NamedTuple):
     """This says what was saved of the file that was set aside."""
     unwritten_since_ns: int = 0
     """If the process before this one has not written its stop, this is how far it came."""
+    revived: Collection[int] = ()
+    """The hashes of alerts that were restored as firing, and whose end the last process has recorded."""
 
 
 class DamageError(OSError):
@@ -85,7 +88,9 @@ class Store:
         was_removed, self._was_removed = self._was_removed or self._files.removal_mark.exists(), False
         if was_removed:
             self._files.removal_mark.unlink(missing_ok=True)
-        return Written(database.size, "", was_removed, too_large, None, unwritten_since_ns)
+        return Written(
+            database.size, "", was_removed, too_large, None, unwritten_since_ns, database.take_revived()
+        )
 
     def _begin_anew(
         self, why: Unusable, batch: Batch, keep_from_ns: int, progress: Progress | None

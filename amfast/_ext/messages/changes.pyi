@@ -1,4 +1,4 @@
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from typing import Any, final
 
 from amfast._ext.alerts.grouping import Places
@@ -33,6 +33,12 @@ class Changes:
 
         Each is named by the hash of its alert in hexadecimal. Beyond ``size`` bytes, ``"others":null`` ends the list.
         Alerts of a first scan always count as changed, as the history may have them from an earlier process.
+        """
+
+    def watch_revived(self, hashes: Container[int]) -> None:
+        """Watch alerts that were restored as firing after their end was recorded.
+
+        The first report that such an alert fires counts as a new start, with the time of that report.
         """
 
     def begin_anew(self) -> None:

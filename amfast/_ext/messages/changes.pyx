@@ -18,7 +18,7 @@ from amfast._ext.messages.message cimport Seen, Text, hash_of, put_text, reserve
 from amfast._ext.alerts.pieces cimport put, put_hex, put_pairs
 from amfast._ext.alerts.pool cimport WORD_BYTES, Pair, Pool
 from amfast._ext.containers.slots cimport NOTHING
-from amfast._ext.alerts.table cimport NOTED, Form, Row, Table, notes_of
+from amfast._ext.alerts.table cimport NOTED, RESTORED, Form, Row, Table, notes_of
 
 cdef enum:
     ENDED_MAX = 2000  # alerts in one entry, whose row has to fit into the smallest history
@@ -46,11 +46,13 @@ cdef class Changes:
     cdef Instant next_end  # the first of those that fired then; unset if none ends
     cdef uint64_t turns, seen_turns  # of the table: when this look began, and the last whole one
     cdef bint has_seen
+    cdef dict revived  # by row, the fingerprints of the alerts of watch_revived that nobody has reported yet
 
     def __init__(self, Places places not None):
         self.places = places
         self.table = places.table
         self.table.short_firings = {}
+        self.revived = {}
         self.first_look = Instant(ZERO_S, 0, 0)
 
     def __dealloc__(self):
@@ -70,6 +72,7 @@ cdef class Changes:
         return (
             not self.has_seen
             or self.at != 0
+            or len(self.revived) != 0
             or self.seen_turns != self.table.turns
             or is_before(&now, &self.looked)
             or not (is_unset(&self.next_end) or is_before(&now, &self.next_end))
@@ -92,6 +95,7 @@ cdef class Changes:
             if is_unset(&self.first_look):
                 self.first_look = now
             self.next_end = Instant(ZERO_S, 0, 0)
+            self._write_relapses(&now, &first, identify)
         while table.short_firings and self.details.size < size and ended < ENDED_MAX:
             id, (_, arrived_ns) = table.short_firings.popitem()
             row = &table.rows[id]
@@ -99,8 +103,8 @@ cdef class Changes:
                 ended += 1
                 if arrived_ns < near_ns(&first):
                     first = instant_of(arrived_ns, 0)
-                self._write(id, True, identify)
-                self._write(id, False, identify)
+                self._write_start(id, &row.starts, identify)
+                self._write_end(id)
         while self.at < table.rows_size and self.details.size < size and ended < ENDED_MAX:
             id = self.at
             self.at += 1
@@ -118,7 +122,10 @@ cdef class Changes:
             changed = &row.updated if fires or is_before(&row.ends, &row.updated) else &row.ends
             if is_before(changed, &first):
                 first = changed[0]
-            self._write(id, fires, identify)
+            if fires:
+                self._write_start(id, &row.starts, identify)
+            else:
+                self._write_end(id)
         is_done = self.at >= table.rows_size
         if is_done:
             self.at = 0
@@ -137,6 +144,31 @@ cdef class Changes:
             self._free_texts()
         return found
 
+    def watch_revived(self, hashes):
+        cdef uint32_t id
+        cdef Row* row
+        for id in range(self.table.rows_size):
+            row = &self.table.rows[id]
+            if row.labels != NULL and <int64_t>hash_of(self.table.pool, row.labels, row.labels_size) in hashes:
+                self.revived[id] = row.fingerprint
+
+    cdef int _write_relapses(self, Instant* now, Instant* first, identify) except -1:
+        cdef Table table = self.table
+        cdef uint32_t id
+        cdef Row* row
+        for id, fingerprint in list(self.revived.items()):
+            if id >= table.rows_size or not table.states[id] & NOTED or table.rows[id].fingerprint != fingerprint:
+                del self.revived[id]
+            elif not table.states[id] & RESTORED:
+                del self.revived[id]
+                row = &table.rows[id]
+                if row.labels != NULL and (is_unset(&row.ends) or is_before(now, &row.ends)):
+                    if is_before(&row.updated, first):
+                        first[0] = row.updated
+                    # The table has merged the report with the old firing, whose start it keeps.
+                    self._write_start(id, &row.updated, identify)
+        return 0
+
     def begin_anew(self):
         cdef uint32_t id
         for id in range(self.table.rows_size):
@@ -144,24 +176,24 @@ cdef class Changes:
         self.at = 0
         self.has_seen = False
 
-    cdef int _write(self, uint32_t id, bint fires, identify) except -1:
+    cdef int _write_start(self, uint32_t id, Instant* starts, identify) except -1:
         cdef Row* row = &self.table.rows[id]
-        cdef int64_t hash = <int64_t>hash_of(self.table.pool, row.labels, row.labels_size)
-        if fires:
-            self._note_digest(id)
-            self._write_alert(id)
-            if row.place == NOTHING:
-                write_text(&self.details, "}", 1)
-            else:
-                self._write_routes(row.place, identify)
-                self._write_groups(row.place)
-            write_text(&self.details, "\n", 1)
-            write_number(&self.began, hash)
-            write_number(&self.since, near_ns(&row.starts))
+        write_number(&self.began, <int64_t>hash_of(self.table.pool, row.labels, row.labels_size))
+        write_number(&self.since, near_ns(starts))
+        self._note_digest(id)
+        self._write_alert(id)
+        if row.place == NOTHING:
+            write_text(&self.details, "}", 1)
         else:
-            write_number(&self.ended, hash)
-            write_number(&self.ended_at, near_ns(&row.ends))
-            write_number(&self.reported_at, near_ns(&row.updated))
+            self._write_routes(row.place, identify)
+            self._write_groups(row.place)
+        return write_text(&self.details, "\n", 1)
+
+    cdef int _write_end(self, uint32_t id) except -1:
+        cdef Row* row = &self.table.rows[id]
+        write_number(&self.ended, <int64_t>hash_of(self.table.pool, row.labels, row.labels_size))
+        write_number(&self.ended_at, near_ns(&row.ends))
+        write_number(&self.reported_at, near_ns(&row.updated))
         return 0
 
     cdef int _write_routes(self, uint32_t place, identify) except -1:

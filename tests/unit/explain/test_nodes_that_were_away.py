@@ -232,3 +232,23 @@ def test_a_replaced_node_names_the_earlier_escalation_of_its_peer(tmp_path: Path
         assert "earlier" not in str(nodes.get("explain?filter=instance=a", 1)["alerts"][0]["sentences"])
         nodes.until(11 * 60 + 20)
         assert [len(one.firing) for one in nodes.notified if one.receiver == "lead"] == [1, 2]
+
+
+@pytest.mark.parametrize("is_resolved", [True, False], ids=["resolved", "expired"])
+def test_a_relapse_is_a_firing_of_its_own_after_a_kill_has_brought_back_the_old_one(
+    nodes: Nodes, is_resolved: bool
+) -> None:
+    nodes.post(PAGE, ends_in_s=600)
+    nodes.until(470)
+    nodes.post(PAGE, ends_in_s=0, began_s=440)
+    nodes.pass_s(8)
+    nodes.crash(0)
+    nodes.start(0)
+    nodes.pass_s(50)
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(200)
+    if is_resolved:
+        nodes.post(PAGE, began_s=200, ends_in_s=0)
+    nodes.pass_s(3000)
+    assert changes(nodes) == ["ended", "fired", "ended", "fired"]
+    assert "It last fired from 08:08:49Z" in text(nodes)
