@@ -26,7 +26,7 @@ from amfast.explain.explanation_json import as_json
 from amfast.explain.fallback import failure_of, fallback_of
 from amfast.explain.forecast import Forecast, due_us
 from amfast.explain.inhibition_times import AskHistory
-from amfast.explain.intervals import muting_intervals
+from amfast.explain.intervals import muting_intervals, unmuted_ns
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
 from amfast.explain.past import add_unrecorded_silences, may_have_fired_ns
@@ -374,6 +374,11 @@ class _Explainer:
         muting = muting_intervals(route, self._intervals, starts_ns)
         return tuple(interval.name for interval in muting if ends_ns <= (interval.until_ns or NEVER_NS))
 
+    def _unmuted_ns(self, route: Route, about: _About) -> int | None:
+        if about.firing_ns is None:
+            return None
+        return unmuted_ns(route, self._intervals, _last_arrival_ns(about), about.firing_ns[1])
+
     async def _would_notify_ns(
         self, about: _About, route: Route, pager: PagerTimers, pipeline: FlushPipeline
     ) -> int | None:
@@ -441,6 +446,7 @@ class _Explainer:
             due_at_ns=None if group is None else self._wall_ns(due_us(group, self._parts.nflog)),
             intervals=tuple(muting_intervals(route, self._intervals, self._at_ns or about.now_ns)),
             muted_then=self._muted_then(route, about.firing_ns),
+            unmuted_ns=self._unmuted_ns(route, about),
             would_notify_ns=await self._would_notify_ns(
                 about, route, dispatcher.pager_of(route, routes, self._at_ns), pipeline
             ),

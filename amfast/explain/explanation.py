@@ -210,6 +210,8 @@ class Group:
     """The ``min_age`` of the receiver; 0 if it has none."""
     muted_then: tuple[str, ...] = ()
     """The time intervals that mute the route for all the time that an alert fired that is over."""
+    unmuted_ns: int | None = None
+    """When the intervals that muted an alert from its arrival have let it go, if that was before its end."""
     would_notify_ns: int | None = None
     """The first notification of an alert that begins at another time; None if none was found."""
     foreseen_until_ns: int | None = None

@@ -17,3 +17,11 @@ def muting_intervals(route: Route, intervals: NamedIntervals, now_ns: int) -> It
         yield from (Interval(name, is_active=True, until_ns=until_ns) for name in active)
     for name in intervals.holding(route.mute_time_intervals, now_ns):
         yield Interval(name, is_active=False, until_ns=intervals.next_change_ns((name,), now_ns))
+
+
+def unmuted_ns(route: Route, intervals: NamedIntervals, muted_ns: int, until_ns: int) -> int | None:
+    """When the intervals that mute a route at one time have let it go; None unless that was before another time."""
+    at_ns = muted_ns
+    while at_ns < until_ns and (muting := list(muting_intervals(route, intervals, at_ns))):
+        at_ns = min(interval.until_ns or until_ns for interval in muting)
+    return at_ns if muted_ns < at_ns < until_ns else None

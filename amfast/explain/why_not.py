@@ -165,7 +165,11 @@ def _beside_mutes(past: Past, group: Group) -> str:
     if not (routes and past.mutes and any(_time_beside(past, past.mutes.values()))):
         return ""
     route = next((route for route in routes if route.group_id == group.id), routes[0])
-    before_ns, after_ns = _time_beside(past, past.mutes.values())
+    return _of_unmuted_time(past, route, *_time_beside(past, past.mutes.values()))
+
+
+def _of_unmuted_time(past: Past, route: PastRoute, before_ns: int, after_ns: int) -> str:
+    """Why nothing was sent in the times before and after a mute; empty if they were long enough."""
     if before_ns + after_ns < route.min_age_ns and not _has_escalated(past, route):
         why = f"the rest of its time was less than the min_age of {format_duration(route.min_age_ns)}"
     elif max(before_ns - route.group_wait_ns, after_ns) > route.group_interval_ns + route.min_age_ns:
@@ -203,8 +207,12 @@ def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_hav
         too_young = (
             _too_short(about, past, routes[0], may_have_been_muted=True) if routes[0].min_age_ns else ""
         )
-        reasons = _unless_reloaded(past, too_young), muted_by(past.muted_groups[routes[0].group_id])
-        return ", and ".join(filter(None, reasons))
+        muted = muted_by(past.muted_groups[routes[0].group_id])
+        if group.unmuted_ns and len(routes) == 1 and about.firing_ns and not about.was_reloaded:
+            after_ns = about.firing_ns[1] - group.unmuted_ns
+            rest = "" if too_young or past.mutes else _of_unmuted_time(past, routes[0], 0, after_ns)
+            muted = ", and ".join(filter(None, (f"{muted} until {moment(group.unmuted_ns)}", rest)))
+        return ", and ".join(filter(None, (_unless_reloaded(past, too_young), muted)))
     if group.muted_then and not about.was_reloaded:
         return muted_by(group.muted_then)  # It has ended before any flush could record that.
     route = next((route for route in unmuted if route.group_id == group.id), unmuted[0])

@@ -84,7 +84,10 @@ def test_a_time_interval_does_not_hide_that_an_escalation_was_never_due(tmp_path
         nodes.pass_s(780)
         fire(nodes, SLOW | {"instance": "a"}, 600)
         nodes.pass_s(4000)
-        assert "less than the min_age of 15m, and the time interval morning muted its route." in text(nodes)
+        assert (
+            "less than the min_age of 15m, and the time interval morning muted its route until 08:15:00Z."
+            in text(nodes)
+        )
 
 
 def test_a_forecast_that_stops_says_how_far_it_has_looked(nodes: Nodes) -> None:

@@ -197,3 +197,23 @@ def test_a_late_resolution_is_not_denied_once_the_node_has_dropped_the_alert(nod
     assert "Its sender has resolved it since." in text(nodes)
     nodes.pass_s(4000)
     assert "so the problem may go on. The history would not show a later one." in text(nodes)
+
+
+@pytest.mark.parametrize(
+    ("extra", "lasts_s", "rest"),
+    [
+        ("", 1700, "fell between the flushes of its group, which come every 30m"),
+        ("receivers: {pager: {min_age: 15m}}", 1500, "was less than the min_age of 15m"),
+    ],
+)
+def test_a_time_interval_that_has_ended_while_the_alert_fired_is_not_the_whole_reason(
+    tmp_path: Path, extra: str, lasts_s: int, rest: str
+) -> None:
+    config = CONFIG.replace("group_interval: 5m", "group_interval: 30m")
+    alert = {"alertname": "HostDown", "instance": "a", "team": "day"}
+    with Nodes(config, 1, "chat pager lead", extra).with_histories(tmp_path) as nodes:
+        nodes.post(alert)
+        nodes.pass_s(lasts_s)
+        nodes.post(alert, began_s=lasts_s, ends_in_s=0)
+        nodes.pass_s(4000)
+        assert f"morning muted its route until 08:15:00Z, and the rest of its time {rest}." in text(nodes)
