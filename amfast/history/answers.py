@@ -12,13 +12,14 @@ from functools import partial
 from typing import Any, Final, NamedTuple, TypeVar
 
 from amfast.history import lookups
+from amfast.history.counting import times_of_catching_up
 from amfast.history.descriptions import Describe
 from amfast.history.extent import Extent, coverage_of, extent_in
 from amfast.history.own_views import Trace, own_views
 from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
 from amfast.history.selection import WEIGHT_MAX, Selected
 from amfast.history.sent_annotations import SENT, as_sent
-from amfast.history.sightings import Sightings, Wanted, is_seen_by_many, wanted_for
+from amfast.history.sightings import Sightings, Wanted, is_seen_by_many, reach_ns, wanted_for
 from amfast.model.entry_kinds import CHANGES, NOTIFICATIONS, TRAITS
 from amfast.model.json_text import encode
 from amfast.model.members import NONSENSE, NOT_UNDERSTOOD, Unasked, coverage
@@ -164,8 +165,14 @@ class _Page:
 
     def _seen_first(self, lines: list[_Line]) -> Asking[list[_Line]]:
         """Leave out what another node has recorded before."""
-        wanted = wanted_for([entry for _, entry in lines if is_seen_by_many(entry.kind, entry.members)])
-        if len(self._nodes) == 1 or not wanted.alerts:
+        shared = [line for line in lines if is_seen_by_many(line.entry.kind, line.entry.members)]
+        if len(self._nodes) == 1 or not shared:
+            return lines
+        extents = yield from self.extents()
+        catching_up = {node: times_of_catching_up(node, extents) for node in self._nodes}
+        reaches_ns = {id(entry): reach_ns(entry, catching_up[node]) for node, entry in shared}
+        wanted = wanted_for((entry, reaches_ns[id(entry)]) for _, entry in shared)
+        if not wanted.alerts:
             return lines
         sightings = Sightings()
         for node, found in (
@@ -174,7 +181,12 @@ class _Page:
             sightings.add(node, found)
         yield from self._overrule(sightings, lines, wanted)
         left = (
-            (node, sightings.first_seen(node, entry) if is_seen_by_many(entry.kind, entry.members) else entry)
+            (
+                node,
+                sightings.first_seen(node, entry, reaches_ns[id(entry)])
+                if id(entry) in reaches_ns
+                else entry,
+            )
             for node, entry in lines
         )
         return [_Line(node, entry) for node, entry in left if entry is not None]

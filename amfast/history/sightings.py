@@ -17,11 +17,15 @@ from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import members_of
 from amfast.history.selection import Selected
-from amfast.model.entry_kinds import BY_ALERT, CHANGES, TRAITS
+from amfast.model.entry_kinds import BY_ALERT, CHANGES, MUTES, TRAITS
+from amfast.model.span import Span
+from amfast.model.timestamp import NS
 
 SIGHTINGS_MAX: Final = 100_000
 """A node reports at most this many records for one page. Events beyond these may be shown twice."""
 _APART_NS: Final = {kind: traits.apart_ns for kind, traits in TRAITS.items() if traits.apart_ns}
+_INHERITED_NS: Final = 7 * 86_400 * NS
+"""A node that has just come finds mutes that the others found long ago. Their records are searched this far back."""
 _NO_ALERT: Final = 0
 """This hash stands in for the alerts of an entry that has none."""
 
@@ -79,18 +83,24 @@ def sighting_of(one: Selected) -> Sighting:
     return _sighting(one.kind, one.members, one.position.at_ns, one.alerts, one.states)
 
 
-def wanted_for(selected: Iterable[Selected]) -> Wanted:
-    """Return which records are needed to judge these entries."""
+def reach_ns(one: Selected, catching_up: Iterable[Span]) -> int:
+    """Return how much earlier than an entry another node may have recorded its event."""
+    has_just_come = any(span.since_ns <= one.position.at_ns < span.until_ns for span in catching_up)
+    return _INHERITED_NS if has_just_come and one.kind in MUTES else _APART_NS[one.kind]
+
+
+def wanted_for(selected: Iterable[tuple[Selected, int]]) -> Wanted:
+    """Return which records are needed to judge these entries, each with its :func:`reach_ns`."""
     topics, until_ns = set(), 0
     since: dict[int, int] = {}
-    for one in selected:
+    for one, back_ns in selected:
         topic, at_ns, alerts, onsets = sighting_of(one)
         topics.add(topic)
         # A record's partner may have a nearer one on its other side, which must be known whatever the page is.
-        reach_ns = 2 * _APART_NS[one.kind]
-        until_ns = max(until_ns, at_ns + reach_ns)
+        apart_ns = _APART_NS[one.kind]
+        until_ns = max(until_ns, at_ns + 2 * apart_ns)
         for alert, onset_ns in zip(alerts, onsets, strict=True):
-            since[alert] = min(since.get(alert, LAST_NS), min(onset_ns, at_ns) - reach_ns)
+            since[alert] = min(since.get(alert, LAST_NS), min(onset_ns, at_ns) - back_ns - apart_ns)
     return Wanted(sorted(topics), list(since), list(since.values()), until_ns)
 
 
@@ -159,7 +169,7 @@ class Sightings:
         if (place := bisect_left(records, record)) < len(records) and records[place] == record:
             del records[place]
 
-    def first_seen(self, node: str, one: Selected) -> Selected | None:
+    def first_seen(self, node: str, one: Selected, back_ns: int) -> Selected | None:
         """Return an entry of a node without what another node has recorded before, or None if nothing remains."""
         topic, at_ns, alerts, onsets = sighting_of(one)
         own = self._records[node].get(topic, {})
@@ -175,7 +185,7 @@ class Sightings:
                 if records := by_alert.get(alert):
                     partner = _nearest(records, record)
                     is_earlier = (partner[1], name) < (at_ns, node)
-                    is_near = abs(partner[0] - onset_ns) <= _APART_NS[one.kind]
+                    is_near = abs(partner[0] - onset_ns) <= back_ns
                     if is_earlier and is_near and _nearest(own.get(alert) or [record], partner) == record:
                         break
             else:

@@ -252,3 +252,17 @@ def test_a_relapse_is_a_firing_of_its_own_after_a_kill_has_brought_back_the_old_
     nodes.pass_s(3000)
     assert changes(nodes) == ["ended", "fired", "ended", "fired"]
     assert "It last fired from 08:08:49Z" in text(nodes)
+
+
+def test_a_new_node_does_not_list_again_what_has_been_muted_for_hours(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.silence("instance=a", for_s=20_000)
+        nodes.post(PAGE | {"alertname": "Disk"}, PAGE | {"instance": "b"}, {"alertname": "RackDown"})
+        nodes.pass_s(4000)
+        nodes.replace(1)
+        nodes.pass_s(700)
+        entries = nodes.get("history?event=silenced&event=inhibited")["entries"]
+        assert sorted((entry["event"], entry["total"]) for entry in entries) == [
+            ("inhibited", 1),
+            ("silenced", 1),
+        ]
