@@ -67,13 +67,23 @@ class _Timeline:
                 Change(max(at_ns, ends_ns), dict(key), starts_ns, ends_ns, is_resolution=not has_expired)
             )
 
-    def end_with(self, firing: Iterable[tuple[Mapping[str, str], int]], begin_ns: int, end_ns: int) -> None:
-        """Have just these alerts fire at the end. Each is given with its start."""
+    def end_with(
+        self,
+        firing: Iterable[tuple[Mapping[str, str], int]],
+        begin_ns: int,
+        end_ns: int,
+        *,
+        has_all_ends: bool,
+    ) -> None:
+        """Have these alerts fire at the end. Each is given with its start.
+
+        The others end, unless the timeline ``has_all_ends``: then they fire at a node that does not share its alerts.
+        """
         last_ns = {tuple(change.labels.items()): change.at_ns for change in self._changes}
         starts = {tuple(sorted(labels.items())): starts_ns for labels, starts_ns in firing}
         for key, starts_ns in starts.items():
             self.fires(min(max(starts_ns, last_ns.get(key, begin_ns)), end_ns), dict(key), starts_ns)
-        for key in [key for key in self._fires if key not in starts]:
+        for key in [key for key in self._fires if key not in starts and not has_all_ends]:
             self.ended(end_ns, dict(key), end_ns)
 
     def _time_out(self, key: _Labels, at_ns: int) -> None:
@@ -98,11 +108,17 @@ def _is_own(labels: Mapping[str, str]) -> bool:
 
 
 def of_node(
-    entries: Sequence[Any], alerts: Sequence[Any] | None, silences: Iterable[Any], begin_ns: int, end_ns: int
+    entries: Sequence[Any],
+    alerts: Sequence[Any] | None,
+    silences: Iterable[Any],
+    begin_ns: int,
+    end_ns: int,
+    *,
+    is_whole: bool = False,
 ) -> Past:
     """Read the API of a node: the history, the latest entry first, and its silences.
 
-    ``alerts`` are those that fire now, if they are known. They correct a history that has gaps.
+    ``alerts`` are those that fire now, if they are known. They correct a history unless it ``is_whole``.
     """
     timeline = _Timeline()
     for labels, starts_ns in _firing_before(entries):
@@ -111,7 +127,8 @@ def of_node(
     if alerts is None:
         _add_mentioned(timeline, entries, begin_ns)
     else:
-        timeline.end_with([(alert["labels"], _ns(alert["startsAt"])) for alert in alerts], begin_ns, end_ns)
+        firing = [(alert["labels"], _ns(alert["startsAt"])) for alert in alerts]
+        timeline.end_with(firing, begin_ns, end_ns, has_all_ends=is_whole)
     for silence in silences:
         specs = tuple(MatcherSpec(*_spec(one)) for one in silence["matchers"])
         _add_silence(timeline, silence, (specs,))
@@ -135,7 +152,8 @@ def _of_entries(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: C
     begin_ns, end_ns = _ns(snapshot["since"]), _ns(snapshot["at"])
     oldest_ns = _ns(entries[-1]["at"]) if entries else end_ns
     begin_ns = min(max(begin_ns, coverage.since_ns) if coverage else begin_ns, oldest_ns)
-    past = of_node(entries, snapshot["alerts"], snapshot["silences"], begin_ns, end_ns)
+    is_whole = coverage is not None and not (coverage.gaps or coverage.unasked or any(_unnamed(entries)))
+    past = of_node(entries, snapshot["alerts"], snapshot["silences"], begin_ns, end_ns, is_whole=is_whole)
     reloads_ns = (_ns(entry["at"]) for entry in entries if entry["event"] == "reloaded" and entry["changed"])
     return replace(past, reconfigured_ns=max(reloads_ns, default=0))
 

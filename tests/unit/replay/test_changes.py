@@ -714,3 +714,11 @@ def test_a_new_group_key_for_a_paged_alert_that_is_silenced_is_a_change(tool: Re
     entries = change(0, "Disk", instance="a"), silence('{alertname="Disk"}', 300, 90_000), until(600)
     status, out = tool(new, *entries, old=old)
     assert (status, "would give 1 muted alert another group key" in out) == (2, True), out
+
+
+def test_an_alert_that_only_another_node_has_is_paged_again_by_a_new_route(tool: Replay) -> None:
+    config = CONFIG.replace("hunter2'", "hunter2', send_resolved: false")
+    new = config.replace("routes: []", "routes: [{matchers: [alertname=Disk]}]")
+    of_asked_node = {"since": at(0), "at": at(600), "alerts": [], "silences": []}
+    status, out = tool(new, change(0, "Disk"), until(600), old=config, snapshot=of_asked_node)
+    assert (status, "notified again" in out) == (2, True), out
