@@ -19,6 +19,8 @@ from amfast.model.timestamp import NS
 
 _COMPARED_NS: Final = 900 * NS
 """Within this time senders have repeated their alerts, and restored ones that nobody repeats have expired."""
+_SAME_START_NS: Final = 60 * NS
+"""Each node gives an alert without ``startsAt`` the time of its arrival, and may later take a peer's time for it."""
 
 
 class LastProcess:
@@ -65,7 +67,9 @@ class LastProcess:
             return False
         self._revived_ends_ns.pop(alert, None)
         recorded_ns = self._starts_ns.pop(alert, None)
-        return recorded_ns is None or (start_ns > recorded_ns if is_restored else start_ns != recorded_ns)
+        return recorded_ns is None or (
+            start_ns > recorded_ns + _SAME_START_NS if is_restored else start_ns != recorded_ns
+        )
 
     def _is_new_end(self, alert: int, end_ns: int, reported_ns: int) -> bool:
         """A revived alert expires, or its sender repeats the end. Any other end shows that it has fired again."""
