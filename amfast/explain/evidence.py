@@ -75,7 +75,7 @@ class Evidence:
         for at_ns, words in reversed(self.interruptions):
             if since_ns < at_ns <= until_ns:
                 return f"{words} at {_time(at_ns)}, and a notification under way may have left no record"
-        return self.coverage.newcomer_after(since_ns)
+        return self.coverage.attempts_missing_after(since_ns)
 
 
 def hole_in(coverage: Coverage, since_ns: int, until_ns: int) -> str:

@@ -7,6 +7,7 @@ transactions whose journals fit into the room that is kept for them.
 from __future__ import annotations
 
 import contextlib
+import json
 import sqlite3
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -304,6 +305,10 @@ class Database:
             stored = zip(alerts, numbers(hash_bytes(alerts)), strict=True)
             if not (alerts := [alert for alert, its in stored if cause not in known.get(its, ())]):
                 return
+        if kind in ("lost", "joined"):
+            member = json.loads(f"{{{details[1:]}}}")["member"]
+            extent = read_extent(self._reader).with_member(member, at_ns if kind == "lost" else None)
+            store_extent(self.connection, extent)
         about = hash_bytes(alerts), hash_bytes(resolved)
         self._open_block().add(at_ns, kind, group_json(group), details, *about)
 

@@ -8,7 +8,7 @@ last one ended: a node that wrote at 10:00:00, was killed, and records again fro
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from amfast.history.query import LAST_NS
@@ -23,6 +23,10 @@ GAPS_MAX: Final = 100
 _UNLABELLED: Final = "there was no room for the labels of some alerts, which a filter does not find"
 _REASON_MAX: Final = 100
 _STARTED_TOGETHER_NS: Final = 60 * NS
+_FIRST_FIELDS: Final = 4
+_DEPARTURES_MAX: Final = 20
+_NOTICED_NS: Final = 60 * NS
+"""A member is found to be gone within this time."""
 
 
 class Progress(NamedTuple):
@@ -46,6 +50,8 @@ class Extent(NamedTuple):
     """The gap after ``until_ns`` gets this reason if another process writes next."""
     unlabelled_until_ns: int = 0
     """Before this time entries may be of alerts whose labels were removed while they fired. No filter finds those."""
+    departures: tuple[tuple[str, int], ...] = ()
+    """The latest members that have gone and not come back, each with that time. Their records have gone with them."""
 
     def after(self, progress: Progress) -> Extent:
         """Return the extent once the events of some more time are written."""
@@ -60,7 +66,14 @@ class Extent(NamedTuple):
             gaps,
             NOT_RUNNING if progress.is_last else NOT_WRITTEN,
             self.unlabelled_until_ns,
+            self.departures,
         )
+
+    def with_member(self, member: str, gone_ns: int | None) -> Extent:
+        """Return the extent once a member has gone at a time, or has joined if there is none."""
+        departures = [departure for departure in self.departures if departure[0] != member]
+        departures += [] if gone_ns is None else [(member, gone_ns)]
+        return self._replace(departures=tuple(departures[-_DEPARTURES_MAX:]))
 
     def for_filter(self) -> Extent:
         """Return the extent for a query that selects alerts by their labels or groups."""
@@ -111,10 +124,16 @@ def extent_in(text: bytes) -> Extent:
     fields = json.loads(text)
     if fields is None:
         return Extent()
-    since_ns, until_ns, listed, end_reason, *unlabelled_until_ns = fields
+    fields += Extent()[
+        max(len(fields), _FIRST_FIELDS) :
+    ]  # An earlier version has not written the last fields.
+    since_ns, until_ns, listed, end_reason, unlabelled_until_ns, departures = fields
     gaps = [Gap(_time(since), _time(until), str(why)[:_REASON_MAX]) for since, until, why in listed]
     extent = Extent(_time(since_ns), _time(until_ns), tuple(sorted(gaps)), str(end_reason)[:_REASON_MAX])
-    return extent._replace(unlabelled_until_ns=_time(max(unlabelled_until_ns, default=0)))
+    return extent._replace(
+        unlabelled_until_ns=_time(unlabelled_until_ns),
+        departures=tuple((str(member), _time(gone_ns)) for member, gone_ns in departures[:_DEPARTURES_MAX]),
+    )
 
 
 def _time(number: int) -> int:
@@ -142,4 +161,23 @@ def coverage_of(
         for node, extent in sorted(by_node.items())
         if max(since_ns + _STARTED_TOGETHER_NS, period.since_ns) < extent.since_ns < LAST_NS
     ]
-    return Coverage(since_ns, tuple(gaps), nodes, is_complete, tuple(newcomers))
+    departed = _departed(by_node, nodes, max(since_ns, period.since_ns))
+    return Coverage(since_ns, tuple(gaps), nodes, is_complete, tuple(newcomers), departed)
+
+
+def _departed(
+    by_node: Mapping[str, Extent], unasked: Collection[str], since_ns: int
+) -> tuple[tuple[str, int], ...]:
+    """Return the members that have taken a record of the time since ``since_ns`` with them, and when.
+
+    A pod that restarts on its volume comes back under another address. Its record then has a gap at that time.
+    """
+    gaps = [gap for extent in by_node.values() for gap in extent.gaps]
+    latest = dict(sorted(departure for extent in by_node.values() for departure in extent.departures))
+    return tuple(
+        (member, gone_ns)
+        for member, gone_ns in latest.items()
+        if since_ns < gone_ns
+        and not (member in by_node or member in unasked)
+        and not any(gap.since_ns - _NOTICED_NS < gone_ns < gap.until_ns + _NOTICED_NS for gap in gaps)
+    )

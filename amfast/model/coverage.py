@@ -32,6 +32,8 @@ class Coverage:
     """Whether the whole asked period is covered and every member was asked."""
     newcomers: tuple[tuple[str, int], ...] = ()
     """The members whose own record begins later, each with that time. Failed attempts of a predecessor are missing."""
+    departed: tuple[tuple[str, int], ...] = ()
+    """The members that have gone with their records, each with that time. Their failed attempts are missing."""
 
     @classmethod
     def from_json(cls, member: Any) -> Coverage | None:  # noqa: ANN401 - JSON
@@ -40,8 +42,11 @@ class Coverage:
             return None
         gaps = [Gap(_ns(gap["from"]), _ns(gap["to"]), str(gap["reason"])) for gap in member["gaps"]]
         unasked = tuple(map(str, member["unasked"]))
-        newcomers = tuple((str(node), _ns(since)) for node, since in member.get("newcomers", {}).items())
-        return cls(_ns(member["since"]), tuple(gaps), unasked, bool(member["complete"]), newcomers)
+        newcomers, departed = (
+            tuple((str(node), _ns(time)) for node, time in member.get(name, {}).items())
+            for name in ("newcomers", "departed")
+        )
+        return cls(_ns(member["since"]), tuple(gaps), unasked, bool(member["complete"]), newcomers, departed)
 
     def as_json(self) -> dict[str, object]:
         gaps = [
@@ -50,8 +55,12 @@ class Coverage:
         ]
         since = format_ms(Time(self.since_ns))
         shown = {"since": since, "gaps": gaps, "unasked": list(self.unasked), "complete": self.is_complete}
-        newcomers = {node: format_ms(Time(since_ns)) for node, since_ns in self.newcomers}
-        return {**shown, "newcomers": newcomers} if newcomers else {**shown}
+        members = {
+            name: {node: format_ms(Time(at_ns)) for node, at_ns in times}
+            for name, times in (("newcomers", self.newcomers), ("departed", self.departed))
+            if times
+        }
+        return {**shown, **members}
 
     def gaps_within(self, since_ns: int, until_ns: int) -> list[Gap]:
         """Return the gaps that touch a time."""
@@ -76,13 +85,18 @@ class Coverage:
         unasked = tuple(sorted({*self.unasked, *other.unasked}))
         is_complete = self.is_complete and other.is_complete
         newcomers = tuple(dict(self.newcomers + other.newcomers).items())
-        return Coverage(max(self.since_ns, other.since_ns), tuple(gaps), unasked, is_complete, newcomers)
+        departed = tuple(dict(self.departed + other.departed).items())
+        since_ns = max(self.since_ns, other.since_ns)
+        return Coverage(since_ns, tuple(gaps), unasked, is_complete, newcomers, departed)
 
-    def newcomer_after(self, since_ns: int) -> str:
-        """Say which member lacks the attempts of a predecessor from a time on; empty if none does."""
+    def attempts_missing_after(self, since_ns: int) -> str:
+        """Say whose attempts are missing from a time on, as a member was replaced or has gone; empty if none are."""
         for node, began_ns in self.newcomers:
             if since_ns < began_ns:
                 return f"{node} has a record only from {_shown(began_ns)}, and lacks the attempts of any predecessor"
+        for node, gone_ns in self.departed:
+            if since_ns < gone_ns:
+                return f"{node} has been gone since {_shown(gone_ns)}, with the record of its attempts"
         return ""
 
     def sentence(self) -> str:
@@ -95,8 +109,8 @@ class Coverage:
             clauses.append(f"it has a gap {latest}" if len(self.gaps) == 1 else several)
         if self.unasked:
             clauses.append(f"{', '.join(self.unasked)} could not be asked")
-        if newcomer := self.newcomer_after(0):
-            clauses.append(newcomer)
+        if missing := self.attempts_missing_after(0):
+            clauses.append(missing)
         return f"{'; '.join(clauses)}."
 
 

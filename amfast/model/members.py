@@ -27,7 +27,7 @@ class Unasked(NamedTuple):
     is_retired: bool = False
     """Whether it has left in order for good, as a pod that restarts with a new address does.
 
-    The others saw the same alerts and have its notifications from the log, so their record lacks nothing for that.
+    The others saw the same alerts and have its notifications from the log, so they lack only its failed attempts.
     """
 
     def as_json(self) -> dict[str, object]:

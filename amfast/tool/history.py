@@ -97,7 +97,11 @@ def run(options: Options, call: Call) -> None:
     elif is_cut:
         call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
     stated = coverage.of_history
-    if stated and (stated.newcomers or not stated.is_complete) and (stated.gaps or not is_cut):
+    if (
+        stated
+        and (stated.attempts_missing_after(0) or not stated.is_complete)
+        and (stated.gaps or not is_cut)
+    ):
         call.write(f"{formats.printable(stated.sentence())}\n")
     if (
         not count

@@ -873,6 +873,10 @@ components:
           type: object
           description: By name, when the record of a member begins that lacks the failed attempts of any predecessor.
           additionalProperties: *time
+        departed:
+          type: object
+          description: By name, when a member has gone with the record of its failed attempts.
+          additionalProperties: *time
         complete: {type: boolean, description: Whether the whole period is covered and every member was asked.}
     HistoryCounts:
       type: object

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -266,3 +267,29 @@ def test_a_new_node_does_not_list_again_what_has_been_muted_for_hours(tmp_path: 
             ("inhibited", 1),
             ("silenced", 1),
         ]
+
+
+def test_a_member_that_has_gone_for_good_is_named_as_its_failed_attempts_are_missing(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.pass_s(600)
+        nodes.restart(1)
+        nodes.pass_s(600)
+        assert "departed" not in nodes.get("history?event=failed&since=1h")["coverage"]
+        nodes.crash(1)
+        nodes.pass_s(4000)
+        nodes.restart(0)
+        assert list(nodes.get("history?event=failed&since=2h")["coverage"]["departed"]) == ["node1"]
+        assert "departed" not in nodes.get("history?event=failed&since=1h")["coverage"]
+
+
+def test_an_alert_that_each_node_has_given_its_own_start_fires_once_over_restarts(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        for minute in range(12):
+            for node in nodes.nodes:
+                nodes.loop.at(nodes.loop.now_us, node.post, json.dumps([{"labels": PAGE}]).encode())
+                nodes.pass_s(0.001)
+            nodes.pass_s(17)
+            if minute in (4, 8):
+                nodes.restart(0)
+            nodes.pass_s(43)
+        assert changes(nodes) == ["fired"]

@@ -230,3 +230,16 @@ def test_the_alerts_that_fire_through_a_replacement_of_all_nodes_are_not_counted
         nodes.post({"alertname": "New"}, began_s=10)
         nodes.pass_s(60)
         assert nodes.get("history/counts?steps=1&since=30m")["fired"] == [1]
+
+
+def test_a_member_that_is_back_on_its_folder_under_another_name_has_not_departed() -> None:
+    hour_ns = 3600 * NS
+    witness = Extent(0, 3 * hour_ns).with_member("10.0.0.1:9094", hour_ns)
+    back = Extent(0, 3 * hour_ns, (Gap(hour_ns, hour_ns + 20 * NS, NOT_WRITTEN),))
+    period = Span(0, 3 * hour_ns)
+    assert coverage_of({"a": witness, "10.0.0.2:9094": back}, [], period, 3 * hour_ns).departed == ()
+    alone = coverage_of({"a": witness}, [], period, 3 * hour_ns)
+    assert Coverage.from_json(alone.as_json()) == alone
+    assert alone.sentence().endswith(
+        "10.0.0.1:9094 has been gone since 1970-01-01T01:00:00Z, with the record of its attempts."
+    )
