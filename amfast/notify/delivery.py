@@ -569,10 +569,10 @@ class Delivery:
         if key not in self._context.nflog.unannounced:
             return _NOTHING
         integration = self.integration
-        # A resolution would tell nobody anything, and could close an incident that people want to close by hand.
+        # A resolution alone would tell nobody anything, and could close an incident that people want to close by hand.
         # A fallback is the last to hear of the alert, so there an incident is opened for it instead.
         is_unwanted = integration.kind in WITH_ONE_INCIDENT and not (
-            integration.send_resolved or self.logged_as
+            (integration.send_resolved and alerts.firing) or self.logged_as
         )
         missed = sort_out(
             self._context, key, flush, alerts, can_send=not is_unwanted, has_fallback=self._has_fallback

@@ -576,6 +576,29 @@ def test_rocket_chat_is_held_to_the_rate_that_it_announces_and_to_none_otherwise
     run_virtual(main)
 
 
+@pytest.mark.parametrize("has_pace", [False, True], ids=["429", "pace"])
+def test_the_fallback_gets_an_alert_whose_lone_resolution_pagerduty_would_show_to_nobody(
+    has_pace: bool,
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        pagerduty, sms = PagerdutyService(), Hook()
+        pager = "pagerduty_configs: [{url: 'http://chat/', routing_key: " + "k" * 32 + "}]"
+        text = config(pager, "30s", "webhook_configs: [{url: 'http://sms/'}]")
+        extra = f"receivers: {{one: {{fallback: two, fallback_after: 30s{', pace: 1/10s' * has_pace}}}}}"
+        async with Cluster(clock, text, {"chat": pagerduty, "sms": sms}, extra=extra) as cluster:
+            pagerduty.outage = None if has_pace else as_text(429, "slow down")
+            cluster.post(*alerts(1 + has_pace))
+            await clock.sleep(6)
+            cluster.post(*alerts(1 + has_pace), is_resolved=True)
+            await clock.sleep(3)
+            pagerduty.outage = None
+            await clock.sleep(700)
+            assert never_arrived(cluster) == [f"g{int(has_pace)}g"]
+            assert len(sms.calls) == 1
+
+    run_virtual(main)
+
+
 def test_an_incident_that_people_close_by_hand_gets_no_resolution_of_an_alert_that_it_has_missed() -> None:
     async def main(clock: VirtualClock) -> None:
         pagerduty = PagerdutyService()
