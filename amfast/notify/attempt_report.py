@@ -14,7 +14,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
 from amfast.notify.failed_addresses import FailedAddresses
 from amfast.notify.failing import note_overdue, outage_of, was_sent
-from amfast.notify.failure_log import end_outage
+from amfast.notify.failure_log import NOTHING_WRITTEN, end_outage, logged_outage
 from amfast.notify.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
@@ -88,9 +88,12 @@ class AttemptReport:
 
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""
+        if notification.was_needless and logged_outage(self._context.nflog, self._key) is not None:
+            notification.trouble = NOTHING_WRITTEN
+        else:
+            end_outage(self._context.nflog, self._key)
         self.attempt.error, self._attempts.flaw = "", notification.trouble
-        end_outage(self._context.nflog, self._key)
-        if self._failed_addresses is not None:
+        if self._failed_addresses is not None and not notification.was_needless:
             self._failed_addresses.note_delivery(notification)
         log = self._context.log
         if notification.trouble:

@@ -18,9 +18,11 @@ from typing import Final, NamedTuple
 from amfast._ext.codec.pb import EntryFields
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.receiver_data import WARNING, texts_in, with_texts
 from amfast.notify.writer import writer_of
 
+NOTHING_WRITTEN: Final = "the service has nothing to resolve, so nothing was written"
+"""A notification with this warning ends no outage, as it does not show that the service takes pages again."""
 _KEPT_NS: Final = 86_400 * 10**9
 _OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
 ALL_GROUPS: Final = b"(all groups)"
@@ -179,6 +181,7 @@ def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
         outage
         and (entry.firing or outage.send_resolved)
         and entry.timestamp_ns > max(outage.since_ns, outage.down_ns)
+        and texts_in(entry.receiver_data).get(WARNING) != NOTHING_WRITTEN
     ):
         end_outage(nflog, entry[:4])
 

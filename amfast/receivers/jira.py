@@ -43,6 +43,7 @@ class _Recent(NamedTuple):
 
     key: str
     at_ns: int = 0
+    error: str = ""
 
 
 class Jira(Pager[JiraConfig]):
@@ -117,12 +118,14 @@ class Jira(Pager[JiraConfig]):
     async def _create(self, fallback: FallbackTexts) -> None:
         texts = fallback.texts
         if any(0 <= texts.now.ns - at_ns < _LAG_NS for at_ns in self._unsure_ns(texts)):
+            error = self._recent.get(self._group(texts), _Recent("")).error or "the last attempt has failed"
             raise NotifyError(
-                "the last attempt has failed, but may have opened an issue: Jira's search gets a minute to show it",
+                f"{error}, but it may have opened an issue: Jira's search gets a minute to show it",
                 retry=True,
             )
         if not texts.is_firing:
-            return  # Resolved alerts need no new issue.
+            texts.notification.was_needless = True  # Resolved alerts need no new issue.
+            return
         values = fields(self.config, fallback, is_new=True)
         # This stays if the attempt ends without an answer, also by being cancelled.
         self._remember(texts, _Recent("", texts.now.ns))
@@ -135,6 +138,10 @@ class Jira(Pager[JiraConfig]):
             raise
         if answer.status not in _UNKNOWN_OUTCOME:
             self._settle(texts)
+        else:
+            self._remember(
+                texts, _Recent("", texts.now.ns, f"the last attempt got status code {answer.status}")
+            )
         check(answer)
         if key := members(answer).get("key"):
             self._keep(texts, str(key), values, left_out)

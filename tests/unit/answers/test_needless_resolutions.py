@@ -1,0 +1,49 @@
+"""A resolution for which Jira is only searched does not show that it takes issues again."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from amfast.client.answers import Answer
+from tests.support.nodes import Nodes
+
+CONFIG = """
+route: {receiver: page}
+receivers: [{name: page, jira_configs: [{api_url: "http://page/rest/api/2", project: OPS, issue_type: Bug}]}]
+"""
+
+
+class Jira:
+    """An HTTP client for a Jira that finds nothing, and answers all else with one status."""
+
+    def __init__(self, status: int) -> None:
+        self.status = status
+
+    def check(self, _config: object) -> None:
+        """Accept all settings."""
+
+    async def request(self, _method: str, url: str, **_more: Any) -> Answer:
+        if "search" in url:
+            return Answer(200, b'{"issues": []}', {})
+        return Answer(self.status, b"{}", {})
+
+
+@pytest.mark.parametrize("count", [1, 2])
+@pytest.mark.parametrize("status", [429, 500, 503])
+def test_jira_stays_failing_until_it_takes_an_issue(count: int, status: int) -> None:
+    cluster, jira = Nodes(CONFIG, count), Jira(status)
+    for node in cluster.nodes:
+        node.clients = lambda _process: (jira, None)
+    with cluster as nodes:
+        nodes.post({"alertname": "Disk"})
+        nodes.pass_s(100)
+        nodes.post({"alertname": "Disk"}, began_s=100, ends_in_s=0)
+        nodes.pass_s(1200)
+        assert [nodes.get("cluster", node)["health"] for node in range(count)] == ["failing"] * count
+        assert f"status code {status}" in nodes.get("cluster")["problems"][0]["text"]
+        jira.status = 201
+        nodes.post({"alertname": "Disk"})
+        nodes.pass_s(600)
+        assert [nodes.get("cluster", node)["health"] for node in range(count)] == ["ok"] * count
