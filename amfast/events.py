@@ -139,6 +139,8 @@ class GroupMuted:
     alerts: Sequence[int]
     """The hashes of its alerts. A group whose receiver has no integrations does not know them."""
     starts_ns: Sequence[int]
+    resolved: Sequence[int] = ()
+    """The hashes of those that are over."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,6 +196,7 @@ class Silenced:
     silences: Iterable[Silence]
     """The silences, usually as one object for all alerts that they mute together."""
     labels: Labels
+    is_over: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -209,6 +212,7 @@ class InhibitionMuted:
     source: int
     since_ns: int = 0
     """When the inhibition began, which may be before the flush. Only the history gets this."""
+    is_over: bool = False
 
 
 Event = (

@@ -660,7 +660,10 @@ class Group:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         self.members.muted_by = intervals
         if intervals and (keep := self._shared.context.recording.keep) is not None:
-            muted = (alerts.hashes, alerts.starts_ns(0, len(alerts))) if alerts.has_texts else ((), ())
+            known = alerts.has_texts
+            muted = (
+                (alerts.hashes, alerts.starts_ns(0, len(alerts)), alerts.resolved) if known else ((), (), ())
+            )
             keep(GroupMuted(self.info, intervals, *muted))
 
     def flush_at(

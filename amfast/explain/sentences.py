@@ -55,7 +55,8 @@ def _all(about: Explanation) -> Iterator[str]:
         return
     if about.state == "absent":
         yield from past_sentences(about)
-    yield from _mutes(about)
+    if about.state != "resolved" or _is_anything_owed(about):
+        yield from _mutes(about)
     yield from _groups(about)
     if about.state == "resolved":
         yield from past_sentences(about)
@@ -70,6 +71,15 @@ def _all(about: Explanation) -> Iterator[str]:
     is_due = any(one.next for group in about.groups for one in group.integrations)
     if about.turn is not None and is_due:
         yield from _turn(about, about.turn)
+
+
+def _is_anything_owed(about: Explanation) -> bool:
+    """Whether an integration may still wait for a message of an alert that is over. Else its mutes do not matter."""
+    return any(
+        integration.next or integration.doubt or (integration.last and integration.last.fires)
+        for group in about.groups
+        for integration in (*group.integrations, *(group.fallback.integrations if group.fallback else ()))
+    )
 
 
 def _groups(about: Explanation) -> Iterator[str]:

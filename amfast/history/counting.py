@@ -15,7 +15,7 @@ from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import Reader
 from amfast.history.rows import Entry, members_of
-from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, TRAITS
+from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time, format_ms
 
@@ -74,7 +74,7 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
             reunions.note(entry)
             work += 1 + len(entry.alerts) // _ALERTS_A_WORK
             is_asked = entry.kind in _SERIES and since_ns <= entry.at_ns < question.until_ns
-            if is_asked and (news := _news(entry, question.catching_up)):
+            if is_asked and not entry.details.endswith(OVER) and (news := _news(entry, question.catching_up)):
                 if news.kind == "fired" and min(news.others) < news.at_ns - _MISSED_AFTER_NS:
                     with_old_starts.append(news)
                 else:

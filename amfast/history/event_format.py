@@ -19,6 +19,7 @@ from amfast.events import (
 )
 from amfast.history.batch import Row
 from amfast.matching.matcher_grammar import RESERVED
+from amfast.model.entry_kinds import OVER
 from amfast.model.goquote import quote
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.json_text import encode
@@ -42,17 +43,17 @@ class EventFormatter:
         self._rows: list[Row] = []
         self._muted: dict[tuple[str, object], tuple[int, str, array[int]]] = {}
         """The hashes are in arrays, because the cycle collector would walk lists with millions of items in all."""
-        self._silenced: dict[int, tuple[int, Iterable[Silence], array[int]]] = {}
+        self._silenced: dict[tuple[int, bool], tuple[int, Iterable[Silence], array[int]]] = {}
         """Alerts that the same silences have muted are collected under the address of that tuple of silences."""
 
     def silenced(self) -> Iterator[None]:
         """Format what silences have muted, one silence in each step. Call this once, after all events."""
-        for at_ns, silences, hashes in self._silenced.values():
+        for (_, is_over), (at_ns, silences, hashes) in self._silenced.items():
             for silence in silences:
-                cause = "silenced", (silence.id, silence.updated_at_ns)
+                cause = "silenced", (silence.id, silence.updated_at_ns, is_over)
                 known = self._muted.get(cause)
                 if known is None:
-                    details = f',"by":{encode(_silenced_by(silence))}'
+                    details = _mute_details(_silenced_by(silence), is_over=is_over)
                     known = self._muted[cause] = at_ns, details, array("Q")
                 known[2].extend(hashes)
                 yield
@@ -66,10 +67,14 @@ class EventFormatter:
     def add(self, at_ns: int, event: RareEvent, write: Callable[[object], str] = encode) -> None:
         """Format an event, with ``write`` as the JSON encoder."""
         if isinstance(event, Silenced):
-            same = self._silenced.setdefault(id(event.silences), (at_ns, event.silences, array("Q")))
+            same = self._silenced.setdefault(
+                (id(event.silences), event.is_over), (at_ns, event.silences, array("Q"))
+            )
             same[2].append(alert_hash(event.labels))
         elif isinstance(event, InhibitionMuted):
             self._add_inhibited(at_ns, event)
+        elif isinstance(event, GroupMuted):
+            self._add_muted(at_ns, event)
         elif isinstance(event, NodeChanged):
             details = f",{write(dict(event.members))[1:-1]}" if event.members else ""
             self._rows.append(Row(at_ns, event.kind, None, details))
@@ -77,7 +82,7 @@ class EventFormatter:
             self._add_other(at_ns, event, write)
 
     def _add_other(
-        self, at_ns: int, event: NotNotified | GroupMuted | SilenceChanged, write: Callable[[object], str]
+        self, at_ns: int, event: NotNotified | SilenceChanged, write: Callable[[object], str]
     ) -> None:
         group: GroupInfo | None = None
         firing: Sequence[int] = ()
@@ -92,9 +97,6 @@ class EventFormatter:
                 members["automatic"] = True
             if event.user:
                 members["user"] = event.user
-        elif isinstance(event, GroupMuted):
-            kind, group, members = "muted", event.group, {"by": {"timeIntervals": event.intervals}}
-            firing = event.alerts
         else:
             kind, group, firing, resolved = "failed", event.group, event.firing, event.resolved
             members = {
@@ -111,16 +113,28 @@ class EventFormatter:
         details = f",{write(members)[1:-1]}{more_details}"
         self._rows.append(Row(at_ns, kind, group, details, firing, resolved))
 
+    def _add_muted(self, at_ns: int, event: GroupMuted) -> None:
+        resolved = frozenset(event.resolved)
+        for is_over in (False, True):
+            alerts = [alert for alert in event.alerts if (alert in resolved) == is_over]
+            if alerts or not (event.alerts or is_over):
+                details = _mute_details({"timeIntervals": event.intervals}, is_over=is_over)
+                self._rows.append(Row(at_ns, "muted", event.group, details, alerts))
+
     def _add_inhibited(self, at_ns: int, event: InhibitionMuted) -> None:
-        cause = "inhibited", (event.rule, event.source)
+        cause = "inhibited", (event.rule, event.source, event.is_over)
         if cause not in self._muted:
             members = {
                 "rule": event.rule,
                 "fingerprint": f"{event.source:016x}",
                 "startsAt": format_ms(Time(event.since_ns)),
             }
-            self._muted[cause] = at_ns, f',"by":{encode(members)}', array("Q")
+            self._muted[cause] = at_ns, _mute_details(members, is_over=event.is_over), array("Q")
         self._muted[cause][2].append(alert_hash(event.labels))
+
+
+def _mute_details(by: object, *, is_over: bool) -> str:
+    return f',"by":{encode(by)}{OVER if is_over else ""}'
 
 
 def _silenced_by(silence: Silence) -> dict[str, object]:

@@ -79,3 +79,6 @@ AROUND_ALERTS: Final = _kinds_of(Subject.SILENCE, Subject.NODE)
 
 TEST_REASON: Final = "test"
 """The reason of a notification of a made-up alert, which has never fired. Its labels are those of the entry's group."""
+
+OVER: Final = ',"over":true'
+"""The details of a mute end with this if its alerts were over when the flush came, so that it held back no page."""

@@ -57,6 +57,19 @@ class LastMutes:
             self._last.pop(key)
 
 
+class _Over:
+    """Has the positions of a flush's resolved alerts. They are found only if asked for, as few flushes record."""
+
+    def __init__(self, alerts: Alerts) -> None:
+        self._alerts = alerts
+        self._hashes: frozenset[int] | None = None
+
+    def __contains__(self, position: int) -> bool:
+        if self._hashes is None:
+            self._hashes = frozenset(self._alerts.resolved)
+        return bool(self._hashes) and self._alerts.hashes[position] in self._hashes
+
+
 class _Searches:
     """Waits for long searches on behalf of flushes, until one deadline for each alert.
 
@@ -122,7 +135,7 @@ class RecordingInhibitor:
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are inhibited."""
         inhibitor, deadlines, muted = self._inhibitor, self._searches.deadlines, []
-        deadline_us = 0
+        deadline_us, over = 0, _Over(alerts)
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
                 await self._clock.pause()
@@ -142,7 +155,7 @@ class RecordingInhibitor:
                 if verdict is not None:
                     muted.append(position)
                 if is_recorded and is_known:
-                    self._record(alerts, position, key, verdict)
+                    self._record(alerts, position, key, verdict, over)
         return muted
 
     async def muted_spans(self, alerts: Alerts, _since_ns: int, _now_ns: int) -> dict[int, Sequence[Span]]:
@@ -160,7 +173,7 @@ class RecordingInhibitor:
             await self._clock.pause()
         return by_position
 
-    def _record(self, alerts: Alerts, position: int, key: int, verdict: Verdict | None) -> None:
+    def _record(self, alerts: Alerts, position: int, key: int, verdict: Verdict | None, over: _Over) -> None:
         record, keep = self._recording.record, self._recording.keep
         muted_by = verdict and (verdict[1].fingerprint, alerts.starts_ns(position, 1)[0])
         if keep is not None and not self._last.has_changed(key, muted_by):
@@ -180,6 +193,7 @@ class RecordingInhibitor:
             0
             if keep is None
             else self._inhibited_since_ns(key, alerts.starts_ns(position, 1)[0], alerts.now_ns),
+            is_over=keep is not None and position in over,
         )
         if record is not None:
             record(event)
@@ -220,7 +234,7 @@ class RecordingSilences:
         """The positions of the alerts that are silenced."""
         silences = self._silences
         muted: list[int] = []
-        deadline_us = self._searches.deadline_us()
+        deadline_us, over = self._searches.deadline_us(), _Over(alerts)
         for _ in range(PASSES_MAX):
             while (wait := silences.settled_matchers()) is not None:
                 await wait()  # A silence that has arrived mutes nothing until its matchers are indexed.
@@ -233,7 +247,7 @@ class RecordingSilences:
                 if ids:
                     muted.append(position)
                 if is_recorded and (ids or is_known):
-                    self._record(alerts, position, key, ids)
+                    self._record(alerts, position, key, ids, over)
                 if len(matching) > STEP_ITEMS or count % STEP_ITEMS == 0:
                     await self._clock.pause()
             if silences.version == version:
@@ -317,7 +331,7 @@ class RecordingSilences:
             silences.count_known(cached)
         return found
 
-    def _record(self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...]) -> None:
+    def _record(self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...], over: _Over) -> None:
         record, keep = self._recording.record, self._recording.keep
         muted_by = (ids, alerts.starts_ns(position, 1)[0]) if ids else None
         if keep is not None and not self._last.has_changed(key, muted_by):
@@ -333,7 +347,7 @@ class RecordingSilences:
             for silence in self._stored:
                 record(SilenceMuted(silence, labels, fingerprint))
         if keep is not None:
-            keep(Silenced(self._stored, labels))
+            keep(Silenced(self._stored, labels, is_over=position in over))
 
 
 def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:

@@ -83,6 +83,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {boolean} [triesAgain]
  * @property {boolean} [mayHaveArrived]
  * @property {boolean} [onlyChanges]
+ * @property {boolean} [over]
  * @property {number} [waitedSeconds]
  * @property {"sender" | "expiry"} [endedBy]
  * @property {number} [attempts]

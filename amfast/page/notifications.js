@@ -253,7 +253,7 @@ function line({ last: entry, first, attempts }, labels, namesNodes) {
  */
 export function words(entry) {
   const { event, total, by = {}, integration } = entry;
-  const alerts = alertCount(total);
+  const alerts = `${alertCount(total)}${entry.over ? ", over by then," : ""}`;
   const receiver = integration ? `${integration.name}[${integration.index}]` : "";
   switch (event) {
     case "fired":

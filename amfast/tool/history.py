@@ -232,7 +232,8 @@ def describe(entry: Mapping[str, Any]) -> str:
     kind = entry["event"]
     if kind in CHANGES:
         return f"{kind:9}  {_alerts(entry)}{_ENDS.get(entry.get('endedBy', ''), '')}{_older_start(entry)}"
-    return _SENTENCES[kind](entry) if kind in _SENTENCES else str(kind)
+    over = " (over by then)" if entry.get("over") else ""
+    return _SENTENCES[kind](entry) + over if kind in _SENTENCES else str(kind)
 
 
 def _older_start(entry: Mapping[str, Any]) -> str:

@@ -947,6 +947,7 @@ components:
         annotationsOf: {type: string, enum: [start], description: "The annotations that were sent are not known, and those with which each alert began are shown."}
         waitedSeconds: {type: integer, description: "How long the notification has waited in line, from ten seconds on."}
         onlyChanges: {type: boolean, description: The message has listed only those of these alerts that had changed.}
+        over: {type: boolean, description: 'The muted alerts were over, so at most their resolution was held back.'}
         partly: {type: boolean, description: Some recipients have got the message.}
         mayHaveArrived: {type: boolean, description: The attempt has left the node and got no answer.}
         triesAgain: {type: boolean, description: It is false if the node gave up until the next flush.}

@@ -9,7 +9,7 @@ import pytest
 
 from tests.support.nodes import Nodes
 from tests.unit.explain.test_changed_since import text
-from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, said
+from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, fire, said
 
 
 @pytest.fixture
@@ -217,3 +217,19 @@ def test_a_time_interval_that_has_ended_while_the_alert_fired_is_not_the_whole_r
         nodes.post(alert, began_s=lasts_s, ends_in_s=0)
         nodes.pass_s(4000)
         assert f"morning muted its route until 08:15:00Z, and the rest of its time {rest}." in text(nodes)
+
+
+@pytest.mark.parametrize("kind", ["inhibited", "silenced", "muted"])
+def test_a_mute_after_the_end_of_a_blip_is_neither_named_nor_counted(nodes: Nodes, kind: str) -> None:
+    alert = {"alertname": "HostDown", "instance": "a", "team": "day"}
+    nodes.until(2680 if kind == "muted" else 1000)
+    fire(nodes, alert, 10)
+    nodes.pass_s(5)
+    if kind == "inhibited":
+        nodes.post({"alertname": "RackDown"})
+    elif kind == "silenced":
+        nodes.silence("instance=a", for_s=3600)
+    nodes.pass_s(60)
+    assert said(nodes, "filter=instance=a")[0].startswith("Resolved by its sender")
+    assert [entry["over"] for entry in nodes.get(f"history?event={kind}")["entries"]] == [True]
+    assert nodes.get("history/counts?steps=1")["muted"] == [0]
