@@ -65,6 +65,8 @@ class _Over:
         self._hashes: frozenset[int] | None = None
 
     def __contains__(self, position: int) -> bool:
+        if not self._alerts.has_texts:  # A group whose receiver has no integrations keeps no hashes.
+            return False
         if self._hashes is None:
             self._hashes = frozenset(self._alerts.resolved)
         return bool(self._hashes) and self._alerts.hashes[position] in self._hashes
