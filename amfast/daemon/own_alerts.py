@@ -84,6 +84,10 @@ class Watchers:
         await self._check_heartbeats(lambda: True)
         await self._check_silences(lambda: True)
 
+    def assume_heartbeats(self) -> None:
+        """Miss no further heartbeat, for a replay that looks beyond its last report."""
+        self._heartbeats.are_assumed_alive = True
+
     def _cannot_be_a_copy(self, alert: OwnAlert) -> bool:
         """Whether a restored alert links to this node, and the node knows of no peer that could have raised it."""
         has_peers = self._peer is not None and bool(self._peer.roster.others() or self._peer.absent())

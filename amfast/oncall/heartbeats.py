@@ -122,6 +122,8 @@ class Heartbeats:
         self._watches: dict[str, _Watch] = {}
         self.listener = HeartbeatListener(store.table, clock, self._note, assumes_repeats=assumes_repeats)
         self.alerts = OwnAlerts(HEARTBEAT_MISSING, EXPECT_LABEL, store, clock)
+        self.are_assumed_alive = False
+        """A replay sets this once it has no more reports. Only the alerts that fire already then go on."""
 
     def expect(self, expected: Sequence[Expectation]) -> None:
         """Watch these heartbeats from now on."""
@@ -194,7 +196,10 @@ class Heartbeats:
         if name in self.alerts.firing or answers.is_missed(name):
             return True
         # A heartbeat that was never reported has the whole of ``within`` for its first report.
-        if watch.report.known_us == NEVER_US and now_us < watch.report.awaited_since_us + watch.within_us:
+        is_new = (
+            watch.report.known_us == NEVER_US and now_us < watch.report.awaited_since_us + watch.within_us
+        )
+        if is_new or self.are_assumed_alive:
             return False
         # Reports may have been lost while no node listened, so the sender gets the time to repeat.
         has_gap = watch.report.known_us < watch.listening_since_us

@@ -81,7 +81,8 @@ def compare(
     """The differences for each integration that is notified, by name. Raises AmfastError.
 
     The past is replayed three times: with each configuration, and with a reload at its end. Alerts that fire then
-    are taken to go on firing. ``on_progress`` is called now and then with the part that is done.
+    are taken to go on firing, and heartbeats to go on coming. ``on_progress`` is called now and then with the part
+    that is done.
     """
     near_ns = past.end_ns + min(max(longest_wait_ns(old), longest_wait_ns(new)), AHEAD_NS) + TOLERANCE_NS
     played, runs = replace(past, changes=with_repeats(past.changes)), []
@@ -96,6 +97,7 @@ def compare(
             node.run_until(past.end_ns, show)
             if reloaded is not None:
                 node.reload(reloaded)
+            node.assume_heartbeats()
             node.run_until(near_ns)
             if reloaded is None:
                 node.leave_out_repeats()

@@ -341,6 +341,10 @@ class Node:
             self._skipping.wake_all()  # The file of alerts has to get the regular times of the groups.
         await self.app.stop()
 
+    def assume_heartbeats(self) -> None:
+        """After the next check, take the heartbeats that are not missing to go on."""
+        self._loop.call_later(self._watch_interval_s + 1, self._watchers.assume_heartbeats)
+
     def leave_out_repeats(self) -> None:
         """From now on, flush only for alerts that were not notified yet. Days then cost next to nothing."""
         self._collecting.cancel()

@@ -722,3 +722,12 @@ def test_an_alert_that_only_another_node_has_is_paged_again_by_a_new_route(tool:
     of_asked_node = {"since": at(0), "at": at(600), "alerts": [], "silences": []}
     status, out = tool(new, change(0, "Disk"), until(600), old=config, snapshot=of_asked_node)
     assert (status, "notified again" in out) == (2, True), out
+
+
+def test_a_nightly_job_that_has_reported_is_not_missed_tomorrow() -> None:
+    extra = "expect: [{name: backup, matchers: [alertname=BackupDone], within: 25h}]"
+    config = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=HeartbeatMissing]}]")
+    slower = config.replace("HeartbeatMissing]", "HeartbeatMissing], group_wait: 2m")
+    past = of_file(exported(change(0, "BackupDone"), change(300, "BackupDone", "ended"), until(3600)))
+    differences = compare(*(loads(text, "", extra=extra) for text in (config, slower)), past)
+    assert not any(difference.is_one for difference in differences)
