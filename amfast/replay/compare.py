@@ -84,7 +84,10 @@ def compare(
     are taken to go on firing, and heartbeats to go on coming. ``on_progress`` is called now and then with the part
     that is done.
     """
-    near_ns = past.end_ns + min(max(longest_wait_ns(old), longest_wait_ns(new)), AHEAD_NS) + TOLERANCE_NS
+    wait_ns = max(
+        longest_wait_ns(replace(config, extra=replace(config.extra, expect=()))) for config in (old, new)
+    )
+    near_ns = past.end_ns + min(wait_ns, AHEAD_NS) + TOLERANCE_NS
     played, runs = replace(past, changes=with_repeats(past.changes)), []
     for number, (config, reloaded) in enumerate(((old, None), (new, None), (old, new))):
 

@@ -96,15 +96,21 @@ class _Timeline:
         """Everything that was read."""
         for key in list(self._fires):
             self._time_out(key, end_ns)
-        changes = sorted((one for one in self._changes if not _is_own(one.labels)), key=attrgetter("at_ns"))
+        changes = sorted(
+            (one for one in self._changes if not _is_raised_anew(one, begin_ns)), key=attrgetter("at_ns")
+        )
         end_ns = max(end_ns, changes[-1].at_ns) if changes else end_ns
         return Past(begin_ns, end_ns, changes, tuple(self.silences.values()))
 
 
-def _is_own(labels: Mapping[str, str]) -> bool:
-    """Whether a node has raised the alert. The node of the replay raises its own, by its own configuration."""
+def _is_raised_anew(change: Change, begin_ns: int) -> bool:
+    """Whether the node of the replay raises such an alert itself, by its own configuration.
+
+    It cannot do that for a heartbeat that was missing already when the replay begins.
+    """
+    labels = change.labels
     is_heartbeat = labels.get("alertname") == HEARTBEAT_MISSING and EXPECT_LABEL in labels
-    return is_heartbeat or reminded_of(labels) is not None
+    return (is_heartbeat and change.starts_ns > begin_ns) or reminded_of(labels) is not None
 
 
 def of_node(

@@ -731,3 +731,12 @@ def test_a_nightly_job_that_has_reported_is_not_missed_tomorrow() -> None:
     past = of_file(exported(change(0, "BackupDone"), change(300, "BackupDone", "ended"), until(3600)))
     differences = compare(*(loads(text, "", extra=extra) for text in (config, slower)), past)
     assert not any(difference.is_one for difference in differences)
+
+
+def test_a_heartbeat_that_was_missing_before_the_replay_is_paged_again_by_a_new_route() -> None:
+    extra = "expect: [{name: backup, matchers: [alertname=BackupDone], within: 25h}]"
+    new = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=HeartbeatMissing]}]")
+    missing = {"labels": {"alertname": "HeartbeatMissing", "expect": "backup"}, "startsAt": at(-7200)}
+    past = of_node([], [missing], (), BEGIN_NS, BEGIN_NS + 600 * NS)
+    (difference,) = compare(*(loads(text, "", extra=extra) for text in (CONFIG, new)), past)
+    assert [caused.at_ns // NS for caused in difference.caused] == [past.end_ns // NS]
