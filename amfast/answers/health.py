@@ -194,6 +194,8 @@ def _undelivered(
             else "it failed with other settings"
         )
         yield f"has delivered nothing since {why}", outage.error
+    if doubt := delivery.attempts.doubt:
+        yield doubt.words, doubt.outage.error
     if addresses := delivery.failed_addresses.listed() if delivery.failed_addresses else ():
         labels = format_labels(addresses[0].labels)[:_LABELS_CHARS_MAX]
         more = f", nor at {len(addresses) - 1} more" if addresses[1:] else ""

@@ -64,6 +64,7 @@ class Retests:
         return bool(
             failing(nflog, name, attempts, self._clock)
             or untried_outage(nflog, name, attempts)
+            or attempts.doubt
             or _addresses(delivery)
         )
 
@@ -71,7 +72,8 @@ class Retests:
         nflog, key, attempts = self._coordinator.nflog, (b"", *name), delivery.attempts
         addresses = _addresses(delivery)
         address = next((one for one in addresses if _agree(one.labels, given)), None)
-        if (failure := address or logged_outage(nflog, key) or next(iter(addresses), None)) is None:
+        outage = logged_outage(nflog, key) or (attempts.doubt.outage if attempts.doubt else None)
+        if (failure := address or outage or next(iter(addresses), None)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
         is_fixed = has_one_address(attempts, delivery.destination)
         labels = (
@@ -90,6 +92,7 @@ class Retests:
                 note_overdue(nflog, name, attempts, outage, now_ns)
             return Retested(*name[1:], error)
         end_outage(nflog, key)
+        attempts.doubt, attempts.outages_begun = None, 0
         warnings = [attempts.flaw]
         if not is_fixed:
             tried = format_labels(labels)

@@ -7,14 +7,14 @@ from typing import Final
 
 from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
 from amfast.events import NotNotified
-from amfast.model.notification import FailureReason, Integration, Notification, NotifyError
-from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts
+from amfast.model.notification import WITH_ONE_INCIDENT, FailureReason, Integration, Notification, NotifyError
+from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts, Doubt
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import PAUSE_MAX_S
 from amfast.notify.failed_addresses import FailedAddresses
 from amfast.notify.failing import note_overdue, outage_of, was_sent
-from amfast.notify.failure_log import NOTHING_WRITTEN, end_outage, logged_outage
+from amfast.notify.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
 from amfast.notify.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
@@ -24,6 +24,8 @@ _SLOW_US: Final = 60_000_000
 _NO_ANSWER: Final = "no answer"
 _SHORT_PAUSE_S: Final = 10.0
 """The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
+_ONLY_PEERS: Final = "has been delivered to only by peers, twice or more after this node had failed"
+_ONLY_RESOLUTIONS: Final = "has taken only resolutions since it refused a message"
 
 
 class AttemptReport:
@@ -88,7 +90,9 @@ class AttemptReport:
 
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""
-        if notification.was_needless and logged_outage(self._context.nflog, self._key) is not None:
+        outage = logged_outage(self._context.nflog, self._key)
+        self._weigh(notification, outage)
+        if notification.was_needless and outage is not None:
             notification.trouble = NOTHING_WRITTEN
         else:
             end_outage(self._context.nflog, self._key)
@@ -109,6 +113,17 @@ class AttemptReport:
         level = logging.INFO if self.is_failing else logging.DEBUG
         if log.isEnabledFor(level):
             self._log(level, "Notified", reason=notification.reason)
+
+    def _weigh(self, notification: Notification, outage: LoggedOutage | None) -> None:
+        """Note what a delivery shows. The request that closes an incident lacks the fields of one that opens it."""
+        attempts = self._attempts
+        attempts.outages_begun = 0
+        if notification.alerts.firing or self._integration.kind not in WITH_ONE_INCIDENT:
+            attempts.doubt = None
+        elif outage is not None and not outage.down_ns and outage.group_key != self._flush.group_key:
+            attempts.doubt = Doubt(_ONLY_RESOLUTIONS, outage)
+        elif attempts.doubt is not None and attempts.doubt.words == _ONLY_PEERS:
+            attempts.doubt = None
 
     def failed(self, due: Due, error: NotifyError, retry_us: int, *, is_final: bool) -> None:
         """Report an error that is followed by another attempt. It is logged if it differs from the last one."""
@@ -136,7 +151,13 @@ class AttemptReport:
             down_ns = began_ns if is_down and entry is due.entry else 0
             outage = outage_of(self._attempts, due.key, self.attempt)
             outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
+            is_new = logged_outage(nflog, self._key) is None
             note_overdue(nflog, self._key[1:], self._attempts, outage, now_ns)
+            # A later node seldom has a turn, in which it could show that it works again.
+            if is_new and not self._context.cluster_wait_s() and logged_outage(nflog, self._key) is not None:
+                self._attempts.outages_begun += 1
+                if self._attempts.outages_begun > 1:
+                    self._attempts.doubt = Doubt(_ONLY_PEERS, outage)
 
     def hanging(self, due: Due, *, is_down: bool) -> None:
         """Report that an attempt is overdue. The history does not wait for its end, which may be minutes away."""

@@ -11,10 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.config.types import IntegrationConfig
 from amfast.model.flush_alerts import Alerts
+from amfast.notify.failure_log import LoggedOutage
 from amfast.notify.outage import Outage
 
 FAILING_MAX: Final = 16
@@ -67,6 +68,13 @@ class Attempt:
         return self.error or ("no answer" if hangs else "")
 
 
+class Doubt(NamedTuple):
+    """A failure that a delivery has ended which does not show that this node can page. The words say why."""
+
+    words: str
+    outage: LoggedOutage
+
+
 class Attempts:
     """The attempts of one integration, by group key."""
 
@@ -82,6 +90,9 @@ class Attempts:
         """The wall time at which an attempt of this node has last ended without an answer, and may have arrived."""
         self.flaw = ""
         """What did not work of the last notification that was delivered, such as a recipient who was refused."""
+        self.outages_begun = 0
+        """How many outages this node has begun as the first in turn since it last delivered."""
+        self.doubt: Doubt | None = None
         self._last: Attempt | None = None
         self._failing: dict[str, Attempt] = {}
         """The group that has failed last comes last."""

@@ -322,3 +322,19 @@ def test_a_revoked_token_is_not_the_fault_of_a_templated_channel(status, count, 
         nodes.post({"i": "b"})
         nodes.pass_s(60)
         assert (nodes.get("cluster")["problems"], len(warnings(nodes))) == ([], count)
+
+
+def test_a_first_node_for_which_a_peer_always_has_to_deliver_gets_a_warning():
+    with Nodes(CONFIG, 2) as nodes:
+        nodes.receivers["page"].cut_off.add(0)
+        seen = []
+        for name in "ab":
+            nodes.post({"i": name})
+            nodes.pass_s(200)
+            seen.append((failing(nodes), len(warnings(nodes, 1))))
+        assert seen == [([], 0), ([], 1)]
+        assert "only by peers" in warnings(nodes, 1)[0]
+        nodes.receivers["page"].cut_off.clear()
+        retest(nodes, "page")
+        nodes.pass_s(10)
+        assert warnings(nodes) == []

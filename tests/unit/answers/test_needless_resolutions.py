@@ -1,7 +1,8 @@
-"""A resolution for which Jira is only searched does not show that it takes issues again."""
+"""A resolution does not show that a service which keeps incidents takes pages again."""
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 import pytest
@@ -47,3 +48,30 @@ def test_jira_stays_failing_until_it_takes_an_issue(count: int, status: int) -> 
         nodes.post({"alertname": "Disk"})
         nodes.pass_s(600)
         assert [nodes.get("cluster", node)["health"] for node in range(count)] == ["ok"] * count
+
+
+class Pagerduty(Jira):
+    """Answers pages with one status, and takes every resolution."""
+
+    async def request(self, _method: str, _url: str, **more: Any) -> Answer:
+        is_page = json.loads(more["body"])["event_action"] == "trigger"
+        return Answer(self.status if is_page else 202, b"{}", {})
+
+
+def test_the_resolution_of_an_older_page_leaves_a_warning_until_a_page_is_taken() -> None:
+    pager = "pagerduty_configs: [{url: 'http://page/', routing_key: k}]"
+    config = f"route: {{receiver: page, group_by: [alertname]}}\nreceivers: [{{name: page, {pager}}}]"
+    cluster, pagerduty = Nodes(config), Pagerduty(202)
+    cluster.nodes[0].clients = lambda _process: (pagerduty, None)
+    with cluster as nodes:
+        nodes.post({"alertname": "Old"}, ends_in_s=1000)
+        nodes.pass_s(60)
+        pagerduty.status = 400
+        nodes.post({"alertname": "Refused"}, ends_in_s=100)
+        nodes.pass_s(1800)
+        (warning,) = nodes.get("cluster")["warnings"]
+        assert "has taken only resolutions since it refused a message" in warning["text"]
+        pagerduty.status = 202
+        nodes.post({"alertname": "New"})
+        nodes.pass_s(60)
+        assert nodes.get("cluster")["warnings"] == []
