@@ -660,11 +660,8 @@ class Group:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         self.members.muted_by = intervals
         if intervals and (keep := self._shared.context.recording.keep) is not None:
-            known = alerts.has_texts
-            muted = (
-                (alerts.hashes, alerts.starts_ns(0, len(alerts)), alerts.resolved) if known else ((), (), ())
-            )
-            keep(GroupMuted(self.info, intervals, *muted))
+            muted = (alerts.hashes, alerts.starts_ns(0, len(alerts))) if alerts.has_texts else ((), ())
+            keep(GroupMuted(self.info, intervals, *muted, alerts.resolved if alerts.has_texts else ()))
 
     def flush_at(
         self,

@@ -180,16 +180,12 @@ class _Page:
         ).items():
             sightings.add(node, found)
         yield from self._overrule(sightings, lines, wanted)
-        left = (
-            (
-                node,
-                sightings.first_seen(node, entry, reaches_ns[id(entry)])
-                if id(entry) in reaches_ns
-                else entry,
-            )
-            for node, entry in lines
-        )
-        return [_Line(node, entry) for node, entry in left if entry is not None]
+        left = []
+        for node, entry in lines:
+            back_ns = reaches_ns.get(id(entry))
+            if (rest := entry if back_ns is None else sightings.first_seen(node, entry, back_ns)) is not None:
+                left.append(_Line(node, rest))
+        return left
 
     def _overrule(self, sightings: Sightings, lines: list[_Line], wanted: Wanted) -> Asking[None]:
         """Leave out what is only the view of a node that was away. Mostly all nodes agree, and none is asked."""

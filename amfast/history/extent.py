@@ -124,9 +124,8 @@ def extent_in(text: bytes) -> Extent:
     fields = json.loads(text)
     if fields is None:
         return Extent()
-    fields += Extent()[
-        max(len(fields), _FIRST_FIELDS) :
-    ]  # An earlier version has not written the last fields.
+    # An earlier version has not written the last fields.
+    fields += Extent()[max(len(fields), _FIRST_FIELDS) :]
     since_ns, until_ns, listed, end_reason, unlabelled_until_ns, departures = fields
     gaps = [Gap(_time(since), _time(until), str(why)[:_REASON_MAX]) for since, until, why in listed]
     extent = Extent(_time(since_ns), _time(until_ns), tuple(sorted(gaps)), str(end_reason)[:_REASON_MAX])

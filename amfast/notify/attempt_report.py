@@ -24,7 +24,7 @@ _SLOW_US: Final = 60_000_000
 _NO_ANSWER: Final = "no answer"
 _SHORT_PAUSE_S: Final = 10.0
 """The node finds a service's limit by being refused. So one refusal with a pause up to this long is no failure."""
-_ONLY_PEERS: Final = "has been delivered to only by peers, twice or more after this node had failed"
+_ONLY_PEERS: Final = "has failed repeatedly at this node, and only peers have delivered"
 _ONLY_RESOLUTIONS: Final = "has taken only resolutions since it refused a message"
 
 

@@ -333,7 +333,7 @@ def test_a_first_node_for_which_a_peer_always_has_to_deliver_gets_a_warning():
             nodes.pass_s(200)
             seen.append((failing(nodes), len(warnings(nodes, 1))))
         assert seen == [([], 0), ([], 1)]
-        assert "only by peers" in warnings(nodes, 1)[0]
+        assert "only peers have delivered" in warnings(nodes, 1)[0]
         nodes.receivers["page"].cut_off.clear()
         retest(nodes, "page")
         nodes.pass_s(10)
