@@ -6,12 +6,14 @@ from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from operator import attrgetter
 from typing import Final, Literal, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.config.types import Config
 from amfast.dispatch.route import Route, build_routes
 from amfast.model.labels import Labels
+from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.timestamp import NS
 from amfast.notify.dedup import REPEAT
 from amfast.replay.node import Node, Record, RecordedNotification, longest_wait_ns, named
@@ -88,6 +90,7 @@ def compare(
         longest_wait_ns(replace(config, extra=replace(config.extra, expect=()))) for config in (old, new)
     )
     near_ns = past.end_ns + min(wait_ns, AHEAD_NS) + TOLERANCE_NS
+    past = _with_early_heartbeats(past, old)
     played, runs = replace(past, changes=with_repeats(past.changes)), []
     for number, (config, reloaded) in enumerate(((old, None), (new, None), (old, new))):
 
@@ -125,6 +128,17 @@ def compare(
             before = runs[0].get(difference.whom, nobody)
             difference.regrouped = _with_other_group_key(difference.whom, before, quiet, root, past.end_ns)
     return differences
+
+
+def _with_early_heartbeats(past: Past, config: Config) -> Past:
+    """Add the missed heartbeats that the node of a replay cannot raise, as their last report lies before its begin."""
+    within_ns = {heartbeat.name: heartbeat.within_ns for heartbeat in config.extra.expect}
+    early = [
+        change
+        for change in past.missed_heartbeats
+        if change.starts_ns <= past.begin_ns + within_ns.get(change.labels[EXPECT_LABEL], 0)
+    ]
+    return replace(past, changes=sorted((*past.changes, *early), key=attrgetter("at_ns")))
 
 
 def _with_other_group_key(

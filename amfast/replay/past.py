@@ -66,13 +66,15 @@ class Past:
     """The same for restarts that are too short to leave a verdict in doubt."""
     reconfigured_ns: int = 0
     """When a reload has last changed the configuration; 0 if none is recorded."""
+    missed_heartbeats: Sequence[Change] = ()
+    """The changes of the ``HeartbeatMissing`` that nodes have raised. They are not among ``changes``."""
 
-    def count_firing_throughout(self) -> int:
-        """Count the alerts that began before the replay and still fire. It does not know when they were notified."""
+    def firing_throughout(self) -> list[dict[str, str]]:
+        """The alerts that began before the replay and still fire. It does not know when they were notified."""
         older: set[tuple[tuple[str, str], ...]] = set()
         for change in self.changes:
             if change.ends_ns is not None:
                 older.discard(tuple(change.labels.items()))
             elif change.starts_ns + _ARRIVAL_NS < change.at_ns <= self.begin_ns:
                 older.add(tuple(change.labels.items()))
-        return len(older)
+        return list(map(dict, older))

@@ -96,21 +96,20 @@ class _Timeline:
         """Everything that was read."""
         for key in list(self._fires):
             self._time_out(key, end_ns)
-        changes = sorted(
-            (one for one in self._changes if not _is_raised_anew(one, begin_ns)), key=attrgetter("at_ns")
-        )
+        ordered = sorted(self._changes, key=attrgetter("at_ns"))
+        # The node of the replay raises its own alerts, by its own configuration.
+        missed = [change for change in ordered if _is_missed_heartbeat(change.labels)]
+        changes = [
+            change
+            for change in ordered
+            if not _is_missed_heartbeat(change.labels) and reminded_of(change.labels) is None
+        ]
         end_ns = max(end_ns, changes[-1].at_ns) if changes else end_ns
-        return Past(begin_ns, end_ns, changes, tuple(self.silences.values()))
+        return Past(begin_ns, end_ns, changes, tuple(self.silences.values()), missed_heartbeats=missed)
 
 
-def _is_raised_anew(change: Change, begin_ns: int) -> bool:
-    """Whether the node of the replay raises such an alert itself, by its own configuration.
-
-    It cannot do that for a heartbeat that was missing already when the replay begins.
-    """
-    labels = change.labels
-    is_heartbeat = labels.get("alertname") == HEARTBEAT_MISSING and EXPECT_LABEL in labels
-    return (is_heartbeat and change.starts_ns > begin_ns) or reminded_of(labels) is not None
+def _is_missed_heartbeat(labels: Mapping[str, str]) -> bool:
+    return labels.get("alertname") == HEARTBEAT_MISSING and EXPECT_LABEL in labels
 
 
 def of_node(

@@ -100,7 +100,7 @@ def _estimates(verdict: Verdict, changes: Sequence[Difference]) -> Iterator[str]
     past = verdict.past
     if past.reconfigured_ns and any(difference.caused for difference in changes):
         yield f"The configuration last changed at {_time(past.reconfigured_ns)}. {_AS_IF}"
-    if (older := past.count_firing_throughout()) and not verdict.routes_alike:
+    if (older := len(past.firing_throughout())) and not verdict.routes_alike:
         yield f"{_many(older, 'alert')} fired all this time and before. {_OLDER}"
     touched = {*(difference.whom for difference in changes), *verdict.hidden}
     if failing := [whom for whom in verdict.failing if whom in touched]:

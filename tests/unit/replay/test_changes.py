@@ -733,10 +733,25 @@ def test_a_nightly_job_that_has_reported_is_not_missed_tomorrow() -> None:
     assert not any(difference.is_one for difference in differences)
 
 
-def test_a_heartbeat_that_was_missing_before_the_replay_is_paged_again_by_a_new_route() -> None:
+@pytest.mark.parametrize("missed_s", [-7200, 200])
+def test_a_heartbeat_whose_last_report_lies_before_the_replay_is_paged_again_by_a_new_route(
+    missed_s: int,
+) -> None:
     extra = "expect: [{name: backup, matchers: [alertname=BackupDone], within: 25h}]"
     new = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=HeartbeatMissing]}]")
-    missing = {"labels": {"alertname": "HeartbeatMissing", "expect": "backup"}, "startsAt": at(-7200)}
+    missing = {"labels": {"alertname": "HeartbeatMissing", "expect": "backup"}, "startsAt": at(missed_s)}
     past = of_node([], [missing], (), BEGIN_NS, BEGIN_NS + 600 * NS)
     (difference,) = compare(*(loads(text, "", extra=extra) for text in (CONFIG, new)), past)
     assert [caused.at_ns // NS for caused in difference.caused] == [past.end_ns // NS]
+
+
+def test_a_new_group_key_for_an_alert_that_was_muted_all_the_time_is_not_known_to_be_harmless(
+    tool: Replay,
+) -> None:
+    config = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Disk]}]")
+    older = {"labels": {"alertname": "Disk"}, "startsAt": at(-90_000)}
+    of_node_now = {"since": at(0), "at": at(600), "alerts": [older], "silences": []}
+    entries = silence('{alertname="Disk"}', 0, 90_000), until(600)
+    new = config.replace("alertname=Disk", "alertname=~Disk")
+    status, out = tool(new, *entries, old=config, snapshot=of_node_now)
+    assert (status, "its resolution may be owed" in out) == (3, True), out
