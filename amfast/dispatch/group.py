@@ -660,8 +660,11 @@ class Group:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         self.members.muted_by = intervals
         if intervals and (keep := self._shared.context.recording.keep) is not None:
-            muted = (alerts.hashes, alerts.starts_ns(0, len(alerts))) if alerts.has_texts else ((), ())
-            keep(GroupMuted(self.info, intervals, *muted, alerts.resolved if alerts.has_texts else ()))
+            if alerts.has_texts:
+                starts_ns = alerts.starts_ns(0, len(alerts))
+                keep(GroupMuted(self.info, intervals, alerts.hashes, starts_ns, alerts.resolved))
+            else:
+                keep(GroupMuted(self.info, intervals, (), ()))
 
     def flush_at(
         self,

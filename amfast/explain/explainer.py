@@ -560,6 +560,8 @@ class _Explainer:
         """Correct the last notification of the log by what the history has of the messages."""
         if last and not last.fires and _name_of(key) not in past.resolved and _would_be_recorded(about, last):
             return None  # An entry of the log keeps the resolutions that its message has left out as known.
+        if last and last.at_ns is None and not about.is_over and _was_only_attempted(past, _name_of(key)):
+            last = None
         if last and last.has_only_changes:
             incidents = filter(None, (past, past.previous))
             listed = (
@@ -714,6 +716,13 @@ def _would_be_recorded(about: _About, resolution: ex.LastNotification) -> bool:
     sent_ns = resolution.at_ns or 0
     coverage, is_read = about.evidence.coverage, not about.evidence.is_too_short(sent_ns)
     return about.is_over and is_read and coverage is not None and coverage.covers(sent_ns, sent_ns + NS)
+
+
+def _was_only_attempted(past: ex.Past, name: tuple[str, str]) -> bool:
+    """Whether a resolution is owed only because an attempt without an answer may have arrived."""
+    incidents = list(filter(None, (past, past.previous)))
+    was_paged = any(name in incident.notified_first for incident in incidents)
+    return not was_paged and any(name in incident.unanswered for incident in incidents)
 
 
 def _last_arrival_ns(about: _About) -> int:

@@ -233,3 +233,13 @@ def test_a_mute_after_the_end_of_a_blip_is_neither_named_nor_counted(nodes: Node
     assert said(nodes, "filter=instance=a")[0].startswith("Resolved by its sender")
     assert [entry["over"] for entry in nodes.get(f"history?event={kind}")["entries"]] == [True]
     assert nodes.get("history/counts?steps=1")["muted"] == [0]
+
+
+def test_an_attempt_without_an_answer_in_an_earlier_incident_is_no_notification(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "hangs"
+    fire(nodes, PAGE, 400)
+    nodes.pass_s(900)
+    nodes.silence("instance=a", for_s=1200)
+    nodes.post(PAGE)
+    nodes.pass_s(500)
+    assert "(node drain). pager/webhook[0] is notified at 08:42:40Z, if the alert fires then." in text(nodes)
