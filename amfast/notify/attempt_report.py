@@ -120,7 +120,7 @@ class AttemptReport:
         attempts.outages_begun = 0
         if notification.alerts.firing or self._integration.kind not in WITH_ONE_INCIDENT:
             attempts.doubt = None
-        elif outage is not None and not outage.down_ns and outage.group_key != self._flush.group_key:
+        elif outage is not None and not outage.down_ns:
             attempts.doubt = Doubt(_ONLY_RESOLUTIONS, outage)
         elif attempts.doubt is not None and attempts.doubt.words == _ONLY_PEERS:
             attempts.doubt = None

@@ -58,16 +58,19 @@ class Pagerduty(Jira):
         return Answer(self.status if is_page else 202, b"{}", {})
 
 
-def test_the_resolution_of_an_older_page_leaves_a_warning_until_a_page_is_taken() -> None:
+@pytest.mark.parametrize(("group_by", "refused_s"), [("alertname", 100), ("team", 940)])
+def test_the_resolution_of_an_older_page_leaves_a_warning_until_a_page_is_taken(
+    group_by: str, refused_s: int
+) -> None:
     pager = "pagerduty_configs: [{url: 'http://page/', routing_key: k}]"
-    config = f"route: {{receiver: page, group_by: [alertname]}}\nreceivers: [{{name: page, {pager}}}]"
+    config = f"route: {{receiver: page, group_by: [{group_by}]}}\nreceivers: [{{name: page, {pager}}}]"
     cluster, pagerduty = Nodes(config), Pagerduty(202)
     cluster.nodes[0].clients = lambda _process: (pagerduty, None)
     with cluster as nodes:
         nodes.post({"alertname": "Old"}, ends_in_s=1000)
         nodes.pass_s(60)
         pagerduty.status = 400
-        nodes.post({"alertname": "Refused"}, ends_in_s=100)
+        nodes.post({"alertname": "Refused"}, ends_in_s=refused_s)
         nodes.pass_s(1800)
         (warning,) = nodes.get("cluster")["warnings"]
         assert "has taken only resolutions since it refused a message" in warning["text"]
