@@ -85,7 +85,7 @@ class Notification:
     """Secrets that templates have rendered, which errors must not show."""
     trouble: str = ""
     """A warning for the log about an attempt that has succeeded nevertheless. It shows no secret."""
-    was_needless: bool = False
+    wrote_nothing: bool = False
     """Whether the service had nothing that a resolution could end, so that only a search was made."""
     announced_rate: Rate | None = None
     """The rate limit that the service has named in its answer. Its period is 0 if the answer does not show it."""

@@ -92,12 +92,12 @@ class AttemptReport:
         """Report a success, and how long the notification has waited for its destination."""
         outage = logged_outage(self._context.nflog, self._key)
         self._weigh(notification, outage)
-        if notification.was_needless and outage is not None:
+        if notification.wrote_nothing and outage is not None:
             notification.trouble = NOTHING_WRITTEN
         else:
             end_outage(self._context.nflog, self._key)
         self.attempt.error, self._attempts.flaw = "", notification.trouble
-        if self._failed_addresses is not None and not notification.was_needless:
+        if self._failed_addresses is not None and not notification.wrote_nothing:
             self._failed_addresses.note_delivery(notification)
         log = self._context.log
         if notification.trouble:

@@ -196,10 +196,10 @@ class Heartbeats:
         if name in self.alerts.firing or answers.is_missed(name):
             return True
         # A heartbeat that was never reported has the whole of ``within`` for its first report.
-        is_new = (
+        is_first_awaited = (
             watch.report.known_us == NEVER_US and now_us < watch.report.awaited_since_us + watch.within_us
         )
-        if is_new or self.are_assumed_alive:
+        if is_first_awaited or self.are_assumed_alive:
             return False
         # Reports may have been lost while no node listened, so the sender gets the time to repeat.
         has_gap = watch.report.known_us < watch.listening_since_us

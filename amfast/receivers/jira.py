@@ -124,7 +124,7 @@ class Jira(Pager[JiraConfig]):
                 retry=True,
             )
         if not texts.is_firing:
-            texts.notification.was_needless = True  # Resolved alerts need no new issue.
+            texts.notification.wrote_nothing = True  # Resolved alerts need no new issue.
             return
         values = fields(self.config, fallback, is_new=True)
         # This stays if the attempt ends without an answer, also by being cancelled.

@@ -19,6 +19,16 @@ def nodes(tmp_path: Path) -> Iterator[Nodes]:
         yield nodes
 
 
+def kill_just_after_a_resolution(nodes: Nodes) -> None:
+    """The history has the end by then, while the file of alerts still has the alert as firing."""
+    nodes.post(PAGE, ends_in_s=600)
+    nodes.until(470)
+    nodes.post(PAGE, ends_in_s=0, began_s=440)
+    nodes.pass_s(8)
+    nodes.crash(0)
+    nodes.start(0)
+
+
 def changes(nodes: Nodes) -> list[str]:
     return [entry["event"] for entry in nodes.get("history?event=fired&event=ended")["entries"]]
 
@@ -69,12 +79,7 @@ def test_an_alert_that_resolved_just_before_a_kill_does_not_fire_again_in_the_hi
     tmp_path: Path, count: int, is_repeated: bool
 ) -> None:
     with Nodes(CONFIG, count, "chat pager lead").with_histories(tmp_path) as nodes:
-        nodes.post(PAGE, ends_in_s=600)
-        nodes.until(470)
-        nodes.post(PAGE, ends_in_s=0, began_s=440)
-        nodes.pass_s(8)
-        nodes.crash(0)
-        nodes.start(0)
+        kill_just_after_a_resolution(nodes)
         nodes.until(530)
         if is_repeated:
             nodes.post(PAGE, ends_in_s=-60, began_s=500)
@@ -239,12 +244,7 @@ def test_a_replaced_node_names_the_earlier_escalation_of_its_peer(tmp_path: Path
 def test_a_relapse_is_a_firing_of_its_own_after_a_kill_has_brought_back_the_old_one(
     nodes: Nodes, is_resolved: bool
 ) -> None:
-    nodes.post(PAGE, ends_in_s=600)
-    nodes.until(470)
-    nodes.post(PAGE, ends_in_s=0, began_s=440)
-    nodes.pass_s(8)
-    nodes.crash(0)
-    nodes.start(0)
+    kill_just_after_a_resolution(nodes)
     nodes.pass_s(50)
     nodes.post(PAGE, ends_in_s=240)
     nodes.pass_s(200)
