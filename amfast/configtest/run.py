@@ -12,7 +12,7 @@ from typing import Any, Final, NamedTuple
 from amfast.config.types import Config, IntegrationConfig, Route
 from amfast.configtest import file, pace
 from amfast.configtest.messages import Messages
-from amfast.configtest.verdict import SLACK_NS, Problem, Sent, after, held_back, next_counted_ns, problems
+from amfast.configtest.verdict import SLACK_NS, Problem, Sent, after, counted_times_ns, held_back, problems
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
@@ -79,7 +79,7 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
                 text = f"passes only if the service of {whom} takes more than its pace of {pace.in_words([rate])}"
                 result.warnings[f"{test.name!r} {text}, which a node keeps after a refusal"] = None
     if not result.problems:
-        result.warnings |= dict.fromkeys(_counts_cut_short(test, config, messages, end_ns))
+        result.warnings |= dict.fromkeys(_counts_cut_short(result, config, messages, end_ns))
     if not result.problems and _ends_before_any_wait(test, config):
         result.warnings[
             f"{test.name!r} ends before the group_wait or min_age of its alerts, so nobody can be notified"
@@ -87,20 +87,32 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
     return result
 
 
-def _counts_cut_short(test: file.Test, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
-    """Warn of each ``count`` that holds only because the test ends by default before a repeat is due."""
+def _counts_cut_short(result: Result, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
+    """Warn of each ``count`` that holds only because the test ends.
+
+    Who gives a ``duration`` means to leave later repeats out, but hardly a first notification that still waits.
+    """
+    test = result.test
     open_ended = [one for one in test.notified or () if one.count is not None and one.by_ns is None]
-    if test.duration_ns or not open_ended:
+    ahead_ns = longest_wait_ns(config)
+    if test.duration_ns:
+        if _default_duration_ns(replace(test, notified=[]), config) <= end_ns:
+            return  # Nothing can wait any more.
+        open_ended = [
+            expectation for expectation in open_ended if not counted_times_ns(expectation, result.sent)
+        ]
+    else:
+        ahead_ns += max(route.options.repeat_interval_ns for route in build_routes(config.route).walk())
+        ahead_ns += max((wish.at_most_ns for wish in test.acknowledgements), default=0)
+    if not open_ended:
         return
-    repeat_ns = max(route.options.repeat_interval_ns for route in build_routes(config.route).walk())
-    acknowledged_ns = max((wish.at_most_ns for wish in test.acknowledgements), default=0)
-    later_ns = end_ns + min(repeat_ns + acknowledged_ns + longest_wait_ns(config), file.DURATION_MAX_NS)
-    sent = _played(test, config, messages, later_ns).result.sent
+    sent = _played(test, config, messages, end_ns + min(ahead_ns, file.DURATION_MAX_NS)).result.sent
     for expectation in open_ended:
-        if (next_ns := next_counted_ns(expectation, sent, end_ns)) is not None:
+        if later_ns := [at_ns for at_ns in counted_times_ns(expectation, sent) if at_ns > end_ns + SLACK_NS]:
+            which, length = ("first", "longer duration") if test.duration_ns else ("further", "duration")
             yield (
                 f"the count in line {expectation.line} holds only until {test.name!r} ends at {after(end_ns)}, "
-                f"as a further notification would come at {after(next_ns)}: give by, or a duration"
+                f"as a {which} notification would come at {after(later_ns[0])}: give by, or a {length}"
             )
 
 

@@ -68,10 +68,9 @@ def held_back(
                 yield from _unmet(own, expected, sent, end_ns)
 
 
-def next_counted_ns(wanted: Expectation, sent: Sequence[Sent], end_ns: int) -> int | None:
-    """The time of the first notification after the end of a test that an expectation would have counted."""
-    later = (one for one in sent if one.at_ns > end_ns + SLACK_NS)
-    return next((one.at_ns for one in later if _fits(wanted, one) and _has_texts(wanted, one)), None)
+def counted_times_ns(wanted: Expectation, sent: Sequence[Sent]) -> list[int]:
+    """The times of the notifications that an expectation would count, whatever its ``after`` and ``by``."""
+    return [one.at_ns for one in sent if _fits(wanted, one) and _has_texts(wanted, one)]
 
 
 def after(at_ns: int) -> str:

@@ -257,6 +257,21 @@ def test_a_test_that_ends_before_any_group_wait_gets_a_warning(
     assert (status, "ends before the group_wait or min_age of its alerts" in out) == (0, is_warned)
 
 
+@pytest.mark.parametrize(
+    ("more", "forbidden", "is_warned"),
+    [
+        ("", "{receiver: lead, count: 0}", True),
+        ("", "{receiver: lead, count: 0, by: 10m}", False),
+        ("acknowledgements: [{matchers: [alertname=HostDown], at: 5m}]", "{receiver: lead, count: 0}", False),
+    ],
+)
+def test_a_lead_who_is_spared_only_by_the_end_of_the_test_gets_a_warning(
+    run: Run, more: str, forbidden: str, is_warned: bool
+) -> None:
+    status, out = run(PAGE, "duration: 10m", more, f"notified: [{{receiver: pager}}, {forbidden}]")
+    assert (status, "a first notification would come at 15m" in out) == (0, is_warned), out
+
+
 def test_a_text_that_cannot_be_rendered_is_a_warning(run: Run) -> None:
     config = CONFIG.replace("{{ .CommonLabels.alertname }}", "{{ .Labels.alertname }}")
     status, out = run(WARNING, "notified: [{receiver: chat}]", config=config)
