@@ -105,7 +105,9 @@ def _failures(about: Explanation) -> Iterator[str]:
         for integration in group.integrations:
             is_promised = about.is_other_time or about.state == "absent" or integration.next is not None
             attempt, said = integration.attempt, sentence(about, group, integration)
-            if is_promised and not (attempt and _attempt(attempt) in said):
+            # A retry that hangs has only its own time, which hides how long the outage has lasted.
+            is_said = attempt and _attempt(attempt) in said and not (attempt.is_under_way and attempt.error)
+            if is_promised and not is_said:
                 yield from _failure(group.receiver, integration)
         if group.fallback is not None and group.fallback.due_at_ns is not None:
             for integration in group.fallback.integrations:

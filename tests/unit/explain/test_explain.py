@@ -301,6 +301,14 @@ def test_a_receiver_that_does_not_answer_is_named():
         ]
 
 
+def test_a_receiver_that_hangs_again_and_again_has_the_start_of_its_outage():
+    with started() as nodes:
+        nodes.receivers["page"].mode = "hangs"
+        nodes.post(HOST_A)
+        nodes.pass_s(900)
+        assert "page/webhook[0] has been failing since 08:01:00Z" in explained(nodes)[-1]
+
+
 def test_a_receiver_that_fails_has_its_error_and_the_next_attempt():
     with started() as nodes:
         nodes.receivers["page"].mode = "fails"
