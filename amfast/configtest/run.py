@@ -79,41 +79,59 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
                 text = f"passes only if the service of {whom} takes more than its pace of {pace.in_words([rate])}"
                 result.warnings[f"{test.name!r} {text}, which a node keeps after a refusal"] = None
     if not result.problems:
-        result.warnings |= dict.fromkeys(_counts_cut_short(result, config, messages, end_ns))
-    if not result.problems and _ends_before_any_wait(test, config):
-        result.warnings[
-            f"{test.name!r} ends before the group_wait or min_age of its alerts, so nobody can be notified"
-        ] = None
+        cut_short = _waits_cut_short if test.duration_ns else _counts_cut_short
+        result.warnings |= dict.fromkeys(cut_short(test, config, messages, end_ns))
     return result
 
 
-def _counts_cut_short(result: Result, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
-    """Warn of each ``count`` that holds only because the test ends.
-
-    Who gives a ``duration`` means to leave later repeats out, but hardly a first notification that still waits.
-    """
-    test = result.test
-    open_ended = [one for one in test.notified or () if one.count is not None and one.by_ns is None]
-    ahead_ns = longest_wait_ns(config)
-    if test.duration_ns:
-        if _default_duration_ns(replace(test, notified=[]), config) <= end_ns:
-            return  # Nothing can wait any more.
-        open_ended = [
-            expectation for expectation in open_ended if not counted_times_ns(expectation, result.sent)
-        ]
-    else:
-        ahead_ns += max(route.options.repeat_interval_ns for route in build_routes(config.route).walk())
-        ahead_ns += max((wish.at_most_ns for wish in test.acknowledgements), default=0)
-    if not open_ended:
+def _counts_cut_short(test: file.Test, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
+    """Warn of each ``count`` that holds only because the test ends by default before a repeat is due."""
+    if not (open_ended := _open_ended(test)):
         return
-    sent = _played(test, config, messages, end_ns + min(ahead_ns, file.DURATION_MAX_NS)).result.sent
+    repeat_ns = max(route.options.repeat_interval_ns for route in build_routes(config.route).walk())
+    acknowledged_ns = max((wish.at_most_ns for wish in test.acknowledgements), default=0)
+    later_ns = end_ns + min(repeat_ns + acknowledged_ns + longest_wait_ns(config), file.DURATION_MAX_NS)
+    sent = _played(test, config, messages, later_ns).result.sent
     for expectation in open_ended:
-        if later_ns := [at_ns for at_ns in counted_times_ns(expectation, sent) if at_ns > end_ns + SLACK_NS]:
-            which, length = ("first", "longer duration") if test.duration_ns else ("further", "duration")
+        if times_ns := [at_ns for at_ns in counted_times_ns(expectation, sent) if at_ns > end_ns + SLACK_NS]:
             yield (
                 f"the count in line {expectation.line} holds only until {test.name!r} ends at {after(end_ns)}, "
-                f"as a {which} notification would come at {after(later_ns[0])}: give by, or a {length}"
+                f"as a further notification would come at {after(times_ns[0])}: give by, or a duration"
             )
+
+
+def _waits_cut_short(test: file.Test, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
+    """Warn of each receiver that is spared only because the ``duration`` ends while its first notification waits.
+
+    Who gives a duration means to leave later repeats out, but hardly a page that the test seems to forbid.
+    """
+    if _ends_before_any_wait(test, config):
+        yield f"{test.name!r} ends before the group_wait or min_age of its alerts, so nobody can be notified"
+        return
+    # No notification waits for a heartbeat that is not overdue yet.
+    without_heartbeats = replace(config, extra=replace(config.extra, expect=()))
+    if (later_ns := _default_duration_ns(replace(test, notified=[]), without_heartbeats)) <= end_ns:
+        return
+    sent = _played(test, config, messages, later_ns).result.sent
+    named = {expectation.receiver for expectation in test.notified or ()}
+    first_ns: dict[str, int] = {}
+    for notification in sent:
+        if named.isdisjoint((notification.receiver, notification.whom)):
+            first_ns.setdefault(notification.receiver, notification.at_ns)
+    for expectation in _open_ended(test):
+        if times_ns := counted_times_ns(expectation, sent):
+            first_ns[expectation.receiver] = times_ns[0]
+    for receiver, at_ns in first_ns.items():
+        if at_ns > end_ns + SLACK_NS:
+            yield (
+                f"{test.name!r} ends at {after(end_ns)}, and passes only because {receiver} would be notified later, "
+                f"at {after(at_ns)}: make it longer, or expect count: 0 with by"
+            )
+
+
+def _open_ended(test: file.Test) -> list[file.Expectation]:
+    """The entries whose ``count`` holds until the end of the test."""
+    return [one for one in test.notified or () if one.count is not None and one.by_ns is None]
 
 
 def _ends_before_any_wait(test: file.Test, config: Config) -> bool:

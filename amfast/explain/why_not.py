@@ -306,8 +306,8 @@ def _between_flushes(
     elif route.min_age_ns and 0 <= due_ns < route.group_interval_ns:
         # The history has no inhibition or time interval that came and went between two flushes.
         return (
-            f"it fired only {format_duration(due_ns // NS * NS)} longer than the min_age, for which muted time does "
-            f"not count, and a group that has escalated is sent every {format_duration(route.group_interval_ns)}"
+            f"it fired only {format_duration(max(due_ns // NS, 1) * NS)} longer than the min_age, for which muted time "
+            f"does not count, and a group that has escalated is sent every {format_duration(route.group_interval_ns)}"
         )
     elif 0 < had_ns < route.group_interval_ns:
         brief = f"it ended {format_duration(had_ns // NS * NS)} after it had arrived"

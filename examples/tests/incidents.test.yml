@@ -9,11 +9,11 @@ tests:
   - {labels: {alertname: HostDown, severity: page, instance: db1}, from: 40m}
   - {labels: {alertname: HostDown, severity: page, instance: db2}}
   acknowledgements: [{at: 3m}]
-  duration: 50m
   notified:
   - {receiver: pager, by: 1m}
   - {receiver: pager, matchers: [instance=db1], status: resolved, after: 10m, by: 15m}
   - {receiver: pager, matchers: [instance=db1], after: 40m, by: 45m}
+  - {receiver: lead, matchers: [instance=db1], after: 55m, by: 56m}
 
 - name: an acknowledgement leaves out the silenced and inhibited alerts, which nobody has seen
   alerts:
@@ -34,10 +34,10 @@ tests:
   - {labels: {alertname: DiskFull, severity: page, instance: db2, path: /logs}}
   - {labels: {alertname: DiskFull, severity: page, instance: db1, path: /logs}, from: 20m}
   acknowledgements: [{at: 3m}]
-  duration: 30m
   notified:
   - {receiver: pager, by: 1m}
   - {receiver: pager, matchers: [instance=db1, path=/logs], after: 20m, by: 25m}
+  - {receiver: lead, after: 35m, by: 36m}
 
 - name: an alert that fires nine minutes of every ten escalates
   alerts: [{labels: {alertname: HostDown, severity: page}, fires: 9m, every: 10m, to: 1h}]
@@ -48,10 +48,10 @@ tests:
 - name: an alert that fires 100 s of every 200 s gets past a dead pager
   alerts: [{labels: {alertname: HostDown, severity: page}, fires: 100s, every: 200s}]
   failing: [{receiver: pager}]
-  duration: 14m
   notified:
   - {receiver: sms, status: resolved, after: 2m, by: 3m}
   - {receiver: sms, after: 200s, by: 4m}
+  - {receiver: lead, after: 15m}
 
 - name: a nightly job is missed although the node restarts every day
   alerts: [{labels: {alertname: BackupDone}, to: 1m}]

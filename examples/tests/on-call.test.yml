@@ -15,16 +15,15 @@ tests:
   - {labels: {alertname: HostDown, severity: page, instance: db1}}
   - {labels: {alertname: HostDown, severity: page, instance: db2}, from: 7m}
   acknowledgements: [{at: 3m}]
-  duration: 14m
   notified:
   - {receiver: pager, matchers: [instance=db1], by: 1m}
   - {receiver: pager, matchers: [instance=db2], after: 7m, by: 12m}
+  - {receiver: lead, matchers: [instance=db2], after: 22m, by: 23m}
 
 - name: a text message goes out when the pager is down
   alerts: [{labels: {alertname: HostDown, severity: page}}]
   failing: [{receiver: pager}]
-  duration: 10m
-  notified: [{receiver: sms, after: 2m, by: 4m, contains: Notifying pager/webhook}]
+  notified: [{receiver: sms, after: 2m, by: 4m, contains: Notifying pager/webhook}, {receiver: lead}]
 
 - name: backups may be late in the window of each Tuesday
   start: 2027-01-05T00:00:00+01:00
@@ -45,8 +44,9 @@ tests:
 
 - name: a Prometheus that falls silent pages
   alerts: [{labels: {alertname: Watchdog}, to: 10m}]
-  duration: 20m
-  notified: [{receiver: pager, matchers: [alertname=HeartbeatMissing], after: 15m, by: 16m}]
+  notified:
+  - {receiver: pager, matchers: [alertname=HeartbeatMissing], after: 15m, by: 16m}
+  - {receiver: lead, after: 30m, by: 31m}
 
 - name: the chat is reminded of a silence that still hides something
   alerts: [{labels: {alertname: DiskFull, severity: warning}}]

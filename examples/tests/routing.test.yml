@@ -28,9 +28,9 @@ tests:
   - {labels: {alertname: HostDown, severity: page, instance: db1}}
   - {labels: {alertname: DiskFull, severity: warning, instance: db1}}
   - {labels: {alertname: DiskFull, severity: warning, instance: db2}}
-  duration: 10m
   notified:
   - {receiver: pager}
+  - {receiver: lead}
   - {receiver: chat, matchers: [instance=db2]}
   - {receiver: chat, matchers: [instance=db1], count: 0}
 
@@ -42,5 +42,4 @@ tests:
 - name: a pager that is down gets the page when it is back
   alerts: [{labels: {alertname: HostDown, severity: page}}]
   failing: [{receiver: pager, to: 3m}]
-  duration: 12m
-  notified: [{receiver: pager, after: 3m, by: 11m}]
+  notified: [{receiver: pager, after: 3m, by: 11m}, {receiver: lead}]

@@ -260,6 +260,7 @@ def test_a_test_that_ends_before_any_group_wait_gets_a_warning(
 @pytest.mark.parametrize(
     ("more", "forbidden", "is_warned"),
     [
+        ("", "", True),
         ("", "{receiver: lead, count: 0}", True),
         ("", "{receiver: lead, count: 0, by: 10m}", False),
         ("acknowledgements: [{matchers: [alertname=HostDown], at: 5m}]", "{receiver: lead, count: 0}", False),
@@ -269,7 +270,7 @@ def test_a_lead_who_is_spared_only_by_the_end_of_the_test_gets_a_warning(
     run: Run, more: str, forbidden: str, is_warned: bool
 ) -> None:
     status, out = run(PAGE, "duration: 10m", more, f"notified: [{{receiver: pager}}, {forbidden}]")
-    assert (status, "a first notification would come at 15m" in out) == (0, is_warned), out
+    assert (status, "because lead would be notified later, at 15m" in out) == (0, is_warned), out
 
 
 def test_a_text_that_cannot_be_rendered_is_a_warning(run: Run) -> None:
@@ -714,8 +715,8 @@ def test_the_repeated_resolution_of_a_blip_reaches_the_group_that_a_later_alert_
         "- {labels: {alertname: HostDown, severity: page, instance: db1}, from: 200s}",
         "duration: 10m",
     ]
-    expected = "notified: [{receiver: pager, status: resolved, matchers: [instance=blip], count: 1}]"
-    assert run(*alerts, expected) == PASSED
+    resolution = "{receiver: pager, status: resolved, matchers: [instance=blip], count: 1}"
+    assert run(*alerts, f"notified: [{resolution}, {{receiver: lead, count: 0, by: 10m}}]") == PASSED
 
 
 @pytest.mark.parametrize(
