@@ -65,7 +65,7 @@ class Difference:
     shifted: int = 0
     """How many notifications would have come at another time, or with other alerts."""
     regrouped: Sequence[Case] = ()
-    """The notified alerts that are muted, and that the reload would take out of the group whose resolution is owed."""
+    """The notified alerts that are muted, and that the reload would take out of the group that has notified them."""
 
     @property
     def is_one(self) -> bool:
@@ -121,12 +121,14 @@ def compare(
     )
     firing = {its_hash for its_hash, change in last_changes.items() if change.ends_ns is None}
     for difference in differences:
+        before, after_reload = (runs[number].get(difference.whom, nobody) for number in (0, 2))
+        open_alerts = firing
         if difference.whom in resolving:
-            # An alert that is not muted is notified again under its new key, which is reported as such.
-            paged = runs[2].get(difference.whom, nobody).between(past.end_ns, near_ns)
-            quiet = firing.difference(*(notification.firing for notification in paged))
-            before = runs[0].get(difference.whom, nobody)
-            difference.regrouped = _with_other_group_key(difference.whom, before, quiet, root, past.end_ns)
+            open_alerts = firing | _unresolved(before.between(0, near_ns))
+        # An alert that is not muted is notified again under its new key, which is reported as such.
+        paged = after_reload.between(past.end_ns, near_ns)
+        quiet = open_alerts.difference(*(notification.firing for notification in paged))
+        difference.regrouped = _with_other_group_key(difference.whom, before, quiet, root, past.end_ns)
     return differences
 
 
@@ -141,10 +143,19 @@ def _with_early_heartbeats(past: Past, config: Config) -> Past:
     return replace(past, changes=sorted((*past.changes, *early), key=attrgetter("at_ns")))
 
 
+def _unresolved(notifications: Iterable[RecordedNotification]) -> set[int]:
+    """The alerts that were notified as firing, and not as resolved since."""
+    alerts: set[int] = set()
+    for notification in notifications:
+        alerts.difference_update(notification.resolved)
+        alerts.update(notification.firing)
+    return alerts
+
+
 def _with_other_group_key(
     whom: str, before: _Notified, alerts: set[int], root: Route, end_ns: int
 ) -> list[Case]:
-    """Those of some firing alerts whose last message had a group key that the new routes do not give them."""
+    """Those of some alerts whose last message had a group key that the new routes do not give them."""
     last_keys = {
         its_hash: notification.group
         for notification in before.between(0, end_ns)

@@ -299,8 +299,8 @@ class Node:
 
     def play(self, past: Past) -> None:
         """Take the silences, and have each change of an alert arrive at its time."""
-        for silence in past.silences:
-            self.app.silences.merge(encode_silence(silence, silence.ends_at_ns + FAR_NS))
+        if past.silences:
+            self.call(self._take_silences(past))
         moments = groupby(past.changes, attrgetter("at_ns"))
 
         def post(changes: Iterable[Change]) -> None:
@@ -314,6 +314,11 @@ class Node:
                 self._loop.call_at(self._loop_us(at_ns) / 1e6, post, list(following))
 
         self._process.run(post, ())
+
+    async def _take_silences(self, past: Past) -> None:
+        """This needs the event loop, as a large silence is read by a task."""
+        for silence in past.silences:
+            self.app.silences.merge(encode_silence(silence, silence.ends_at_ns + FAR_NS))
 
     def reload(self, config: Config) -> None:
         """Put another configuration in force, as the daemon does."""

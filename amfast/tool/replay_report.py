@@ -141,7 +141,7 @@ def _lines(difference: Difference, end_ns: int) -> Iterator[str]:
         yield from _by_name(difference.unresolved)
     if difference.regrouped:
         count = _many(len(difference.regrouped), "muted alert")
-        yield f"  the reload would give {count} another group key, so that no resolution closes what was opened"
+        yield f"  the reload would give {count} another group key, so that what was sent is not continued or resolved"
         yield from _by_name(difference.regrouped)
     if difference.moved:
         yield f"  the reload would move the next repeat of {_many(len(difference.moved), 'alert')}"

@@ -706,14 +706,34 @@ def test_a_replay_of_the_whole_retention_lacks_nothing(
     assert ("missing from this replay" in out) == is_missing
 
 
-def test_a_new_group_key_for_a_paged_alert_that_is_silenced_is_a_change(tool: Replay) -> None:
+@pytest.mark.parametrize(
+    ("send_resolved", "has_ended", "is_change"),
+    [("true", False, True), ("true", True, True), ("false", False, True), ("false", True, False)],
+)
+def test_a_new_group_key_for_a_paged_alert_that_is_silenced_is_a_change_while_anything_may_follow(
+    tool: Replay, send_resolved: str, has_ended: bool, is_change: bool
+) -> None:
+    config = CONFIG.replace("hunter2'", f"hunter2', send_resolved: {send_resolved}")
     old, new = (
-        CONFIG.replace("routes: []", f"routes: [{{matchers: ['{matcher}']}}]")
+        config.replace("routes: []", f"routes: [{{matchers: ['{matcher}']}}]")
         for matcher in ("alertname=Disk", "alertname=~Disk")
     )
-    entries = change(0, "Disk", instance="a"), silence('{alertname="Disk"}', 300, 90_000), until(600)
-    status, out = tool(new, *entries, old=old)
-    assert (status, "would give 1 muted alert another group key" in out) == (2, True), out
+    entries = [change(0, "Disk", instance="a"), silence('{alertname="Disk"}', 200, 90_000)]
+    entries += [change(400, "Disk", "ended", instance="a")] if has_ended else []
+    status, out = tool(new, *entries, until(900), old=old)
+    assert (status, "would give 1 muted alert another group key" in out) == (2 * is_change, is_change), out
+
+
+@pytest.mark.parametrize(("hosts", "until_s"), [(1000, 900), (1, 1000 * 365 * 86400)])
+def test_a_silence_that_is_very_large_or_lasts_for_ever_mutes_in_a_replay(
+    tool: Replay, hosts: int, until_s: int
+) -> None:
+    names = "|".join(f"web-{number:04}.example.org:9100" for number in range(hosts))
+    entries = silence(f'{{instance=~"{names}"}}', 0, until_s), change(10, "Disk", instance=names[:25])
+    status, out = tool(
+        CONFIG + "# A comment\n", *entries, change(300, "Disk", "ended", instance=names[:25]), until(600)
+    )
+    assert (status, "team/webhook[0]" in out) == (0, False), out
 
 
 def test_an_alert_that_only_another_node_has_is_paged_again_by_a_new_route(tool: Replay) -> None:
