@@ -18,6 +18,8 @@ FLUSHES_MAX: Final = 16 + FLUSHES_FOR_ALL
 For two minutes after a start a dozen may notify nothing, because inhibiting alerts may not have been received yet.
 """
 
+_HORIZON_NS: Final = 9 * 10**18
+"""No flush is run after this time, in 2255. A silence may last until 9999, but the node's clock has only 64 bits."""
 _YOUNG_MAX: Final = 500
 _READINGS_NS: Final = 1_000_000
 """The two clocks are read one after the other, so a time converted from one to the other may be off by this much."""
@@ -105,7 +107,7 @@ class Forecast:
     async def _flush(self) -> bool:
         """Run the next flush that may notify. False if there is none."""
         at_ns = self._next_ns
-        if at_ns is None:
+        if at_ns is None or at_ns > _HORIZON_NS:
             return False
         is_under_way = not self._flushes and self._is_flushing
         result = await self.dry_run.flush(at_ns, self._scopes.pop(0) if self._scopes else WHOLE)

@@ -321,7 +321,7 @@ def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:
 
 def _former_receivers(about: Explanation, past: Past) -> Iterator[str]:
     """Why the receivers were not notified that took the alert then, and would not now."""
-    named = {group.receiver for group in about.groups}
+    named = {group.receiver for group in about.groups if group.integrations}
     named.update(receiver for receiver, _ in (*past.notified, *past.notified_earlier))
     for route in {route.receiver: route for route in past.routes if route.has_integrations}.values():
         if route.receiver not in named:

@@ -133,9 +133,11 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
         reason = _unless_reloaded(
             past, _too_short(about, past, route, may_have_been_muted=bool(past.mutes or about.doubt))
         )
+    is_still_routed = any(group.receiver == route.receiver for group in about.groups)
+    gone = "integrations" if is_still_routed else "a route"
     return (
         _with_mutes(reason, _mutes_of(past))
-        or "it had a route there when it began, which a reload has taken away"
+        or f"it had {gone} there when it began, which a reload has taken away"
     )
 
 

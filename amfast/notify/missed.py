@@ -24,6 +24,7 @@ from amfast.model.notification import NotifyError
 from amfast.model.span import Span
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.failure_log import logged_outage
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.outbox import DAY_US
 from amfast.notify.pending_resolved import Key
@@ -74,7 +75,7 @@ def sort_out(
         outage = None if waiting is None else waiting.outage
         cause = None if flush.fallback_for else outage
         if waited_us > DAY_US or not can_send:
-            cause = outage or NotifyError("it waited for its turn", retry=False)
+            cause = outage or NotifyError(_reason_without_attempt(nflog, key), retry=False)
         if cause is not None and lost != ended:
             _report(context, key, flush, ended - lost, cause)
             if cause.retry:
@@ -135,6 +136,14 @@ def still_waiting(context: DeliveryContext, key: Key, alerts: Alerts) -> Missed:
 def key_of_lost(key: Key) -> Key:
     """The key under which the log has the alerts that never arrived."""
     return key[0], f"{key[1]} (never arrived)", key[2], key[3]
+
+
+def _reason_without_attempt(nflog: NotificationLog, key: Key) -> str:
+    """After a restart, or at a node whose turn has not come, only the log knows that the service has failed."""
+    outage = logged_outage(nflog, key)
+    if outage is None or outage.set_aside or not outage.error:
+        return "it waited for its turn"
+    return outage.error
 
 
 def _waited_us(context: DeliveryContext, key: Key) -> int:

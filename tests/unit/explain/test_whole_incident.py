@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -603,3 +604,38 @@ def test_the_start_of_an_incident_is_said_once(nodes: Nodes) -> None:
     fire(nodes, PAGE, 10)
     nodes.pass_s(9000)
     assert sum(sentence.startswith("It had fired") for sentence in said(nodes)) == 1
+
+
+def test_a_failure_is_still_named_after_the_receiver_has_lost_its_integrations(nodes: Nodes) -> None:
+    nodes.receivers["pager"].mode = "fails"
+    fire(nodes, PAGE, 120)
+    nodes.pass_s(600)
+    nodes.config = re.sub(r"name: pager,.*", "name: pager}", CONFIG)
+    nodes.reload()
+    nodes.pass_s(2500)
+    assert "pager was not notified that it fired: webhook[0] failed (unexpected status code 503)." in said(
+        nodes
+    )
+
+
+def test_a_restart_does_not_turn_the_failure_of_pagerduty_into_a_wait_in_line(tmp_path: Path) -> None:
+    pager = "{name: pager, pagerduty_configs: [{url: 'http://pager/', routing_key: key}]}"
+    config = f"route: {{receiver: pager}}\nreceivers: [{pager}]"
+    with Nodes(config, 1, "pager").with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "fails"
+        fire(nodes, PAGE, 100)
+        nodes.restart(0)
+        nodes.pass_s(600)
+        errors = [entry["error"] for entry in nodes.get("history?event=failed")["entries"]]
+        assert errors[0].startswith("never arrived")
+        assert all("503" in error for error in errors), errors
+
+
+@pytest.mark.parametrize("query", ["", "&at=2027-02-01T00:00:00Z"])
+def test_a_silence_for_a_thousand_years_is_explained(nodes: Nodes, query: str) -> None:
+    nodes.silence("instance=a", for_s=1000 * 365 * 86400)
+    nodes.post(PAGE)
+    nodes.pass_s(60)
+    assert any(
+        sentence.startswith("Silenced until 3026") for sentence in said(nodes, f"filter=instance=a{query}")
+    )
