@@ -32,7 +32,13 @@ _NEAR_S: Final = 12 * 3600
 _ARRIVAL_NS: Final = 300 * NS
 """The start of an alert is shown if it was recorded later than this."""
 _DAY: Final = "24h"
-_OTHER_WORDS: Final = {"ack": "silence", "acked": "silenced", "FAILED": "reloaded"}
+_OTHER_WORDS: Final = {
+    "ack": "silence",
+    "acked": "silenced",
+    "FAILED": "reloaded",
+    "resolved": "ended",
+    "expired": "ended",
+}
 """Some entries of these kinds are printed with another word than their kind."""
 _ENDS: Final = {"sender": " (resolved by the sender)", "expiry": " (expired: nobody sent it again)"}
 _ABOUT: Final = """\
@@ -68,7 +74,7 @@ class Options:
         "event",
         "strings",
         None,
-        f"Only {', '.join(KINDS)}, ack or acked. May be given several times.",
+        f"Only {', '.join(KINDS)}, ack, acked, resolved or expired. May be given several times.",
     )
     limit: int = flag("limit", "int", "50", "How many entries to show; 0 for all.")
     matchers: tuple[str, ...] = words("matcher", "What the labels of alerts must fulfil.")
@@ -221,7 +227,12 @@ def _kinds_for(events: Sequence[str]) -> list[str]:
 
 def _is_chosen(entry: Mapping[str, Any], events: Sequence[str]) -> bool:
     """Whether the kind of an entry, or the word with which it is printed, is among those asked for."""
-    return entry["event"] in map(str.lower, events) or describe(entry).partition(" ")[0] in events
+    end = _ENDS.get(entry.get("endedBy", ""), "")
+    return (
+        entry["event"] in map(str.lower, events)
+        or describe(entry).partition(" ")[0] in events
+        or any(end.startswith(f" ({word}") for word in events if word in _OTHER_WORDS)
+    )
 
 
 # The text of an entry

@@ -193,6 +193,8 @@ def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, nod
         ("ack", ["silence"], 0),
         ("FAILED", ["failed", "reloaded"], 1),
         ("DAMAGED", ["damaged"], 0),
+        ("expired", ["ended"], 1),
+        ("resolved", ["ended"], 2),
     ],
 )
 def test_history_takes_each_word_that_it_prints(
@@ -204,6 +206,10 @@ def test_history_takes_each_word_that_it_prints(
         {"event": "silenced", "by": by | {"acknowledgedAt": NOW}},
         {"event": "reloaded", "changed": False},
         {"event": "reloaded", "error": "no such file"},
+        *(
+            {"event": "ended", "endedBy": how, "alerts": [], "total": 1}
+            for how in ("sender", "expiry", "sender")
+        ),
     ]
     listed = [entry | {"at": NOW} for entry in entries if entry["event"] in kinds]
     says["history"] = {"entries": listed, "next": None}
