@@ -267,6 +267,8 @@ def _firing(about: Explanation, group: Group, one: Integration, name: str) -> st
         return (
             f"{was} gets nothing of it by {moment(group.foreseen_until_ns)}; the node has not looked further."
         )
+    if coming is None and group.is_restored and not (notified or about.is_muted(group)):
+        return f"{name} will be notified that it fires only if its sender repeats it."
     if coming is None:
         return notified and f"{notified}."
     trouble = _trouble(about, group, one)

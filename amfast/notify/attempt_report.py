@@ -51,6 +51,8 @@ class AttemptReport:
         """Names the group, and the integration's outage. That of a fallback has the fallback's own name."""
         self.attempt = Attempt()
         self._logged_error = ""
+        self._paused_until_us = 0
+        """The end of a pause that the destination has asked for. Unlike a back-off, it outlasts the flush."""
         self.is_failing = False
         self.is_unanswered = False
         """Whether an attempt is under way, or was cut off."""
@@ -138,6 +140,7 @@ class AttemptReport:
             self._logged_error = why
             self._log(logging.WARNING, "Sending failed, trying again", err=why)
             self._record(due, error, is_retried=True)
+        self._paused_until_us = retry_us if error.is_too_many else 0
         self._show(why, retry_us)
         self.note_overdue(due, why, is_down=not is_final)
 
@@ -256,6 +259,7 @@ class AttemptReport:
         next_us = retry_us
         if retry_us is None or retry_us >= flush.deadline_us:
             next_us = flush.next_us and flush.next_us + int(self._context.cluster_wait_s() * 1e6)
+            next_us = next_us and max(next_us, self._paused_until_us)
         self._attempts.fail(flush.group_key, self.attempt, why, next_us, is_given_up=retry_us is None)
 
     def _log(self, level: int, text: str, **more: str) -> None:

@@ -639,3 +639,18 @@ def test_a_silence_for_a_thousand_years_is_explained(nodes: Nodes, query: str) -
     assert any(
         sentence.startswith("Silenced until 3026") for sentence in said(nodes, f"filter=instance=a{query}")
     )
+
+
+def test_a_saved_alert_whose_end_has_passed_in_a_downtime_is_said_to_wait_for_its_sender(
+    nodes: Nodes,
+) -> None:
+    nodes.pass_s(90)
+    nodes.post(PAGE, ends_in_s=240)
+    nodes.pass_s(20)
+    nodes.crash(0)
+    nodes.pass_s(900)
+    nodes.start(0)
+    nodes.pass_s(60)
+    assert "pager/webhook[0] will be notified that it fires only if its sender repeats it." in said(nodes)
+    nodes.pass_s(600)
+    assert not nodes.notified

@@ -143,6 +143,20 @@ def test_a_later_peer_retries_after_its_peer_wait() -> None:
     run_virtual(main)
 
 
+def test_a_pause_that_outlasts_the_flush_is_the_time_of_the_next_attempt() -> None:
+    async def main(clock: VirtualClock) -> None:
+        webhook = FakeIntegration(clock)
+        webhook.failures = [NotifyError("too many", retry=True, after_s=400, reason="rateLimited")]
+        node = Pipeline(clock, webhook)
+        with pytest.raises(TimeoutError):
+            await node.flush(alert(i="1"), timeout_s=60)
+        shown = node.pipeline.deliveries[0].attempts.overdue(clock.monotonic_us())
+        assert shown is not None
+        assert shown.next_us == clock.us_at(400)
+
+    run_virtual(main)
+
+
 def test_a_retry_after_beyond_the_end_of_a_flush_is_left_to_the_next_flush() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
