@@ -27,8 +27,6 @@ ALERTS_MAX: Final = 10_000
 _VALUE_MAX: Final = 100
 _NAMES_SHOWN: Final = 3
 _NOT_FOUND: Final = 404
-_NEAR_S: Final = 12 * 3600
-"""Within this time, a time of day is clear without a date."""
 _ARRIVAL_NS: Final = 300 * NS
 """The start of an alert is shown if it was recorded later than this."""
 _DAY: Final = "24h"
@@ -256,7 +254,7 @@ def _older_start(entry: Mapping[str, Any]) -> str:
     if times.order(entry["at"]) - times.order(latest) < _ARRIVAL_NS:
         return ""
     which = "" if len(starts) == entry["total"] else "some "
-    return f" ({which}had begun by {_clock(latest)})"
+    return f" ({which}had begun by {_clock(latest, entry)})"
 
 
 def _node(entry: Mapping[str, Any], coverage: Coverage) -> str:
@@ -310,8 +308,8 @@ def _damaged(entry: Mapping[str, Any]) -> str:
     gap = entry["missing"]
     if gap is None:
         return f"DAMAGED    history ({entry['error']}): the labels of some alerts may be missing"
-    since = f"from {_clock(gap['from'])} " if gap["from"] else ""
-    return f"DAMAGED    history ({entry['error']}): entries {since}up to {_clock(gap['to'])} may be missing"
+    since = f"from {_clock(gap['from'], entry)} " if gap["from"] else ""
+    return f"DAMAGED    history ({entry['error']}): entries {since}up to {_clock(gap['to'], entry)} may be missing"
 
 
 def _muted(entry: Mapping[str, Any]) -> str:
@@ -322,16 +320,19 @@ def _muted(entry: Mapping[str, Any]) -> str:
 
 def _silenced(entry: Mapping[str, Any]) -> str:
     by = entry["by"]
-    return f"{'acked' if 'acknowledgedAt' in by else 'silenced':9}  {_period(by)} by {_who(by)}: {_alerts(entry)}"
+    word = "acked" if "acknowledgedAt" in by else "silenced"
+    return f"{word:9}  {_period(by, entry)} by {_who(by)}: {_alerts(entry)}"
 
 
-def _period(silence: Mapping[str, Any]) -> str:
+def _period(silence: Mapping[str, Any], entry: Mapping[str, Any]) -> str:
     """From when until when a silence or an acknowledgement holds."""
-    until = f"until {_clock(silence['endsAt'])}"
+    until = f"until {_clock(silence['endsAt'], entry)}"
     if silence.get("state") == "pending":
-        return f"from {_clock(silence['startsAt'])} {until}"
+        return f"from {_clock(silence['startsAt'], entry)} {until}"
     return (
-        f"since {_clock(silence['acknowledgedAt'])} {until} at most" if "acknowledgedAt" in silence else until
+        f"since {_clock(silence['acknowledgedAt'], entry)} {until} at most"
+        if "acknowledgedAt" in silence
+        else until
     )
 
 
@@ -355,9 +356,9 @@ def _silence(entry: Mapping[str, Any]) -> str:
     if entry.get("automatic") and is_ack:  # Only earlier versions have recorded this.
         return f"{what} has released alerts whose incidents are over; it was made by {_who(silence)}"
     if entry.get("automatic"):
-        return f"{what} {_period(silence)}, which the node made for the series of {_who(silence)}"
+        return f"{what} {_period(silence, entry)}, which the node made for the series of {_who(silence)}"
     set_by = f", set by {user}" if user not in ("", silence["createdBy"]) else ""
-    return f"{what} {_period(silence)} by {_who(silence)}{set_by}"
+    return f"{what} {_period(silence, entry)} by {_who(silence)}{set_by}"
 
 
 _SENTENCES: Final[Mapping[str, Callable[[Mapping[str, Any]], str]]] = {
@@ -387,11 +388,12 @@ def _who(silence: Mapping[str, Any]) -> str:
     return f"{silence['createdBy'] or 'nobody'}{comment}"
 
 
-def _clock(text: str) -> str:
-    """A time in the near past or future: the time of day, with the date if it is needed."""
-    at_s = times.order(text) / 1e9
-    is_near = abs(at_s - time.time()) < _NEAR_S
-    return time.strftime("%H:%M" if is_near else "%d %B %H:%M", time.localtime(at_s))
+def _clock(text: str, entry: Mapping[str, Any]) -> str:
+    """A time of day, with as much of its date as differs from the day under which the entry stands."""
+    moment, heading = (time.localtime(times.order(stamp) // NS) for stamp in (text, entry["at"]))
+    if moment.tm_year != heading.tm_year:
+        return time.strftime("%d %B %Y %H:%M", moment)
+    return time.strftime("%H:%M" if moment.tm_yday == heading.tm_yday else "%d %B %H:%M", moment)
 
 
 def _alerts(entry: Mapping[str, Any]) -> str:

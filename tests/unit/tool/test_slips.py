@@ -6,6 +6,7 @@ import json
 import sys
 from collections.abc import Callable, Iterator
 from copy import deepcopy
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
@@ -177,6 +178,25 @@ def test_history_until_a_date_ends_where_that_day_begins_and_says_so(run: Run, s
     says["history"] = {"entries": [], "next": None}
     status, _, warned = run("history", "--until=2026-03-01")
     assert (status, "--until=2026-03-01 leaves that day out" in warned) == (0, True)
+
+
+@pytest.mark.parametrize(
+    ("ends_at", "shown"),
+    [
+        ("2026-03-01 13:00", "until 13:00 by"),
+        ("2026-03-04 13:00", "until 04 March 13:00 by"),
+        ("2028-03-02 13:00", "until 02 March 2028 13:00 by"),
+    ],
+)
+def test_history_gives_the_end_of_a_silence_the_date_that_its_heading_lacks(
+    run: Run, says: dict[str, Any], ends_at: str, shown: str
+) -> None:
+    at, ends = (
+        datetime.fromisoformat(local).astimezone().isoformat() for local in ("2026-03-01 12:00", ends_at)
+    )
+    by = {"createdBy": "ops", "comment": "", "endsAt": ends}
+    says["history"] = {"entries": [{"event": "silenced", "at": at, "by": by}], "next": None}
+    assert shown in run("history")[1]
 
 
 def test_history_until_more_than_a_day_ago_asks_for_the_day_before(run: Run, node: Node) -> None:
