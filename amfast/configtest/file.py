@@ -27,6 +27,7 @@ from amfast.model.labels import Labels
 from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
 from amfast.model.schedule import ScheduleError, parse_schedule
 from amfast.model.timestamp import NS, Time, parse_rfc3339
+from amfast.oncall.acknowledgements import AT_MOST_NS
 from amfast.oncall.heartbeats import missing_labels
 from amfast.replay.node import named
 from amfast.template.rendering import problem
@@ -203,7 +204,7 @@ class Acknowledgement(_Placed):
 
     at_ns: int = key(DURATION, 0, "When, after the start of the test.", name="at")
     matchers: tuple[Matcher, ...] = key(MATCHERS, (), "Which alerts; all that fire by default.")
-    at_most_ns: int = key(DURATION, 4 * 3600 * NS, "After this time the alerts page again.", name="at_most")
+    at_most_ns: int = key(DURATION, AT_MOST_NS, "After this time the alerts page again.", name="at_most")
     undone_at_ns: int | None = key(
         DURATION_OR_UNSET, None, "When it is taken back, as by `unack`.", name="undone_at"
     )

@@ -22,6 +22,7 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import NS
+from amfast.oncall.acknowledgements import AT_MOST_NS
 from amfast.receivers.fallback_texts import FAILED
 from amfast.replay.node import Node, longest_wait_ns
 from amfast.replay.past import Change, Past, with_repeats
@@ -79,14 +80,14 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
                 text = f"passes only if the service of {whom} takes more than its pace of {pace.in_words([rate])}"
                 result.warnings[f"{test.name!r} {text}, which a node keeps after a refusal"] = None
     if not result.problems:
-        cut_short = _waits_cut_short if test.duration_ns else _counts_cut_short
-        result.warnings |= dict.fromkeys(cut_short(test, config, messages, end_ns))
+        for cut_short in _counts_cut_short, _waits_cut_short:
+            result.warnings |= dict.fromkeys(cut_short(test, config, messages, end_ns))
     return result
 
 
 def _counts_cut_short(test: file.Test, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
     """Warn of each ``count`` that holds only because the test ends by default before a repeat is due."""
-    if not (open_ended := _open_ended(test)):
+    if test.duration_ns or not (open_ended := _open_ended(test)):
         return
     repeat_ns = max(route.options.repeat_interval_ns for route in build_routes(config.route).walk())
     acknowledged_ns = max((wish.at_most_ns for wish in test.acknowledgements), default=0)
@@ -101,16 +102,14 @@ def _counts_cut_short(test: file.Test, config: Config, messages: Messages, end_n
 
 
 def _waits_cut_short(test: file.Test, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
-    """Warn of each receiver that is spared only because the ``duration`` ends while its first notification waits.
+    """Warn of each receiver that is spared only because the test ends while its first notification waits.
 
     Who gives a duration means to leave later repeats out, but hardly a page that the test seems to forbid.
     """
     if _ends_before_any_wait(test, config):
         yield f"{test.name!r} ends before the group_wait or min_age of its alerts, so nobody can be notified"
         return
-    # No notification waits for a heartbeat that is not overdue yet.
-    without_heartbeats = replace(config, extra=replace(config.extra, expect=()))
-    if (later_ns := _default_duration_ns(replace(test, notified=[]), without_heartbeats)) <= end_ns:
+    if (later_ns := _end_of_waits_ns(test, config)) <= end_ns:
         return
     sent = _played(test, config, messages, later_ns).result.sent
     named = {expectation.receiver for expectation in test.notified or ()}
@@ -118,7 +117,7 @@ def _waits_cut_short(test: file.Test, config: Config, messages: Messages, end_ns
     for notification in sent:
         if named.isdisjoint((notification.receiver, notification.whom)):
             first_ns.setdefault(notification.receiver, notification.at_ns)
-    for expectation in _open_ended(test):
+    for expectation in _open_ended(test) if test.duration_ns else ():
         if times_ns := counted_times_ns(expectation, sent):
             first_ns[expectation.receiver] = times_ns[0]
     for receiver, at_ns in first_ns.items():
@@ -127,6 +126,20 @@ def _waits_cut_short(test: file.Test, config: Config, messages: Messages, end_ns
                 f"{test.name!r} ends at {after(end_ns)}, and passes only because {receiver} would be notified later, "
                 f"at {after(at_ns)}: make it longer, or expect count: 0 with by"
             )
+
+
+def _end_of_waits_ns(test: file.Test, config: Config) -> int:
+    """By when all is sent that the steps of a test hold back. An ``at_most`` that it gives counts as a step."""
+    # No notification waits for a heartbeat that is not overdue yet.
+    config = replace(config, extra=replace(config.extra, expect=()))
+    ends_ns = [
+        wish.at_ns + wish.at_most_ns + longest_wait_ns(config)
+        for wish in test.acknowledgements
+        if wish.at_most_ns != AT_MOST_NS and wish.undone_at_ns is None
+    ]
+    return min(
+        max([_default_duration_ns(replace(test, notified=[]), config), *ends_ns]), 2 * file.DURATION_MAX_NS
+    )
 
 
 def _open_ended(test: file.Test) -> list[file.Expectation]:

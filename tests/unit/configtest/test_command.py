@@ -273,6 +273,11 @@ def test_a_lead_who_is_spared_only_by_the_end_of_the_test_gets_a_warning(
     assert (status, "because lead would be notified later, at 15m" in out) == (0, is_warned), out
 
 
+def test_a_lead_who_is_called_when_a_short_acknowledgement_runs_out_gets_a_warning(run: Run) -> None:
+    status, out = run(PAGE, "acknowledgements: [{at: 5m, at_most: 30m}]", "notified: [{receiver: pager}]")
+    assert (status, "because lead would be notified later, at 35m" in out) == (0, True), out
+
+
 def test_a_text_that_cannot_be_rendered_is_a_warning(run: Run) -> None:
     config = CONFIG.replace("{{ .CommonLabels.alertname }}", "{{ .Labels.alertname }}")
     status, out = run(WARNING, "notified: [{receiver: chat}]", config=config)
