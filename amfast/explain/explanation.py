@@ -218,6 +218,8 @@ class Group:
     """An integration without a next notification may have one after this time; None if none can."""
     key: str = ""
     """Its key in the notification log, which the groups of twin routes share."""
+    twins: tuple[Group, ...] = ()
+    """All groups that this one stands for, if it has twins."""
 
 
 _NO_DELAY: Final = Span(0, 0)

@@ -130,6 +130,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
     """What the history adds for an alert that still fires: why its pages were or are late, and where else it went."""
     past = about.past or Past()
     yield from _earlier_expiry(past)
+    yield from _start_before_record(about, past)
     yield from _gap_before_page(about, past)
     for name, first in past.notified_first.items():
         if _was_late(past, name[0], first) and (facts := _delays(about, past, name, first)):
@@ -140,6 +141,15 @@ def late_pages(about: Explanation) -> Iterator[str]:
     for name, page in past.notified.items():
         if name not in present and name[0] not in fallbacks:
             yield f"Under another configuration, {'/'.join(name)} was notified{notified_at(page)}."
+
+
+def _start_before_record(about: Explanation, past: Past) -> Iterator[str]:
+    """A node that has lost its files notifies an old alert anew, which must not read as its first, late page."""
+    arrived_ns, starts_ns = past.arrived_ns or about.incident_began_ns, about.starts_at_ns
+    if about.coverage is None or not (arrived_ns and starts_ns) or arrived_ns - starts_ns <= ARRIVAL_NS:
+        return
+    if hole := hole_in(about.coverage, starts_ns, arrived_ns):
+        yield f"Earlier notifications may be missing here: {hole}."
 
 
 def _delays_so_far(about: Explanation, past: Past) -> Iterator[str]:

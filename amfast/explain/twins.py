@@ -19,14 +19,22 @@ def with_twins_joined(groups: Sequence[Group]) -> tuple[Group, ...]:
 
 
 def _joined(twins: Sequence[Group]) -> Group:
-    on_duty, *others = sorted(twins, key=lambda group: bool(group.intervals))
+    on_duty, *others = sorted(twins, key=_turn)
     integrations = zip(on_duty.integrations, *[group.integrations for group in others], strict=True)
     return replace(
         on_duty,
+        twins=tuple(twins),
         integrations=tuple(min(alike, key=_next_ns) for alike in integrations),
         muted_then=on_duty.muted_then if all(group.muted_then for group in twins) else (),
         would_notify_ns=min(filter(None, (group.would_notify_ns for group in twins)), default=None),
     )
+
+
+def _turn(group: Group) -> tuple[int, int]:
+    """The twin comes first that is on duty, or will be next. Of several, it is the one that waits least."""
+    return max(
+        (interval.until_ns or NEVER_NS for interval in group.intervals), default=0
+    ), group.group_wait_ns
 
 
 def _next_ns(integration: Integration) -> int:

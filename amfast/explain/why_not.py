@@ -100,7 +100,7 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
         return _with_mutes("", mutes)
     by_routes = _by_recorded_routes if past.routes else _by_present_route
     reason = by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt))
-    rest = "" if reason or integration.doubt else _beside_mutes(past, group)
+    rest = "" if reason or integration.doubt else _beside_mutes(about, past, group)
     return ", and ".join(filter(None, (_with_mutes(reason, mutes), rest))) or _lasting_mutes(past)
 
 
@@ -161,12 +161,12 @@ def _time_beside(past: Past, mutes: Collection[PastMute]) -> tuple[int, int]:
     return before_ns if before_ns > ARRIVAL_NS else 0, max((past.ends_at_ns or 0) - ended_ns, 0)
 
 
-def _beside_mutes(past: Past, group: Group) -> str:
+def _beside_mutes(about: Explanation, past: Past, group: Group) -> str:
     """What has kept an alert back in the part of its last firing that no mute has covered; empty if there is none."""
     routes = [route for route in past.routes if route.receiver == group.receiver]
     if not (routes and past.mutes and any(_time_beside(past, past.mutes.values()))):
         return ""
-    route = next((route for route in routes if route.group_id == group.id), routes[0])
+    route = _quickest(about, past, routes) or routes[0]
     return _of_unmuted_time(past, route, *_time_beside(past, past.mutes.values()))
 
 
@@ -215,10 +215,28 @@ def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_hav
             rest = "" if too_young or past.mutes else _of_unmuted_time(past, routes[0], 0, after_ns)
             muted = ", and ".join(filter(None, (f"{muted} until {moment(group.unmuted_ns)}", rest)))
         return ", and ".join(filter(None, (_unless_reloaded(past, too_young), muted)))
-    if group.muted_then and not about.was_reloaded:
-        return muted_by(group.muted_then)  # It has ended before any flush could record that.
-    route = next((route for route in unmuted if route.group_id == group.id), unmuted[0])
+    # The alert may have ended before any flush could record that its route was muted.
+    if (route := _quickest(about, past, unmuted)) is None:
+        return muted_by(_muted_then(about)[unmuted[0].group_id])
     return _unless_reloaded(past, _too_short(about, past, route, may_have_been_muted=may_have_been_muted))
+
+
+def _muted_then(about: Explanation) -> dict[str, tuple[str, ...]]:
+    """By the id of a group, the time intervals that are known to have muted it throughout the last firing."""
+    groups = () if about.was_reloaded else about.groups
+    return {
+        twin.id: twin.muted_then for group in groups for twin in group.twins or (group,) if twin.muted_then
+    }
+
+
+def _quickest(about: Explanation, past: Past, routes: Sequence[PastRoute]) -> PastRoute | None:
+    """Of some routes to one receiver, the one that would have notified first; None if all were muted."""
+    muted = {*past.muted_groups, *_muted_then(about)}
+    return min(
+        (route for route in routes if route.group_id not in muted),
+        key=lambda route: route.group_interval_ns if route.has_joined else route.group_wait_ns,
+        default=None,
+    )
 
 
 def _unless_reloaded(past: Past, reason: str) -> str:

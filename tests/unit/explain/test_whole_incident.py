@@ -654,3 +654,31 @@ def test_a_saved_alert_whose_end_has_passed_in_a_downtime_is_said_to_wait_for_it
     assert "pager/webhook[0] will be notified that it fires only if its sender repeats it." in said(nodes)
     nodes.pass_s(600)
     assert not nodes.notified
+
+
+@pytest.mark.parametrize("matchers", ["instance=a", "instance=~a|b"])
+@pytest.mark.parametrize("asked_at_s", [1800, 7200])
+def test_of_two_routes_to_a_receiver_the_one_that_was_open_gives_the_reason(
+    tmp_path: Path, matchers: str, asked_at_s: int
+) -> None:
+    config = f"""
+    route:
+      receiver: pager
+      routes:
+      - {{matchers: [instance=a], continue: true, active_time_intervals: [office]}}
+      - {{matchers: ['{matchers}'], group_wait: 10m, mute_time_intervals: [office]}}
+    receivers: [{{name: pager, webhook_configs: [{{url: 'http://pager/'}}]}}]
+    time_intervals: [{{name: office, time_intervals: [{{times: [{{start_time: '08:00', end_time: '09:00'}}]}}]}}]
+    """
+    with Nodes(config, 1, "pager").with_histories(tmp_path) as nodes:
+        fire(nodes, PAGE, 15)
+        nodes.until(asked_at_s)
+        assert of_notifications(nodes)[0].endswith("it fired for only 15s, less than the group_wait of 30s.")
+
+
+def test_an_alert_that_began_before_the_history_is_not_taken_to_have_had_no_earlier_page(
+    nodes: Nodes,
+) -> None:
+    nodes.post(PAGE, began_s=1800)
+    nodes.pass_s(60)
+    assert any(sentence.startswith("Earlier notifications may be missing here") for sentence in said(nodes))
