@@ -68,6 +68,8 @@ class Past:
     """When a reload has last changed the configuration; 0 if none is recorded."""
     missed_heartbeats: Sequence[Change] = ()
     """The changes of the ``HeartbeatMissing`` that nodes have raised. They are not among ``changes``."""
+    templates_digest: str | None = None
+    """Stands for the template files of the node at the time of an export; None if that does not have it."""
 
     def firing_throughout(self) -> list[dict[str, str]]:
         """The alerts that began before the replay and still fire. It does not know when they were notified."""

@@ -293,7 +293,7 @@ def _of_exports(values: Sequence[Any]) -> Past:
             for earlier, later in pairwise(snapshots)
             if _ns(earlier["at"]) < _ns(later["since"])
         )
-        return with_gaps(past, *between)
+        return with_gaps(replace(past, templates_digest=snapshots[-1].get("templates")), *between)
     if not entries:
         raise AmfastError("there is nothing in it")
     past = of_node(entries, None, (), _ns(entries[-1]["at"]), _ns(entries[0]["at"]) + 1)

@@ -158,10 +158,18 @@ def _export(options: Options, coverage: Coverage, call: Call) -> None:
     stated = f',"coverage":{encode_for_html(coverage.of_history.as_json())}' if coverage.of_history else ""
     if options == Options(since=options.since, limit=0):  # Only such a whole export can be replayed in full.
         try:
-            stated += f',"snapshot":{encode_for_html(snapshot(since, call))}'
+            stated += f',"snapshot":{encode_for_html(snapshot(since, call) | _templates(call))}'
         except AmfastError as error:
             call.warn(f"Warning: the alerts that fire now are left out: {error}\n")
     call.write(("]" if count else '{"entries":[]') + f"{stated}}}\n")
+
+
+def _templates(call: Call) -> dict[str, str]:
+    """The digest of the node's template files. Earlier versions give none, and a proxy may refuse it."""
+    digest = {}
+    with formats.optional():
+        digest["templates"] = str(call.api.get("/status/digests")["templates"])
+    return digest
 
 
 def snapshot(since: Time, call: Call) -> dict[str, Any]:

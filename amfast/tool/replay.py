@@ -110,9 +110,9 @@ def _verdict(options: Options, call: Call) -> Verdict:
     except UnreadableError as error:
         _templates(options, call)
         return without_present(_past(options, call), str(error))
-    flaws, are_templates_changed, caveat = _templates(options, call, old)
     is_chosen = _chosen(options.receivers, [*old.receivers, *new.receivers])
     past = _past(options, call)
+    flaws, are_templates_changed, caveat = _templates(options, call, old, past.templates_digest)
     with _progress() as shown:
         differences = compare(old, new, past, shown)
     digests = None if options.present else partial(_digests, call)
@@ -160,7 +160,9 @@ def _failing(call: Call) -> list[str]:
     return []
 
 
-def _templates(options: Options, call: Call, present: Config | None = None) -> Comparison:
+def _templates(
+    options: Options, call: Call, present: Config | None = None, exported_digest: str | None = None
+) -> Comparison:
     """Check the new templates, and compare their files with the present ones. Raises AmfastError."""
     from amfast.tool.replay_templates import compare_templates, read_templates  # noqa: PLC0415 - slow to load
 
@@ -168,7 +170,7 @@ def _templates(options: Options, call: Call, present: Config | None = None) -> C
         return None if options.present and options.events else _digests(call).get("templates")
 
     new = read_templates(options.config_file, options.config_extra, call.words.mode, present)
-    return compare_templates(new, options.present, call.words.mode, ask_node)
+    return compare_templates(new, options.present, call.words.mode, ask_node, exported_digest)
 
 
 def _new_holes(old: Config, new: Config) -> list[str]:

@@ -67,9 +67,16 @@ def read_templates(path: str, extra_path: str, mode: MatcherMode, present: Confi
 
 
 def compare_templates(
-    new: Templates, present_path: str, mode: MatcherMode, ask_node: Callable[[], str | None]
+    new: Templates,
+    present_path: str,
+    mode: MatcherMode,
+    ask_node: Callable[[], str | None],
+    exported_digest: str | None,
 ) -> Comparison:
-    """Compare with the files that ``present_path`` names, or else with those of the node, if it gives their digest."""
+    """Compare with the files that ``present_path`` names, or else with those of the node, if it gives their digest.
+
+    The digest in an export comes last. It may be older than the present files, so it cannot prove a change.
+    """
     if new.absent and not new.files:
         return Comparison(
             [], caveat=f"The templates are not checked, as this machine has no {', '.join(new.absent)}"
@@ -86,17 +93,21 @@ def compare_templates(
             return Comparison(new.new_flaws)
         is_missing = not present.files and bool(present.patterns)
     if (digest := digest or ask_node()) is None:
-        return _without_comparison(new, present_path if is_missing else "")
+        return _without_present_files(new, present_path if is_missing else "", exported_digest)
     if digest != new.digest and (new.absent or not new.files):
         return Comparison([f"no template file is found for {', '.join(new.absent) or 'it'} on this machine"])
     return Comparison(new.new_flaws) if digest == new.digest else Comparison(new.flaws, is_changed=True)
 
 
-def _without_comparison(new: Templates, lone_path: str) -> Comparison:
+def _without_present_files(new: Templates, lone_path: str, exported_digest: str | None) -> Comparison:
     """What can be said without the present templates. ``lone_path`` is a present file that lacks those it names."""
     if lone_path:
         return Comparison(
             [*new.flaws, f"no template file of {lone_path} is found; check its folder out whole"]
         )
+    if not new.files or exported_digest == new.digest:
+        return Comparison(new.new_flaws)
+    if exported_digest is not None:
+        return Comparison([*new.flaws, "its template files are not those that the node had at the export"])
     caveat = "The template files are not compared, as those of the present configuration are not known"
-    return Comparison(new.flaws, caveat=caveat) if new.files else Comparison(new.new_flaws)
+    return Comparison(new.flaws, caveat=caveat)

@@ -22,6 +22,8 @@ from amfast.replay.node import replay
 from amfast.replay.settings import compare_settings
 from amfast.replay.sources import of_file, of_node
 from amfast.sim.contract.loop import START_NS
+from amfast.template import gotime
+from amfast.template.loading import load_templates
 from amfast.tool.__main__ import main
 from tests.support.every_kind import entry
 from tests.support.nodes import Nodes
@@ -500,6 +502,18 @@ def test_an_edit_of_a_template_file_alone_is_a_change(tool: Replay) -> None:
         Path("a.tmpl").write_text(f'{{{{ define "to" }}}}{address}{{{{ end }}}}')
         status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
         assert (status, "the content of the template files changes" in out) == (expected, bool(expected)), out
+
+
+def test_templates_that_both_sides_name_are_compared_with_those_of_the_export(tool: Replay) -> None:
+    config = f"{CONFIG}templates: [a.tmpl]\n"
+    Path("a.tmpl").write_text('{{ define "to" }}a@x.example{{ end }}')
+    digest = load_templates([str(Path("a.tmpl").resolve())], lambda: gotime.Time(0)).digest
+    snapshot = json.loads(exported(*STORY))["snapshot"] | {"templates": digest}
+    status, out = tool(config, *STORY, old=config, snapshot=snapshot)
+    assert (status, "not compared" in out) == (0, False), out
+    Path("a.tmpl").write_text('{{ define "to" }}b@x.example{{ end }}')
+    status, out = tool(config, *STORY, old=config, snapshot=snapshot)
+    assert (status, "not those that the node had at the export" in out) == (3, True), out
 
 
 def test_template_files_that_only_one_side_has_are_not_taken_for_other_ones(tool: Replay) -> None:
