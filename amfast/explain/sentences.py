@@ -74,9 +74,14 @@ def _all(about: Explanation) -> Iterator[str]:
 
 
 def _is_anything_owed(about: Explanation) -> bool:
-    """Whether an integration may still wait for a message of an alert that is over. Else its mutes do not matter."""
+    """Whether an integration may still wait for a message of an alert that is over. Else its mutes do not matter.
+
+    Without a history, the present mutes are also the only hint at why it may not have been notified.
+    """
     return any(
-        integration.next or integration.doubt or (integration.last and integration.last.fires)
+        integration.next
+        or (integration.doubt and about.coverage is None)
+        or (integration.send_resolved and integration.last and integration.last.fires)
         for group in about.groups
         for integration in (*group.integrations, *(group.fallback.integrations if group.fallback else ()))
     )
@@ -363,7 +368,9 @@ def _waits(about: Explanation, group: Group, coming: NextNotification) -> str:
         return f"until {at}, this node waits for alerts that may inhibit it"
     if coming.at_ns <= about.now_ns:
         return "the notification is being sent"
-    if group.flushed_at_ns is None:
+    # A group that lives on only for resolutions that are held back waits for group_wait again.
+    is_wait_longer = group.group_interval_ns + NS < coming.at_ns - about.now_ns <= group.group_wait_ns
+    if group.flushed_at_ns is None or is_wait_longer:
         return f"the group waits until {at}"
     return f"changes of the group are sent every {format_duration(group.group_interval_ns)}, next at {at}"
 

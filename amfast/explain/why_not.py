@@ -287,7 +287,8 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
         is_one_firing = 0 <= length_ns - age_ns <= ARRIVAL_NS and length_ns < route.min_age_ns
         return f"{short if is_one_firing else young}, less than the min_age of {format_duration(route.min_age_ns)}"
     if length_ns < route.group_wait_ns and not route.min_age_ns:
-        if route.has_joined:
+        # A group that lives on only for resolutions that are held back waits for group_wait again.
+        if route.has_joined and length_ns < route.group_interval_ns:
             return (
                 f"{short}, and changes of its group are sent every {format_duration(route.group_interval_ns)}"
             )

@@ -89,9 +89,9 @@ def compare_templates(
             return Comparison(new.flaws, is_changed=True)
         if present.files and present.files != new.files:
             digest = present.digest
-        elif not new.files:
+        elif not new.patterns:
             return Comparison(new.new_flaws)
-        is_missing = not present.files and bool(present.patterns)
+        is_missing = bool(new.files and present.patterns and not present.files)
     if (digest := digest or ask_node()) is None:
         return _without_present_files(new, present_path if is_missing else "", exported_digest)
     if digest != new.digest and (new.absent or not new.files):
@@ -105,7 +105,7 @@ def _without_present_files(new: Templates, lone_path: str, exported_digest: str 
         return Comparison(
             [*new.flaws, f"no template file of {lone_path} is found; check its folder out whole"]
         )
-    if not new.files or exported_digest == new.digest:
+    if exported_digest == new.digest or not (new.files or exported_digest):
         return Comparison(new.new_flaws)
     if exported_digest is not None:
         return Comparison([*new.flaws, "its template files are not those that the node had at the export"])

@@ -682,3 +682,30 @@ def test_an_alert_that_began_before_the_history_is_not_taken_to_have_had_no_earl
     nodes.post(PAGE, began_s=1800)
     nodes.pass_s(60)
     assert any(sentence.startswith("Earlier notifications may be missing here") for sentence in said(nodes))
+
+
+def test_a_silence_after_the_end_is_not_named_if_the_receiver_gets_no_resolutions(nodes: Nodes) -> None:
+    fire(nodes, {"alertname": "HostDown", "instance": "a"}, 120)
+    nodes.pass_s(30)
+    nodes.silence("instance=a", for_s=3600)
+    assert said(nodes)[0].startswith("Resolved by its sender")
+
+
+def test_a_group_that_only_holds_a_resolution_back_makes_a_new_alert_wait_for_group_wait(
+    tmp_path: Path,
+) -> None:
+    config = CONFIG.replace("group_wait: 30s", "group_wait: 5m").replace(
+        "group_interval: 5m", "group_interval: 1m"
+    )
+    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE | {"instance": "b"})
+        nodes.pass_s(400)
+        nodes.silence("instance=b", for_s=7200)
+        nodes.post(PAGE | {"instance": "b"}, ends_in_s=0, began_s=400)
+        nodes.pass_s(1800)
+        nodes.post(PAGE)
+        nodes.pass_s(100)
+        assert "the group waits until" in said(nodes, "filter=instance=a")[0]
+        nodes.post(PAGE, ends_in_s=0, began_s=100)
+        nodes.pass_s(600)
+        assert of_notifications(nodes, "filter=instance=a")[0].endswith("less than the group_wait of 5m.")

@@ -514,6 +514,9 @@ def test_templates_that_both_sides_name_are_compared_with_those_of_the_export(to
     Path("a.tmpl").write_text('{{ define "to" }}b@x.example{{ end }}')
     status, out = tool(config, *STORY, old=config, snapshot=snapshot)
     assert (status, "not those that the node had at the export" in out) == (3, True), out
+    Path("a.tmpl").unlink()
+    status, out = tool(config, *STORY, old=config, snapshot=snapshot)
+    assert (status, "not those that the node had at the export" in out) == (3, True), out
 
 
 def test_template_files_that_only_one_side_has_are_not_taken_for_other_ones(tool: Replay) -> None:
