@@ -101,11 +101,13 @@ def compare_templates(
 
 def _without_present_files(new: Templates, lone_path: str, exported_digest: str | None) -> Comparison:
     """What can be said without the present templates. ``lone_path`` is a present file that lacks those it names."""
+    if exported_digest == new.digest:
+        return Comparison(new.new_flaws)
     if lone_path:
         return Comparison(
             [*new.flaws, f"no template file of {lone_path} is found; check its folder out whole"]
         )
-    if exported_digest == new.digest or not (new.files or exported_digest):
+    if not (new.files or exported_digest):
         return Comparison(new.new_flaws)
     if exported_digest is not None:
         return Comparison([*new.flaws, "its template files are not those that the node had at the export"])

@@ -511,6 +511,9 @@ def test_templates_that_both_sides_name_are_compared_with_those_of_the_export(to
     snapshot = json.loads(exported(*STORY))["snapshot"] | {"templates": digest}
     status, out = tool(config, *STORY, old=config, snapshot=snapshot)
     assert (status, "not compared" in out) == (0, False), out
+    Path("lone").mkdir()
+    Path("lone/am.yml").write_text(config)
+    assert tool(config, *STORY, flags=("--present=lone/am.yml",), old=None, snapshot=snapshot)[0] == 0
     Path("a.tmpl").write_text('{{ define "to" }}b@x.example{{ end }}')
     status, out = tool(config, *STORY, old=config, snapshot=snapshot)
     assert (status, "not those that the node had at the export" in out) == (3, True), out
