@@ -16,7 +16,14 @@ from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
 from amfast.notify.failing import IntegrationName
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import ALL_LISTED_AT, LEFT_OUT, WARNING, WARNING_CHARS_MAX, listed_in
+from amfast.notify.receiver_data import (
+    ALL_LISTED_AT,
+    LEFT_OUT,
+    NO_RESOLUTIONS,
+    WARNING,
+    WARNING_CHARS_MAX,
+    listed_in,
+)
 from amfast.notify.writer import Writer, writer_of
 from amfast.runtime.slices import portions
 
@@ -73,7 +80,7 @@ class PeerNotifications:
         if self._in_force is None:
             self._early.append(entry)
         elif (writer := self._note(entry)) is not None and (keep := self._recording.keep) is not None:
-            resolved = entry.resolved if self._sends_resolved[_integration(entry)] else ()
+            resolved = self._sent_resolutions(entry)
             group = self._group(entry.group_key, entry.receiver)
             texts = self._nflog.notes_of(entry)
             if left_out := listed_in(texts, LEFT_OUT):
@@ -91,15 +98,18 @@ class PeerNotifications:
         if self._in_force is not None and self._in_force.config is not self._config:
             self._read(self._in_force.config, self._in_force.routes)
         integration = _integration(entry)
-        sends_resolved = self._sends_resolved.get(integration)
-        if sends_resolved is None or not (entry.firing or (sends_resolved and entry.resolved)):
-            return (
-                None  # Without send_resolved, the resolution of a group is logged although nothing is sent.
-            )
+        if integration not in self._sends_resolved or not (entry.firing or self._sent_resolutions(entry)):
+            return None
         writer, before = self.writer(entry), self._latest.get(integration)
         if before is None or before.at_ns < writer.at_ns:
             self._latest[integration] = writer
         return writer
+
+    def _sent_resolutions(self, entry: EntryFields) -> tuple[int, ...]:
+        """Without ``send_resolved``, the resolutions of a group are logged although they are not sent."""
+        if not (entry.resolved and self._sends_resolved[_integration(entry)]):
+            return ()
+        return () if NO_RESOLUTIONS in self._nflog.notes_of(entry) else entry.resolved
 
     def _read(self, config: Config, root: Route) -> None:
         self._config, self._groups, self._sends_resolved = config, {}, {}

@@ -49,7 +49,7 @@ from amfast.notify.delivery import Delivery
 from amfast.notify.fallback import notified_and_owner
 from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.receiver_data import ALL_LISTED_AT, WARNING, WAS_CUT, listed_in
+from amfast.notify.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
 from amfast.notify.writer import Writer
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
@@ -647,7 +647,7 @@ class _Logged(NamedTuple):
         return cls(
             parts.writer(entry),
             frozenset(entry.firing),
-            frozenset(entry.resolved),
+            frozenset(() if NO_RESOLUTIONS in texts else entry.resolved),
             omitted,
             is_cut=WAS_CUT in texts,
             warning=texts.get(WARNING, ""),

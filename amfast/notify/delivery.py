@@ -39,7 +39,8 @@ from amfast.notify.receiver_data import (
     ALL_LISTED_AT,
     KEY_SUFFIX,
     LEFT_OUT,
-    LISTED,
+    NO_RESOLUTIONS,
+    NOTES,
     WARNING,
     WARNING_CHARS_MAX,
     WAS_CUT,
@@ -615,6 +616,8 @@ class Delivery:
             kept = {**kept, KEY_SUFFIX: key_suffix}
         if self.integration.send_resolved and len(due.sent_alerts) < len(due.alerts):
             kept = {**kept, **listed_text(set(due.resolved).difference(due.sent_alerts.resolved), LEFT_OUT)}
+        if due.resolved and not self.integration.send_resolved:
+            kept = {**kept, NO_RESOLUTIONS: "1"}
         if notification.is_cut:
             kept = {**kept, WAS_CUT: "true"}
         if notification.trouble:
@@ -624,7 +627,7 @@ class Delivery:
     def _notification(self, flush: Flush, due: Due) -> Notification:
         data = _receiver_data(due)
         kept = texts_in(data) if data else {}
-        for name in (ALL_LISTED_AT, LISTED, LEFT_OUT, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT, WARNING):
+        for name in NOTES:
             kept.pop(name, None)
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:

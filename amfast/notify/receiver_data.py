@@ -18,6 +18,8 @@ LISTED: Final = "only_changes.listed"
 """The hashes of the alerts that such a message has listed, unless they are many. Peers need them for their history."""
 LEFT_OUT: Final = "amfast.left_out"
 """The hashes of the resolved alerts that an entry has and its message lacks, unless they are many."""
+NO_RESOLUTIONS: Final = "amfast.no_resolutions"
+"""An entry with resolved alerts has this if it was written without ``send_resolved``, which may be on by now."""
 _LISTED_MAX: Final = 64
 ACKNOWLEDGED_AT: Final = "amfast.acknowledged_ns"
 """When a message took some of its alerts for acknowledged. Its entry is written only after the answer."""
@@ -27,6 +29,8 @@ WAS_CUT: Final = "amfast.cut"
 """An entry has this text if its message has only counted some of the alerts."""
 WARNING: Final = "amfast.warning"
 """What did not work of a message that was delivered, such as a recipient whom the mail server refused."""
+NOTES: Final = ALL_LISTED_AT, LISTED, LEFT_OUT, NO_RESOLUTIONS, ACKNOWLEDGED_AT, KEY_SUFFIX, WAS_CUT, WARNING
+"""The texts that the node adds to an entry. An integration does not get them back as its own."""
 WARNING_CHARS_MAX: Final = 300
 _TIME_DIGITS_MAX: Final = 20
 _FIELD: Final = b"\x42"

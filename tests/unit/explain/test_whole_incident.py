@@ -709,3 +709,15 @@ def test_a_group_that_only_holds_a_resolution_back_makes_a_new_alert_wait_for_gr
         nodes.post(PAGE, ends_in_s=0, began_s=100)
         nodes.pass_s(600)
         assert of_notifications(nodes, "filter=instance=a")[0].endswith("less than the group_wait of 5m.")
+
+
+def test_a_new_node_invents_no_resolution_after_send_resolved_was_switched_on(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        fire(nodes, {"alertname": "HostDown", "instance": "a"}, 100)
+        nodes.pass_s(900)
+        nodes.config = CONFIG.replace("send_resolved: false", "send_resolved: true")
+        nodes.reload()
+        nodes.replace(1)
+        nodes.pass_s(3600)
+        assert len(nodes.notified) == len(nodes.get("history?event=notified", 1)["entries"]) == 1
+        assert not any("such an alert has ended" in sentence for sentence in said(nodes))
