@@ -13,6 +13,7 @@ from typing import Any, Final
 from amfast import __version__
 from amfast.answers.health_findings import conclude
 from amfast.answers.in_force import InForce
+from amfast.answers.missing_files import MissingFiles
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import NOTHING, Form, Question, Unanswered
 from amfast.model.cluster_health import (
@@ -31,6 +32,7 @@ from amfast.notify.failing import IntegrationName, named_integrations, untried_o
 from amfast.notify.failure_log import SetAside
 from amfast.notify.nflog import NotificationLog
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import RunInThread
 from amfast.sharing.sharing import Sharing
 
 KIND: Final = "health"
@@ -73,8 +75,10 @@ class Health:
         peer_wait_s: Callable[[], float],
         sharing: Sharing | None,
         clock: Clock,
+        run: RunInThread,
     ) -> None:
         self._in_force = in_force
+        self._missing_files = MissingFiles(in_force, run)
         self._peer = peer
         self._disks = disks
         self._limited_ns = limited_ns
@@ -94,10 +98,12 @@ class Health:
         if peer is None:
             alone = MemberHealth("", "", 0, "answered", await self._report())
             return conclude("", self._clock.now_ns(), [alone])
+        # Reports have ages, which a wait for a silent member must not shift.
+        asked_ns = self._clock.now_ns()
         members = await asyncio.gather(
             *(self._ask(peer, name, address, at) for at, (name, address) in enumerate(peer.members()))
         )
-        return conclude(peer.name, self._clock.now_ns(), members)
+        return conclude(peer.name, asked_ns, members)
 
     async def _ask(self, peer: Peer, name: str, address: str, position: int) -> MemberHealth:
         if name == peer.name:
@@ -110,7 +116,7 @@ class Health:
         return MemberHealth(name, address, position, "answered", answer)
 
     async def _report(self) -> Report:
-        backlogs = await self._in_force.backlogs()
+        backlogs, missing_files = await self._in_force.backlogs(), await self._missing_files.warnings()
         peer, now_us = self._peer, self._clock.monotonic_us()
         absent = [] if peer is None else sorted(peer.absent(), key=lambda one: not one.is_missing)
         return Report(
@@ -135,7 +141,9 @@ class Health:
             ),
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._in_force.holes),
-            warnings=_shortened([*self._dropping(), *self._untried(), *self._in_force.warnings]),
+            warnings=_shortened(
+                [*self._dropping(), *self._untried(), *missing_files, *self._in_force.warnings]
+            ),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),

@@ -30,7 +30,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
     problems = [
         *(_lost(peer, now_ns) for peer in absent if peer.is_missing),
         *(
-            Finding("noAnswer", (one.name,), f"{one.name} did not answer: {one.reason}")
+            Finding("noAnswer", (one.name,), f"{one.name} ({one.address}) did not answer: {one.reason}")
             for one in members
             if one.answer == "noAnswer"
         ),

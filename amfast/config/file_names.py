@@ -22,21 +22,25 @@ _DIGEST_BYTES: Final = 8
 
 def file_names_digest(config: Config) -> str:
     """The digest of the names that the first file has for notifications, as written; empty if it has none."""
-    names = {*_names_in(config.templates, is_file=True), *_names_in(config.global_)}
+    names = [*files_in(config.templates, is_file=True), *files_in(config.global_)]
     for receiver in config.receivers:
-        names.update(
-            _names_in(receiver.integrations[: len(receiver.integrations) - len(receiver.extra.robots)])
+        names.extend(
+            files_in(receiver.integrations[: len(receiver.integrations) - len(receiver.extra.robots)])
         )
-    return hashlib.sha256(json.dumps(sorted(names)).encode()).digest()[:_DIGEST_BYTES].hex() if names else ""
+    written = {posixpath.normpath(name.written if isinstance(name, JoinedName) else name) for name in names}
+    return (
+        hashlib.sha256(json.dumps(sorted(written)).encode()).digest()[:_DIGEST_BYTES].hex() if names else ""
+    )
 
 
-def _names_in(value: object, *, is_file: bool = False) -> Iterator[str]:
+def files_in(value: object, *, is_file: bool = False) -> Iterator[str]:
+    """The names of the files that a part of a configuration has, as the node opens them."""
     if isinstance(value, str) and value and is_file:
-        yield posixpath.normpath(value.written if isinstance(value, JoinedName) else value)
+        yield value
     elif isinstance(value, Block):
         for row in rows_of(type(value)):
             if row.kind is not None:
-                yield from _names_in(getattr(value, row.field), is_file=row.name.endswith(("_file", "files")))
+                yield from files_in(getattr(value, row.field), is_file=row.name.endswith(("_file", "files")))
     elif isinstance(value, tuple):
         for item in value:
-            yield from _names_in(item, is_file=is_file)
+            yield from files_in(item, is_file=is_file)

@@ -487,6 +487,7 @@ class App:
             peer_wait_s=self._cluster_wait_s,
             sharing=self.sharing,
             clock=self._clock,
+            run=self._environment.run,
         )
 
     def _build_site(self, coordinator: Coordinator, url: str) -> Site:

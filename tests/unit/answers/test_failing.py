@@ -563,3 +563,13 @@ def test_the_history_has_an_attempt_that_hangs_after_a_minute_and_none_that_is_o
         nodes.pass_s(40)
         (entry,) = nodes.get("history?event=failed")["entries"]
         assert (failing(nodes), entry["error"], entry["mayHaveArrived"]) == ([0], "no answer", True)
+
+
+def test_the_health_warns_of_a_missing_secret_file_before_any_page_for_as_long_as_it_is_missing(tmp_path):
+    secret = tmp_path / "url"
+    with Nodes(CONFIG.replace(PAGE, f"{{url_file: '{secret}'}}"), 1, "page") as nodes:
+        assert [warning["text"] for warning in nodes.get("cluster")["warnings"]] == [
+            f"page/webhook[0] needs the file {secret}, which is missing or cannot be read"
+        ]
+        secret.write_text("http://page/")
+        assert nodes.get("cluster")["warnings"] == []
