@@ -71,8 +71,15 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         tuple(absent),
         tuple(problems),
         tuple(unknown),
-        tuple(warning for warning in warnings if warning.text not in said),
+        tuple(_placed(warning, len(reports)) for warning in warnings if warning.text not in said),
     )
+
+
+def _placed(warning: Finding, reports: int) -> Finding:
+    """Name the members of a setting that only some have, such as a missing file. People would look at the wrong one."""
+    if warning.kind != "setting" or len(warning.members) == reports:
+        return warning
+    return warning._replace(text=f"at {_listed(warning.members)}: {warning.text}")
 
 
 def _absent(members: Sequence[MemberHealth], reports: Mapping[str, Report]) -> list[AbsentPeer]:

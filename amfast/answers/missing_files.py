@@ -1,4 +1,4 @@
-"""Finds the files that integrations would need for their next notification, and that are not there.
+"""Finds the files that integrations would need for their next notification, and that are not there or empty.
 
 A secret's file is read only when something is sent. So a wrong path would otherwise show with the page that it loses.
 """
@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import asyncio
 import os
+import stat
 from collections.abc import Iterator, Mapping
 from functools import partial
+from pathlib import Path
 from typing import Final
 
 from amfast.answers.in_force import InForce
@@ -52,7 +54,21 @@ class MissingFiles:
 
 def _missing(users: Mapping[str, str]) -> list[str]:
     return sorted(
-        f"{integration} needs the file {path}, which is missing or cannot be read"
+        f"{integration} needs the file {Path(path).absolute()}, which {flaw}"
         for path, integration in users.items()
-        if "\0" in path or not os.access(path, os.R_OK)
+        if (flaw := _flaw(path))
     )
+
+
+def _flaw(path: str) -> str:
+    """Why a file gives no secret; empty if it may. Docker mounts a folder for a file that the host lacks."""
+    try:
+        status = Path(path).stat()
+    except (OSError, ValueError):
+        status = None
+    if status is None or not os.access(path, os.R_OK):
+        return "is missing or cannot be read"
+    if stat.S_ISDIR(status.st_mode):
+        return "is a folder"
+    # The file is not opened, as a pipe gives its content only once.
+    return "is empty" if stat.S_ISREG(status.st_mode) and not status.st_size else ""

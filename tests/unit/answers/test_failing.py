@@ -571,5 +571,18 @@ def test_the_health_warns_of_a_missing_secret_file_before_any_page_for_as_long_a
         assert [warning["text"] for warning in nodes.get("cluster")["warnings"]] == [
             f"page/webhook[0] needs the file {secret}, which is missing or cannot be read"
         ]
+        secret.mkdir()
+        assert nodes.get("cluster")["warnings"][0]["text"].endswith("which is a folder")
+        secret.rmdir()
+        secret.touch()
+        assert nodes.get("cluster")["warnings"][0]["text"].endswith("which is empty")
         secret.write_text("http://page/")
         assert nodes.get("cluster")["warnings"] == []
+
+
+def test_a_warning_that_only_one_member_has_names_it(monkeypatch):
+    with Nodes(CONFIG, 2, "page") as nodes:
+        monkeypatch.setattr(nodes.nodes[1].app._coordinator, "warnings", ["a file is missing"])
+        assert [warning["text"] for warning in nodes.get("cluster")["warnings"]] == [
+            "at node1: a file is missing"
+        ]
