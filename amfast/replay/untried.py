@@ -88,7 +88,7 @@ class _Search:
             differences = {
                 "would no longer go there": regions.without(old, new),
                 "would now go there": regions.without(new, old),
-                "would be grouped, timed or muted otherwise": self._timed_otherwise(before, after),
+                "would be grouped, timed, labelled or muted otherwise": self._timed_otherwise(before, after),
             }
             for what, alerts in differences.items():
                 if (example := regions.example(alerts)) is not None:

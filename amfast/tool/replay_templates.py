@@ -102,7 +102,8 @@ def compare_templates(
 def _without_present_files(new: Templates, lone_path: str, exported_digest: str | None) -> Comparison:
     """What can be said without the present templates. ``lone_path`` is a present file that lacks those it names."""
     if exported_digest == new.digest:
-        return Comparison(new.new_flaws)
+        caveat = "The template files are those that the node had at the export; what it has loaded since is not known"
+        return Comparison(new.new_flaws, caveat=caveat if new.files else "")
     if lone_path:
         return Comparison(
             [*new.flaws, f"no template file of {lone_path} is found; check its folder out whole"]

@@ -510,7 +510,7 @@ def test_templates_that_both_sides_name_are_compared_with_those_of_the_export(to
     digest = load_templates([str(Path("a.tmpl").resolve())], lambda: gotime.Time(0)).digest
     snapshot = json.loads(exported(*STORY))["snapshot"] | {"templates": digest}
     status, out = tool(config, *STORY, old=config, snapshot=snapshot)
-    assert (status, "not compared" in out) == (0, False), out
+    assert (status, "are those that the node had at the export" in out) == (0, True), out
     Path("lone").mkdir()
     Path("lone/am.yml").write_text(config)
     assert tool(config, *STORY, flags=("--present=lone/am.yml",), old=None, snapshot=snapshot)[0] == 0
