@@ -6,7 +6,6 @@ A secret's file is read only when something is sent. So a wrong path would other
 from __future__ import annotations
 
 import asyncio
-import os
 import stat
 from collections.abc import Iterator, Mapping
 from functools import partial
@@ -20,6 +19,7 @@ from amfast.notify.failing import named_integrations
 from amfast.runtime.slices import RunInThread
 
 _PATIENCE_S: Final = 1.0
+_READ_BYTES: Final = 4096
 _HANGS: Final = "the files that integrations need cannot be looked at, as their disk does not answer"
 
 
@@ -47,9 +47,13 @@ class MissingFiles:
 
     def _needs(self) -> Iterator[tuple[str, str]]:
         in_force = self._in_force
-        for receiver in filter(in_force.is_used, (receiver.name for receiver in in_force.config.receivers)):
-            for (_, kind, index), config, _ in named_integrations(receiver, in_force.integrations(receiver)):
-                yield from ((path, f"{receiver}/{kind}[{index}]") for path in files_in(config))
+        for receiver in (
+            receiver for receiver in in_force.config.receivers if in_force.is_used(receiver.name)
+        ):
+            integrations = named_integrations(receiver.name, in_force.integrations(receiver.name))
+            for (_, kind, index), config, _ in integrations:
+                blocks = config, receiver.extra.smtp_oauth2 if kind == "email" else None
+                yield from ((path, f"{receiver.name}/{kind}[{index}]") for path in files_in(blocks))
 
 
 def _missing(users: Mapping[str, str]) -> list[str]:
@@ -62,13 +66,14 @@ def _missing(users: Mapping[str, str]) -> list[str]:
 
 def _flaw(path: str) -> str:
     """Why a file gives no secret; empty if it may. Docker mounts a folder for a file that the host lacks."""
+    file = Path(path)
     try:
-        status = Path(path).stat()
+        status = file.stat()
+        if stat.S_ISDIR(status.st_mode):
+            return "is a folder"
+        if not stat.S_ISREG(status.st_mode):
+            return ""  # A pipe gives its content only once.
+        with file.open("rb") as opened:
+            return "" if opened.read(_READ_BYTES).strip() else "is empty"
     except (OSError, ValueError):
-        status = None
-    if status is None or not os.access(path, os.R_OK):
         return "is missing or cannot be read"
-    if stat.S_ISDIR(status.st_mode):
-        return "is a folder"
-    # The file is not opened, as a pipe gives its content only once.
-    return "is empty" if stat.S_ISREG(status.st_mode) and not status.st_size else ""

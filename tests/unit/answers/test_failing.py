@@ -574,10 +574,18 @@ def test_the_health_warns_of_a_missing_secret_file_before_any_page_for_as_long_a
         secret.mkdir()
         assert nodes.get("cluster")["warnings"][0]["text"].endswith("which is a folder")
         secret.rmdir()
-        secret.touch()
+        secret.write_text("\n")
         assert nodes.get("cluster")["warnings"][0]["text"].endswith("which is empty")
         secret.write_text("http://page/")
         assert nodes.get("cluster")["warnings"] == []
+
+
+def test_the_health_warns_of_a_missing_secret_of_a_mail_server_s_sign_in(tmp_path):
+    mail = "email_configs: [{to: a@example.org, from: b@example.org, smarthost: 'mail:25', auth_username: b}]"
+    oauth2 = f"{{client_id: a, client_secret_file: '{tmp_path / 'secret'}', token_url: 'http://page/'}}"
+    extra = f"receivers: {{page: {{smtp_oauth2: {oauth2}}}}}"
+    with Nodes(CONFIG.replace(f"webhook_configs: [{PAGE}]", mail), 1, "page", extra) as nodes:
+        assert f"page/email[0] needs the file {tmp_path / 'secret'}" in str(nodes.get("cluster")["warnings"])
 
 
 def test_a_warning_that_only_one_member_has_names_it(monkeypatch):
