@@ -47,9 +47,9 @@ class MissingFiles:
 
     def _needs(self) -> Iterator[tuple[str, str]]:
         in_force = self._in_force
-        for receiver in (
-            receiver for receiver in in_force.config.receivers if in_force.is_used(receiver.name)
-        ):
+        for receiver in in_force.config.receivers:
+            if not in_force.is_used(receiver.name):
+                continue
             integrations = named_integrations(receiver.name, in_force.integrations(receiver.name))
             for (_, kind, index), config, _ in integrations:
                 blocks = config, receiver.extra.smtp_oauth2 if kind == "email" else None
@@ -58,10 +58,18 @@ class MissingFiles:
 
 def _missing(users: Mapping[str, str]) -> list[str]:
     return sorted(
-        f"{integration} needs the file {Path(path).absolute()}, which {flaw}"
+        f"{integration} needs the file {_in_full(path)}, which {flaw}"
         for path, integration in users.items()
         if (flaw := _flaw(path))
     )
+
+
+def _in_full(path: str) -> str:
+    """Many names are relative to the working folder, and people expect that of the configuration."""
+    try:
+        return str(Path(path).absolute())
+    except OSError:  # A deploy has removed the working folder.
+        return path
 
 
 def _flaw(path: str) -> str:
