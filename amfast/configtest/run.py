@@ -12,7 +12,16 @@ from typing import Any, Final, NamedTuple
 from amfast.config.types import Config, IntegrationConfig, Route
 from amfast.configtest import file, pace
 from amfast.configtest.messages import Messages
-from amfast.configtest.verdict import SLACK_NS, Problem, Sent, after, counted_times_ns, held_back, problems
+from amfast.configtest.verdict import (
+    SLACK_NS,
+    Problem,
+    Sent,
+    after,
+    counted_times_ns,
+    held_back,
+    loose_entries,
+    problems,
+)
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
@@ -80,6 +89,7 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
                 text = f"passes only if the service of {whom} takes more than its pace of {pace.in_words([rate])}"
                 result.warnings[f"{test.name!r} {text}, which a node keeps after a refusal"] = None
     if not result.problems:
+        result.warnings |= dict.fromkeys(loose_entries(test, result.sent))
         for cut_short in _counts_cut_short, _waits_cut_short:
             result.warnings |= dict.fromkeys(cut_short(test, config, messages, end_ns))
     return result

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from operator import and_, gt
 from typing import Final, NamedTuple
 
 from amfast.configtest.file import Expectation, Test
@@ -73,6 +74,21 @@ def counted_times_ns(wanted: Expectation, sent: Sequence[Sent]) -> list[int]:
     return [one.at_ns for one in sent if _fits(wanted, one) and _has_texts(wanted, one)]
 
 
+def loose_entries(test: Test, sent: Sequence[Sent]) -> Iterator[str]:
+    """Warn of each ``after`` that is lifted only by entries which may have been meant for other alerts."""
+    expected = test.notified or ()
+    for wanted in expected:
+        first = next((one for one in sent if _fits(wanted, one) and _has_texts(wanted, one)), None)
+        if first is None or first.at_ns >= wanted.after_ns or wanted.count == 0:
+            continue
+        others = _allowing(wanted, first, expected)
+        if others and all(any(map(gt, _meant(other, first), _meant(wanted, first))) for other in others):
+            yield (
+                f"{_described(wanted)} came at {after(first.at_ns)} already, before the after in line {wanted.line}. "
+                f"Only line {others[0].line} allows that, which fits other alerts too: give it narrower matchers"
+            )
+
+
 def after(at_ns: int) -> str:
     """A time within a test, as the file would have it."""
     return format_duration(at_ns // NS * NS if at_ns % NS <= SLACK_NS else at_ns // 10**6 * 10**6)
@@ -84,7 +100,9 @@ def _unmet(
     fitting = [one for one in sent if _fits(wanted, one) and _has_texts(wanted, one)]
     on_time = [one for one in fitting if _is_on_time(wanted, one)]
     last_ns = end_ns if wanted.by_ns is None else wanted.by_ns
-    early = [one for one in fitting if one.at_ns < wanted.after_ns and not _is_expected(one, expected)]
+    early = [one for one in fitting if one.at_ns < wanted.after_ns and not _expecting(one, expected)]
+    if fitting and fitting[0].at_ns < wanted.after_ns and not _allowing(wanted, fitting[0], expected):
+        early = fitting[:1]
     what = _described(wanted)
     if early and wanted.count != 0:
         text = f"{what} came at {after(early[0].at_ns)}, and must not come before {after(wanted.after_ns)}"
@@ -105,10 +123,13 @@ def _unmet(
 
 
 def _fits(wanted: Expectation, one: Sent) -> bool:
+    return wanted.receiver in (one.receiver, one.whom) and any(_meant(wanted, one))
+
+
+def _meant(wanted: Expectation, one: Sent) -> Iterator[bool]:
+    """For each alert that a notification has in the state of an expectation, whether the matchers mean it."""
     alerts = one.firing if wanted.status == "firing" else one.resolved
-    return wanted.receiver in (one.receiver, one.whom) and any(
-        all(matcher.matches_labels(labels) for matcher in wanted.matchers) for labels in alerts
-    )
+    return (all(matcher.matches_labels(labels) for matcher in wanted.matchers) for labels in alerts)
 
 
 def _has_texts(wanted: Expectation, one: Sent) -> bool:
@@ -119,10 +140,24 @@ def _is_on_time(wanted: Expectation, one: Sent) -> bool:
     return wanted.after_ns <= one.at_ns and (wanted.by_ns is None or one.at_ns <= wanted.by_ns + SLACK_NS)
 
 
-def _is_expected(one: Sent, expected: Sequence[Expectation]) -> bool:
-    return any(
-        it.count != 0 and _fits(it, one) and _has_texts(it, one) and _is_on_time(it, one) for it in expected
-    )
+def _expecting(one: Sent, expected: Sequence[Expectation]) -> list[Expectation]:
+    return [
+        it
+        for it in expected
+        if it.count != 0 and _fits(it, one) and _has_texts(it, one) and _is_on_time(it, one)
+    ]
+
+
+def _allowing(wanted: Expectation, first: Sent, expected: Sequence[Expectation]) -> list[Expectation]:
+    """The entries that expect the first notification of an entry's alerts, and for one of those very alerts.
+
+    A message that is expected for a dead host must not excuse the warning in it that should have been inhibited.
+    """
+    return [
+        other
+        for other in _expecting(first, expected)
+        if other.status == wanted.status and any(map(and_, _meant(wanted, first), _meant(other, first)))
+    ]
 
 
 def _count(sent: Sequence[Sent]) -> int:

@@ -10,7 +10,7 @@ tests:
   - {labels: {alertname: HostDown, severity: page, instance: db2}}
   acknowledgements: [{at: 3m}]
   notified:
-  - {receiver: pager, by: 1m}
+  - {receiver: pager, matchers: [instance=db1], by: 1m}
   - {receiver: pager, matchers: [instance=db1], status: resolved, after: 10m, by: 15m}
   - {receiver: pager, matchers: [instance=db1], after: 40m, by: 45m}
   - {receiver: lead, matchers: [instance=db1], after: 55m, by: 56m}

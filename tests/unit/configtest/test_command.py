@@ -278,6 +278,24 @@ def test_a_lead_who_is_called_when_a_short_acknowledgement_runs_out_gets_a_warni
     assert (status, "because lead would be notified later, at 35m" in out) == (0, True), out
 
 
+@pytest.mark.parametrize(
+    ("silenced", "first", "status", "is_early"),
+    [("b", "[instance=a]", 0, False), ("typo", "[instance=a]", 1, True), ("typo", "[]", 0, True)],
+)
+def test_a_message_for_one_alert_does_not_hide_that_another_came_too_early(
+    run: Run, silenced: str, first: str, status: int, is_early: bool
+) -> None:
+    ended, out = run(
+        "alerts: [{labels: {instance: a}, to: 30m}, {labels: {instance: b}}]",
+        f"silences: [{{matchers: [instance={silenced}], to: 30m}}]",
+        "notified:",
+        f"- {{receiver: a, matchers: {first}, by: 1m}}",
+        "- {receiver: a, matchers: [instance=b], after: 30m, by: 40m}",
+        config="route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://a/'}]}]",
+    )
+    assert (ended, "came at 30s" in out) == (status, is_early), out
+
+
 def test_a_text_that_cannot_be_rendered_is_a_warning(run: Run) -> None:
     config = CONFIG.replace("{{ .CommonLabels.alertname }}", "{{ .Labels.alertname }}")
     status, out = run(WARNING, "notified: [{receiver: chat}]", config=config)
