@@ -172,7 +172,10 @@ def _beside_mutes(about: Explanation, past: Past, group: Group) -> str:
 
 def _of_unmuted_time(past: Past, route: PastRoute, before_ns: int, after_ns: int) -> str:
     """Why nothing was sent in the times before and after a mute; empty if they were long enough."""
-    if before_ns + after_ns < route.min_age_ns and not _has_escalated(past, route):
+    # Earlier firings of the incident count for its age too, unless they were muted.
+    was_muted = past.mutes_earlier or past.was_muted_otherwise or past.first_muted
+    earlier_ns = 0 if was_muted else past.arrived_ns - (past.incident_began_ns or past.arrived_ns)
+    if earlier_ns + before_ns + after_ns < route.min_age_ns and not _has_escalated(past, route):
         why = f"the rest of its time was less than the min_age of {format_duration(route.min_age_ns)}"
     elif max(before_ns - route.group_wait_ns, after_ns) > route.group_interval_ns + route.min_age_ns:
         return ""

@@ -721,3 +721,20 @@ def test_a_new_node_invents_no_resolution_after_send_resolved_was_switched_on(tm
         nodes.pass_s(3600)
         assert len(nodes.notified) == len(nodes.get("history?event=notified", 1)["entries"]) == 1
         assert not any("such an alert has ended" in sentence for sentence in said(nodes))
+
+
+def test_min_age_is_not_the_reason_for_a_relapse_whose_incident_was_old_enough(tmp_path: Path) -> None:
+    config = "route: {receiver: lead}\nreceivers: [{name: lead, webhook_configs: [{url: 'http://lead/'}]}]"
+    with Nodes(config, 1, "lead", "receivers: {lead: {min_age: 10m}}").with_histories(tmp_path) as nodes:
+        nodes.until(150)
+        nodes.post(PAGE | {"instance": "b"})
+        nodes.until(190)
+        fire(nodes, PAGE, 400)
+        nodes.until(830)
+        nodes.post(PAGE)
+        nodes.pass_s(100)
+        nodes.silence("instance=a", for_s=600)
+        nodes.pass_s(40)
+        nodes.post(PAGE, ends_in_s=0, began_s=140)
+        nodes.until(3000)
+        assert "fell between the flushes of its group" in of_notifications(nodes, "filter=instance=a")[0]
