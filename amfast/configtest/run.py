@@ -114,7 +114,7 @@ def _counts_cut_short(test: file.Test, config: Config, messages: Messages, end_n
 def _waits_cut_short(test: file.Test, config: Config, messages: Messages, end_ns: int) -> Iterator[str]:
     """Warn of each receiver that is spared only because the test ends while its first notification waits.
 
-    Who gives a duration means to leave later repeats out, but hardly a page that the test seems to forbid.
+    A duration leaves later repeats out on purpose, so those get no warning.
     """
     if _ends_before_any_wait(test, config):
         yield f"{test.name!r} ends before the group_wait or min_age of its alerts, so nobody can be notified"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from operator import and_, gt
 from typing import Final, NamedTuple
 
 from amfast.configtest.file import Expectation, Test
@@ -82,7 +81,7 @@ def loose_entries(test: Test, sent: Sequence[Sent]) -> Iterator[str]:
         if first is None or first.at_ns >= wanted.after_ns or wanted.count == 0:
             continue
         others = _allowing(wanted, first, expected)
-        if others and all(any(map(gt, _meant(other, first), _meant(wanted, first))) for other in others):
+        if others and all(_meant(other, first) - _meant(wanted, first) for other in others):
             yield (
                 f"{_described(wanted)} came at {after(first.at_ns)} already, before the after in line {wanted.line}. "
                 f"Only line {others[0].line} allows that, which fits other alerts too: give it narrower matchers"
@@ -123,13 +122,17 @@ def _unmet(
 
 
 def _fits(wanted: Expectation, one: Sent) -> bool:
-    return wanted.receiver in (one.receiver, one.whom) and any(_meant(wanted, one))
+    return wanted.receiver in (one.receiver, one.whom) and bool(_meant(wanted, one))
 
 
-def _meant(wanted: Expectation, one: Sent) -> Iterator[bool]:
-    """For each alert that a notification has in the state of an expectation, whether the matchers mean it."""
+def _meant(wanted: Expectation, one: Sent) -> set[int]:
+    """The positions of the alerts that an entry means, among those that a notification has in the entry's state."""
     alerts = one.firing if wanted.status == "firing" else one.resolved
-    return (all(matcher.matches_labels(labels) for matcher in wanted.matchers) for labels in alerts)
+    return {
+        position
+        for position, labels in enumerate(alerts)
+        if all(matcher.matches_labels(labels) for matcher in wanted.matchers)
+    }
 
 
 def _has_texts(wanted: Expectation, one: Sent) -> bool:
@@ -156,7 +159,7 @@ def _allowing(wanted: Expectation, first: Sent, expected: Sequence[Expectation])
     return [
         other
         for other in _expecting(first, expected)
-        if other.status == wanted.status and any(map(and_, _meant(wanted, first), _meant(other, first)))
+        if other.status == wanted.status and _meant(wanted, first) & _meant(other, first)
     ]
 
 

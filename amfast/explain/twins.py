@@ -19,7 +19,7 @@ def with_twins_joined(groups: Sequence[Group]) -> tuple[Group, ...]:
 
 
 def _joined(twins: Sequence[Group]) -> Group:
-    on_duty, *others = sorted(twins, key=_turn)
+    on_duty, *others = sorted(twins, key=_order_of_duty)
     integrations = zip(on_duty.integrations, *[group.integrations for group in others], strict=True)
     return replace(
         on_duty,
@@ -30,11 +30,10 @@ def _joined(twins: Sequence[Group]) -> Group:
     )
 
 
-def _turn(group: Group) -> tuple[int, int]:
+def _order_of_duty(group: Group) -> tuple[int, int]:
     """The twin comes first that is on duty, or will be next. Of several, it is the one that waits least."""
-    return max(
-        (interval.until_ns or NEVER_NS for interval in group.intervals), default=0
-    ), group.group_wait_ns
+    muted_until_ns = max((interval.until_ns or NEVER_NS for interval in group.intervals), default=0)
+    return muted_until_ns, group.group_wait_ns
 
 
 def _next_ns(integration: Integration) -> int:

@@ -30,12 +30,12 @@ _NOT_FOUND: Final = 404
 _ARRIVAL_NS: Final = 300 * NS
 """The start of an alert is shown if it was recorded later than this."""
 _DAY: Final = "24h"
+_WORDS_OF_ENDS: Final = {"sender": "resolved", "expiry": "expired"}
 _OTHER_WORDS: Final = {
     "ack": "silence",
     "acked": "silenced",
     "FAILED": "reloaded",
-    "resolved": "ended",
-    "expired": "ended",
+    **dict.fromkeys(_WORDS_OF_ENDS.values(), "ended"),
 }
 """Some entries of these kinds are printed with another word than their kind."""
 _ENDS: Final = {"sender": " (resolved by the sender)", "expiry": " (expired: nobody sent it again)"}
@@ -233,11 +233,10 @@ def _kinds_for(events: Sequence[str]) -> list[str]:
 
 def _is_chosen(entry: Mapping[str, Any], events: Sequence[str]) -> bool:
     """Whether the kind of an entry, or the word with which it is printed, is among those asked for."""
-    end = _ENDS.get(entry.get("endedBy", ""), "")
     return (
         entry["event"] in map(str.lower, events)
         or describe(entry).partition(" ")[0] in events
-        or any(end.startswith(f" ({word}") for word in events if word in _OTHER_WORDS)
+        or _WORDS_OF_ENDS.get(entry.get("endedBy", "")) in events
     )
 
 
