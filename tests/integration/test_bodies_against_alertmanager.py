@@ -114,7 +114,9 @@ def random_bodies(seed: int, count: int, *, is_old: bool) -> list[bytes]:
     poster = Poster(rng)
     bodies: list[bytes] = []
     while len(bodies) < count:
-        body = poster.body(time.time_ns())
+        # Times lie up to half a second after a multiple of 50 s from this one. If the clock passed one of them between
+        # the two answers, the programs would differ on whether a start is before the end that they make up.
+        body = poster.body(time.time_ns() - NS)
         if rng.random() < 0.4:
             body = spoilt(rng, body)
         if is_old and re.search(rb'"\d{4}-\d\d-\d\d"', body):
