@@ -158,7 +158,7 @@ def _time_beside(past: Past, mutes: Collection[PastMute]) -> tuple[int, int]:
     """For how long the last firing is known to have lasted before the first of some mutes, and after the last."""
     before_ns = min(mute.began_ns or 0 for mute in mutes) - past.arrived_ns
     ended_ns = max(mute.known_end_ns for mute in mutes)
-    return before_ns if before_ns > ARRIVAL_NS else 0, max((past.ends_at_ns or 0) - ended_ns, 0)
+    return before_ns if before_ns > NS else 0, max((past.ends_at_ns or 0) - ended_ns, 0)
 
 
 def _beside_mutes(about: Explanation, past: Past, group: Group) -> str:
