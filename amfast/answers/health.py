@@ -48,7 +48,7 @@ _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 6
+_APPENDED_FIELDS: Final = 7
 """These are the fields from the holes on, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
@@ -78,7 +78,7 @@ class Health:
         run: RunInThread,
     ) -> None:
         self._in_force = in_force
-        self._missing_files = MissingFiles(in_force, run)
+        self.missing_files = MissingFiles(in_force, clock, run)
         self._peer = peer
         self._disks = disks
         self._limited_ns = limited_ns
@@ -116,7 +116,7 @@ class Health:
         return MemberHealth(name, address, position, "answered", answer)
 
     async def _report(self) -> Report:
-        backlogs, missing_files = await self._in_force.backlogs(), await self._missing_files.warnings()
+        backlogs, missing_files = await self._in_force.backlogs(), await self.missing_files.look()
         peer, now_us = self._peer, self._clock.monotonic_us()
         absent = [] if peer is None else sorted(peer.absent(), key=lambda one: not one.is_missing)
         return Report(
@@ -141,13 +141,12 @@ class Health:
             ),
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._in_force.holes),
-            warnings=_shortened(
-                [*self._dropping(), *self._untried(), *missing_files, *self._in_force.warnings]
-            ),
+            warnings=_shortened([*self._dropping(), *self._untried(), *self._in_force.warnings]),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),
             templates=(self._in_force.templates_digest or "none",),
+            missing_files=_shortened(missing_files),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:

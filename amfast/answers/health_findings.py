@@ -42,6 +42,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_sharing(reports),
         *_shared("backlog", {member: _backlogs(report) for member, report in reports.items()}),
         *_shared("safetyNet", {member: report.holes for member, report in reports.items()}),
+        *_shared("file", {member: report.missing_files for member, report in reports.items()}),
     ]
     unknown = [
         *(
@@ -69,17 +70,17 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         now_ns,
         tuple(members),
         tuple(absent),
-        tuple(problems),
+        tuple(_placed(problem, len(reports)) for problem in problems),
         tuple(unknown),
         tuple(_placed(warning, len(reports)) for warning in warnings if warning.text not in said),
     )
 
 
-def _placed(warning: Finding, reports: int) -> Finding:
-    """Name the members of a setting that only some have, such as a missing file. People would look at the wrong one."""
-    if warning.kind != "setting" or len(warning.members) == reports:
-        return warning
-    return warning._replace(text=f"at {_listed(warning.members)}: {warning.text}")
+def _placed(finding: Finding, reports: int) -> Finding:
+    """Name the members if only some have a setting or lack a file. People would look at the wrong one."""
+    if finding.kind not in ("setting", "file") or len(finding.members) == reports:
+        return finding
+    return finding._replace(text=f"at {_listed(finding.members)}: {finding.text}")
 
 
 def _absent(members: Sequence[MemberHealth], reports: Mapping[str, Report]) -> list[AbsentPeer]:

@@ -231,6 +231,7 @@ class App:
         await self._answers.note_restored()
         await self._follow_failures(self._coordinator)
         self.health.serve()
+        self._tasks.keep(self.health.missing_files.watch)
         self._slices.do(self._answers.begin(self._coordinator))
         if self._shared is not None:
             self._shared.begin(self._tasks, self._coordinator, self._folder, joined_us)
@@ -531,6 +532,7 @@ class App:
             self._nflog,
             self._dials,
             self._folder,
+            self.health.missing_files,
         ]
         if self._peer is not None:
             measured.append(self._peer)

@@ -66,6 +66,8 @@ class Report:
     """A sentence for each integration whose last notification from this node has worked only in part."""
     templates: tuple[str, ...] = ()
     """The digest of its template files, as the only item. An older member does not report it."""
+    missing_files: tuple[str, ...] = ()
+    """A sentence for each file that an integration needs and that gives it nothing."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -26,6 +26,13 @@ groups:
     annotations:
       summary: A heartbeat, a fallback or an entry of amfast.yml catches nothing
       description: amfast-tool cluster says which. A receiver that was renamed in only one of the files can cause this.
+  - alert: AmfastFileMissing
+    expr: max by (job, instance) (amfast_config_missing_files{job="alertmanager"}) > 0
+    for: 2m
+    labels: {severity: critical}
+    annotations:
+      summary: '{{ $labels.instance }} lacks a file that an integration needs'
+      description: The next notification of that integration from this node will fail. amfast-tool cluster names the file.
   - alert: AmfastConfigurationsDiffer
     expr: >-
       count by (job) (count_values by (job) ("config_hash", amfast_config_hash{job="alertmanager"})) > 1

@@ -130,6 +130,7 @@ tests:
   - {series: 'amfast_config_hash{job="alertmanager", instance="a"}', values: '8x400'}
   - {series: 'amfast_config_hash{job="alertmanager", instance="b"}', values: '9x400'}
   - {series: 'amfast_config_safety_net_holes{job="alertmanager", instance="a"}', values: '1x400'}
+  - {series: 'amfast_config_missing_files{job="alertmanager", instance="a"}', values: '1x400'}
   - {series: 'amfast_history_failing{job="alertmanager", instance="a"}', values: '1x400'}
   - {series: 'alertmanager_build_info{job="alertmanager", instance="a", version="0.33.1+amfast.1"}', values: '1x400'}
   - {series: 'alertmanager_build_info{job="alertmanager", instance="b", version="0.33.1+amfast.2"}', values: '1x400'}
@@ -139,6 +140,7 @@ tests:
     exp_samples:
     - {labels: '{alertname="AmfastConfigurationsDiffer"}', value: 1}
     - {labels: '{alertname="AmfastSafetyNetCatchesNothing"}', value: 1}
+    - {labels: '{alertname="AmfastFileMissing"}', value: 1}
     - {labels: '{alertname="AmfastHistoryFailing"}', value: 1}
     - {labels: '{alertname="AmfastVersionsDiffer"}', value: 1}
 

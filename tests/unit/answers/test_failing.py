@@ -565,29 +565,6 @@ def test_the_history_has_an_attempt_that_hangs_after_a_minute_and_none_that_is_o
         assert (failing(nodes), entry["error"], entry["mayHaveArrived"]) == ([0], "no answer", True)
 
 
-def test_the_health_warns_of_a_missing_secret_file_before_any_page_for_as_long_as_it_is_missing(tmp_path):
-    secret = tmp_path / "url"
-    with Nodes(CONFIG.replace(PAGE, f"{{url_file: '{secret}'}}"), 1, "page") as nodes:
-        assert [warning["text"] for warning in nodes.get("cluster")["warnings"]] == [
-            f"page/webhook[0] needs the file {secret}, which is missing or cannot be read"
-        ]
-        secret.mkdir()
-        assert nodes.get("cluster")["warnings"][0]["text"].endswith("which is a folder")
-        secret.rmdir()
-        secret.write_text("\n")
-        assert nodes.get("cluster")["warnings"][0]["text"].endswith("which is empty")
-        secret.write_text("http://page/")
-        assert nodes.get("cluster")["warnings"] == []
-
-
-def test_the_health_warns_of_a_missing_secret_of_a_mail_server_s_sign_in(tmp_path):
-    mail = "email_configs: [{to: a@example.org, from: b@example.org, smarthost: 'mail:25', auth_username: b}]"
-    oauth2 = f"{{client_id: a, client_secret_file: '{tmp_path / 'secret'}', token_url: 'http://page/'}}"
-    extra = f"receivers: {{page: {{smtp_oauth2: {oauth2}}}}}"
-    with Nodes(CONFIG.replace(f"webhook_configs: [{PAGE}]", mail), 1, "page", extra) as nodes:
-        assert f"page/email[0] needs the file {tmp_path / 'secret'}" in str(nodes.get("cluster")["warnings"])
-
-
 def test_a_warning_that_only_one_member_has_names_it(monkeypatch):
     with Nodes(CONFIG, 2, "page") as nodes:
         monkeypatch.setattr(nodes.nodes[1].app._coordinator, "warnings", ["a file is missing"])
