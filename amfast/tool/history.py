@@ -26,6 +26,8 @@ _PAGE: Final = 1000
 ALERTS_MAX: Final = 10_000
 _VALUE_MAX: Final = 100
 _NAMES_SHOWN: Final = 3
+_ALERTS_READ: Final = 200
+"""The names in a line come from this many alerts of its entry."""
 _NOT_FOUND: Final = 404
 _ARRIVAL_NS: Final = 300 * NS
 """The start of an alert is shown if it was recorded later than this."""
@@ -86,7 +88,7 @@ def run(options: Options, call: Call) -> None:
         return
     day, count = "", 0
     groups: dict[str, str] = {}
-    for entry in entries(options, call, 10, coverage):
+    for entry in entries(options, call, _ALERTS_READ, coverage):
         with formats.expected():
             at = time.localtime(times.order(entry["at"]) / 1e9)
             if (its_day := time.strftime("%A, %d %B %Y (%Z)", at)) != day:
@@ -415,8 +417,11 @@ def _alerts(entry: Mapping[str, Any]) -> str:
         return _one(shown[0]["labels"])
     names = Counter(alert["labels"].get("alertname", "without a name") for alert in shown)
     listed = ", ".join(name for name, _ in names.most_common(_NAMES_SHOWN))
-    more = " and others" if len(names) > _NAMES_SHOWN else ""
-    return f"{total} alerts, {listed}{more}"
+    if len(names) > _NAMES_SHOWN:
+        listed += " and others"
+    elif len(shown) < total and "alertname" not in entry.get("group", {}).get("labels", ()):
+        listed += " and perhaps others"
+    return f"{total} alerts, {listed}"
 
 
 def _one(labels: Mapping[str, str]) -> str:

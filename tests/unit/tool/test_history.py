@@ -85,3 +85,14 @@ def test_an_alert_that_began_long_before_it_was_recorded_is_shown_with_its_start
     entry = {"event": "fired", "total": 1, "alerts": [alert]}
     assert describe(entry | {"at": "2026-01-01T08:01:00.000Z"}) == "fired      Down"
     assert describe(entry | {"at": "2026-01-01T09:00:00.000Z"}).startswith("fired      Down (had begun by ")
+
+
+def test_a_line_does_not_take_some_alerts_of_a_storm_for_all() -> None:
+    entry = {
+        "event": "ended",
+        "at": "2026-01-01T08:00:00.000Z",
+        "alerts": [{"labels": {"alertname": "Disk"}}] * 2,
+    }
+    assert describe(entry | {"total": 2}) == "ended      2 alerts, Disk"
+    assert describe(entry | {"total": 3}) == "ended      3 alerts, Disk and perhaps others"
+    assert describe(entry | {"total": 3, "group": {"labels": {"alertname": "Disk"}}}).endswith("Disk")
