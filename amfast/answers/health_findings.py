@@ -40,7 +40,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *(finding for one, report in reports.items() for finding in _failures(one, report)),
         *_outages(reports, now_ns),
         *_sharing(reports),
-        *_shared("backlog", {member: _backlogs(report) for member, report in reports.items()}),
+        *_backlog(reports),
         *_shared("safetyNet", {member: report.holes for member, report in reports.items()}),
         *_shared("file", {member: report.missing_files for member, report in reports.items()}),
     ]
@@ -197,11 +197,23 @@ def _listed(texts: Sequence[str], separator: str = ", ") -> str:
     return separator.join(texts[:_LISTED_MAX]) + more
 
 
-def _backlogs(report: Report) -> list[str]:
-    return [
-        f"new alerts wait for their turn at {integration}, which is at its rate limit or slow"
-        for integration in report.backlogs
+def _backlog(reports: Mapping[str, Report]) -> Iterator[Finding]:
+    """Yield one finding for all integrations at which alerts wait. At a failing one, that is part of its outage."""
+    failing = {
+        f"{failure.receiver}/{failure.integration}"
+        for report in reports.values()
+        for failure in report.failing_integrations
+    }
+    waiting = [
+        (member, name)
+        for member, report in reports.items()
+        for name in report.backlogs
+        if name not in failing
     ]
+    if names := list(dict.fromkeys(name for _, name in waiting)):
+        which = "is at its" if len(names) == 1 else "are at their"
+        text = f"new alerts wait for their turn at {_listed(names)}, which {which} rate limit or slow"
+        yield Finding("backlog", tuple(dict.fromkeys(member for member, _ in waiting)), text)
 
 
 def _failures(name: str, report: Report) -> Iterator[Finding]:

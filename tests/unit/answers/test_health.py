@@ -3,10 +3,13 @@
 import asyncio
 import errno
 import json
+from dataclasses import replace
 
 import pytest
 
 from amfast.answers.health import KIND, decode_report
+from amfast.answers.health_findings import conclude
+from amfast.model.cluster_health import FailingIntegration
 from amfast.model.timestamp import NS, parse_rfc3339
 from tests.support.nodes import Nodes, get
 
@@ -58,6 +61,22 @@ def test_firing_alerts_that_wait_for_a_rate_are_a_problem_and_resolutions_are_no
         assert "page/webhook[0]" in health(nodes).problems[0].text
         nodes.pass_s(400)
         assert (len(nodes.notified), found(nodes)) == (8, ("ok", []))
+
+
+def test_alerts_that_wait_at_two_receivers_are_one_finding_and_none_beside_an_outage():
+    routes = "routes: [{receiver: page, continue: true}, {receiver: chat}], group_wait"
+    chat = "}]}, {name: chat, webhook_configs: [{url: 'http://chat/'}]}]"
+    config = BY_ALERT.replace("group_wait", routes).replace("}]}]", chat)
+    with Nodes(config, 1, "page chat", "receivers: {page: {pace: 5/5m}, chat: {pace: 5/5m}}") as nodes:
+        nodes.post(*SIX)
+        nodes.pass_s(100)
+        (backlog,) = health(nodes).problems
+        assert "page/webhook[0]" in backlog.text
+        assert "chat/webhook[0]" in backlog.text
+        (member,) = health(nodes).members
+    failing = tuple(FailingIntegration(name, "webhook[0]", "429", 0, "slack") for name in ("page", "chat"))
+    member = replace(member, report=replace(member.report, failing_integrations=failing))
+    assert [problem.kind for problem in conclude("", 0, [member]).problems] == ["receiver"]
 
 
 def test_a_restart_does_not_hide_a_backlog():
