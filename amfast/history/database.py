@@ -18,7 +18,7 @@ from amfast.history.chosen_alerts import AFTERMATH_NS
 from amfast.history.extent import Extent, Progress
 from amfast.history.extent_table import read_extent, store_extent
 from amfast.history.files import Files, Room
-from amfast.history.known_mutes import cause_of, known_mutes
+from amfast.history.known_mutes import Cause, cause_of, known_mutes
 from amfast.history.last_process import LastProcess, last_firings, with_begun
 from amfast.history.packing import hash_bytes, numbers
 from amfast.history.pruning import Pruner
@@ -191,7 +191,7 @@ class Database:
         """See :meth:`LastProcess.take_revived`."""
         return set() if self._last_process is None else self._last_process.take_revived()
 
-    def _add_batch(self, batch: Batch, mutes: dict[int, set[str]]) -> None:
+    def _add_batch(self, batch: Batch, mutes: dict[int, set[Cause]]) -> None:
         for item in batch:
             if isinstance(item, list):
                 for start in range(0, len(item), _NOTIFICATIONS_TOGETHER):
@@ -298,10 +298,10 @@ class Database:
         """Make the next entries begin new rows, because the last rows may have been pruned."""
         self._block = self._alerts = None
 
-    def _add(self, row: Row, known: dict[int, set[str]]) -> None:
+    def _add(self, row: Row, known: dict[int, set[Cause]]) -> None:
         at_ns, kind, group, details, alerts, resolved, started_ns = row
-        if started_ns and known:
-            cause = cause_of(details)
+        if started_ns and known and alerts:
+            cause = cause_of(kind, details, group_json(group))
             stored = zip(alerts, numbers(hash_bytes(alerts)), strict=True)
             if not (alerts := [alert for alert, its in stored if cause not in known.get(its, ())]):
                 return

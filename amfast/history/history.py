@@ -29,7 +29,7 @@ from amfast.history.files import ASIDE
 from amfast.history.muted_groups import MutedGroups
 from amfast.history.query import LAST_NS, Counting, NoHistory
 from amfast.history.store import DamageError, Store, Written
-from amfast.model.entry_kinds import MUTES
+from amfast.model.entry_kinds import OF_FLUSHES
 from amfast.model.flush_alerts import Alerts
 from amfast.model.json_text import encode_in_parts
 from amfast.model.members import NONSENSE
@@ -472,7 +472,7 @@ class History:
         rows = []
         started_ns = self._started_ns if self._now_ns() < self._started_ns + RESTART_NS else 0
         for some in portions(event_format.rows()):
-            rows += [row._replace(started_ns=started_ns) if row.kind in MUTES else row for row in some]
+            rows += [row._replace(started_ns=started_ns) if row.kind in OF_FLUSHES else row for row in some]
             await self._clock.pause()
         return rows
 

@@ -4,27 +4,42 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.history.batch import Row
 from amfast.history.packing import hash_bytes, numbers
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
-from amfast.model.entry_kinds import MUTES
+from amfast.history.rows import group_json
+from amfast.model.entry_kinds import OF_FLUSHES
 
 _PAIRS_MAX: Final = 200_000
 """At most this many pairs of an alert and its cause are looked for. Further ones are recorded once more."""
 
 
-def cause_of(details: str) -> str:
-    """Return the id of the silence, or the fingerprint of the alert, that has muted the alerts of an entry."""
+class Cause(NamedTuple):
+    """What has muted the alerts of an entry."""
+
+    kind: str
+    name: str
+    """The id of a silence, the fingerprint of an alert, or the names of time intervals."""
+    group: str
+    """The JSON of the group that time intervals have muted; otherwise empty."""
+
+    def outlasts_notification(self, group: str) -> bool:
+        """Whether this mute is no news after a notification of a group. A silence cannot end and come back."""
+        return self.kind == "silenced" or (self.kind == "muted" and self.group != group)
+
+
+def cause_of(kind: str, details: str, group: str) -> Cause:
+    """Return the cause of an entry, which has these details and this JSON of a group."""
     by = json.loads(f"{{{details[1:]}}}")["by"]
-    return str(by.get("silence") or by.get("fingerprint"))
+    return Cause(kind, str(by.get("silence") or by.get("fingerprint") or by.get("timeIntervals")), group)
 
 
-def known_mutes(reader: Reader, rows: Sequence[Row]) -> dict[int, set[str]]:
+def known_mutes(reader: Reader, rows: Sequence[Row]) -> dict[int, set[Cause]]:
     """Return by alert which causes of the rows were recorded before the restart, and since the alert began to fire."""
-    known: dict[int, set[str]] = {}
+    known: dict[int, set[Cause]] = {}
     if not rows or next(reader.between(0, (started_ns := rows[0].started_ns) - 1), None) is None:
         return known
     wanted = _causes(rows)
@@ -37,25 +52,26 @@ def known_mutes(reader: Reader, rows: Sequence[Row]) -> dict[int, set[str]]:
             if entry.kind == "fired":
                 alerts -= found
             elif entry.kind == "notified":
-                # An inhibition that comes back after a notification is news. A silence cannot come back.
                 for alert in found:
-                    wanted[alert] = {one for one in wanted[alert] if one[0] == "silenced"}
-            elif found and entry.kind in MUTES and entry.at_ns < started_ns:
-                cause = entry.kind, cause_of(entry.details)
+                    wanted[alert] = {
+                        cause for cause in wanted[alert] if cause.outlasts_notification(entry.group)
+                    }
+            elif found and entry.kind in OF_FLUSHES and entry.at_ns < started_ns:
+                cause = cause_of(entry.kind, entry.details, entry.group)
                 for alert in [alert for alert in found if cause in wanted[alert]]:
                     wanted[alert].remove(cause)
-                    known.setdefault(alert, set()).add(cause[1])
+                    known.setdefault(alert, set()).add(cause)
             alerts -= {alert for alert in found if not wanted[alert]}
     return known
 
 
-def _causes(rows: Sequence[Row]) -> dict[int, set[tuple[str, str]]]:
-    causes: dict[int, set[tuple[str, str]]] = {}
+def _causes(rows: Sequence[Row]) -> dict[int, set[Cause]]:
+    causes: dict[int, set[Cause]] = {}
     left = _PAIRS_MAX
     for row in rows:
         if left <= 0:
             break
-        cause = row.kind, cause_of(row.details)
+        cause = cause_of(row.kind, row.details, group_json(row.group))
         for alert in numbers(hash_bytes(row.alerts[:left])):
             causes.setdefault(alert, set()).add(cause)
         left -= len(row.alerts)

@@ -17,7 +17,7 @@ from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import members_of
 from amfast.history.selection import Selected
-from amfast.model.entry_kinds import BY_ALERT, CHANGES, MUTES, TRAITS
+from amfast.model.entry_kinds import BY_ALERT, CHANGES, OF_FLUSHES, TRAITS
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 
@@ -86,7 +86,7 @@ def sighting_of(one: Selected) -> Sighting:
 def reach_ns(one: Selected, catching_up: Iterable[Span]) -> int:
     """Return how much earlier than an entry another node may have recorded its event."""
     has_just_come = any(span.since_ns <= one.position.at_ns < span.until_ns for span in catching_up)
-    return _INHERITED_NS if has_just_come and one.kind in MUTES else _APART_NS[one.kind]
+    return _INHERITED_NS if has_just_come and one.kind in OF_FLUSHES else _APART_NS[one.kind]
 
 
 def wanted_for(selected: Iterable[tuple[Selected, int]]) -> Wanted:

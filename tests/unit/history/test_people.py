@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -172,6 +172,23 @@ def test_a_restart_records_no_mute_again_but_one_of_an_alert_that_fires_anew(tmp
         nodes.post(*alerts, {"alertname": "Disk", "instance": "e"})
         nodes.pass_s(200)
         assert muted() == sorted([*before, ("inhibited", "b"), ("silenced", "e")])
+
+
+@pytest.mark.parametrize(("count", "comes_back"), [(1, Nodes.restart), (2, Nodes.replace)])
+def test_a_node_that_comes_back_does_not_record_a_lasting_time_interval_again(
+    tmp_path: Path, count: int, comes_back: Callable[[Nodes, int], None]
+) -> None:
+    muted = "routes: [{mute_time_intervals: [always], continue: true}, {matchers: [instance=a]}], group_by"
+    config = CONFIG.replace("group_by", muted) + "time_intervals: [{name: always, time_intervals: [{}]}]"
+    with Nodes(config.replace("4h", "30m"), count).with_histories(tmp_path) as nodes:
+        nodes.post(DOWN)
+        nodes.pass_s(4000)
+        comes_back(nodes, count - 1)
+        nodes.pass_s(200)
+        assert len(entries(nodes, "event=muted")) == 1
+        nodes.post(DOWN | {"instance": "b"})
+        nodes.pass_s(200)
+        assert [entry["total"] for entry in entries(nodes, "event=muted")] == [1, 1]
 
 
 def test_the_tool_of_c85b1dd_gets_only_the_kinds_that_it_can_print(nodes: Nodes) -> None:
