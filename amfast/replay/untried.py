@@ -27,6 +27,11 @@ class _End(NamedTuple):
     alerts: Region
     timing: object
 
+    @property
+    def key(self) -> str:
+        """The keys of the route's groups begin with this, which has the matchers of all routes above it."""
+        return self.route.key
+
 
 def untried(old: Config, new: Config) -> dict[str, str]:
     """By the name of a receiver, why some alert may be notified otherwise, in words."""
@@ -96,12 +101,25 @@ class _Search:
             yield from (self._open_question(alerts) for alerts in differences.values() if alerts != NONE)
             yield from self._parted(after, before, "would now share a group")
             yield from self._parted(before, after, "would no longer share a group")
+        if [(end.alerts, end.key) for end in before] != [(end.alerts, end.key) for end in after]:
+            yield from self._rekeyed(before, after)
         if any(regions.both(end.alerts, target) != NONE for end in after for target in self._inhibited):
             yield "an inhibition rule differs that may mute its alerts"
 
     def differs_within(self, within: Sequence[_End], before: Sequence[_End], after: Sequence[_End]) -> bool:
         """Whether an alert that ends at some routes is timed otherwise by those of another receiver."""
         return self._regions.both(self._union(within), self._timed_otherwise(before, after)) != NONE
+
+    def _rekeyed(self, before: Sequence[_End], after: Sequence[_End]) -> Iterator[str]:
+        """The notification log goes by the group key, so what a new key costs depends on the moment of the reload."""
+        regions, by_key = self._regions, defaultdict(list)
+        for end in after:
+            by_key[end.key].append(end)
+        if any(regions.without(end.alerts, self._union(by_key[end.key])) != NONE for end in before):
+            yield (
+                "its alerts get other group keys: one that is open at the reload would be notified again, "
+                "and its old key never resolved"
+            )
 
     def _union(self, ends: Sequence[_End]) -> Region:
         alerts = NONE

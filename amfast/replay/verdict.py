@@ -13,8 +13,6 @@ from enum import StrEnum
 
 from amfast.config.secret_digests import VARIABLES_OF, digest, secrets_by_file, variables_digest
 from amfast.config.types import Config
-from amfast.dispatch.route import Route, build_routes
-from amfast.model.labels import Labels, make_labels
 from amfast.replay.compare import Difference
 from amfast.replay.past import Past
 from amfast.replay.routing import routes_alike
@@ -106,7 +104,7 @@ def judge(
     notified = {difference.whom: difference for difference in differences if is_chosen(difference.whom)}
     changed = {whom: keys.changed for whom, keys in settings.items() if keys.changed and is_chosen(whom)}
     doubts = list(_doubts(old, new, past, is_alike=is_alike))
-    reasons = {} if is_alike else {**_regrouped(old, new, past), **untried(old, new)}
+    reasons = {} if is_alike else untried(old, new)
     findings = []
     for whom in sorted({*notified, *changed}):
         difference = notified.get(whom, Difference(whom))
@@ -144,24 +142,6 @@ def keys_of(hidden: Hidden) -> str:
 
 def _receiver(whom: str) -> str:
     return whom.rpartition("/")[0]
-
-
-def _regrouped(old: Config, new: Config, past: Past) -> dict[str, str]:
-    """By receiver, the doubt about an older alert that gets another group key. It may have been paged before a mute."""
-    old_root, new_root = build_routes(old.route), build_routes(new.route)
-    reason = "an alert that began before the replay gets another group key, and its resolution may be owed"
-    return {
-        receiver: reason
-        for labels in map(make_labels, past.firing_throughout())
-        for receiver, _ in _groups_of(labels, old_root) - _groups_of(labels, new_root)
-    }
-
-
-def _groups_of(labels: Labels, root: Route) -> set[tuple[str, str]]:
-    return {
-        (route.options.receiver, route.group_key(route.group_labels(route.group_values(labels))))
-        for route in root.match(labels)
-    }
 
 
 def _of_other_alerts(integrations: Sequence[str], reasons: Mapping[str, str]) -> list[str]:

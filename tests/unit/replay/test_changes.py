@@ -36,6 +36,7 @@ receivers:
 - {name: mail, email_configs: [{to: a@x.example, from: b@x.example, smarthost: 'x.example:25'}]}
 time_intervals: [{name: morning, time_intervals: [{times: [{start_time: '06:00', end_time: '12:00'}]}]}]
 """
+IDLE_ROUTE = CONFIG.replace("routes: []", "routes: [{matchers: [team=db, team=web]}]")
 Replay = Callable[..., tuple[int, str]]
 
 
@@ -193,8 +194,9 @@ def test_another_fallback_is_a_change_although_no_receiver_fails_in_a_replay(too
 
 
 def test_a_route_that_takes_no_alert_changes_nothing(tool: Replay) -> None:
-    new = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Other]}]")
-    status, out = tool(new, change(0, "Disk"), change(10, "Down"), change(200, "Down", "ended"), until(410))
+    status, out = tool(
+        IDLE_ROUTE, change(0, "Disk"), change(10, "Down"), change(200, "Down", "ended"), until(410)
+    )
     assert (status, out.endswith("\n\nNothing changes for team/webhook[0].\n")) == (0, True)
 
 
@@ -345,7 +347,7 @@ def test_short_restarts_leave_a_verdict_and_are_named_whatever_it_is(
     tool: Replay, story: tuple[object, ...], coverage: object
 ) -> None:
     slower = CONFIG.replace("group_wait: 1s", "group_wait: 9s")
-    for new, expected in (OTHER_ROUTE, 0), (CONFIG, 0), (slower, 2):
+    for new, expected in (IDLE_ROUTE, 0), (CONFIG, 0), (slower, 2):
         status, out = tool(new, *story, coverage=coverage)
         assert status == expected, out
         assert NOT_RUNNING in out
@@ -741,7 +743,10 @@ def test_a_new_group_key_for_a_paged_alert_that_is_silenced_is_a_change_while_an
     entries = [change(0, "Disk", instance="a"), silence('{alertname="Disk"}', 200, 90_000)]
     entries += [change(400, "Disk", "ended", instance="a")] if has_ended else []
     status, out = tool(new, *entries, until(900), old=old)
-    assert (status, "would give 1 muted alert another group key" in out) == (2 * is_change, is_change), out
+    assert (status, "would give 1 muted alert another group key" in out) == (
+        2 if is_change else 3,
+        is_change,
+    ), out
 
 
 @pytest.mark.parametrize(("hosts", "until_s"), [(1000, 900), (1, 1000 * 365 * 86400)])
@@ -794,4 +799,4 @@ def test_a_new_group_key_for_an_alert_that_was_muted_all_the_time_is_not_known_t
     entries = silence('{alertname="Disk"}', 0, 90_000), until(600)
     new = config.replace("alertname=Disk", "alertname=~Disk")
     status, out = tool(new, *entries, old=config, snapshot=of_node_now)
-    assert (status, "its resolution may be owed" in out) == (3, True), out
+    assert (status, "its alerts get other group keys" in out) == (3, True), out

@@ -54,6 +54,17 @@ def test_a_typing_error_in_one_of_two_routes_is_shown_with_an_alert_that_it_lose
     )
 
 
+@pytest.mark.parametrize(
+    "route",
+    [
+        "{match_re: {severity: page}, receiver: pager}",
+        f"{{matchers: ['severity=~page|info'], routes: [{PAGER}]}}",
+    ],
+)
+def test_other_group_keys_are_a_doubt_although_the_same_alerts_go_there(route):
+    assert untried(config(PAGER), config(route))["pager"].startswith("its alerts get other group keys")
+
+
 def test_a_value_that_an_expression_loses_is_found():
     old, new = (config(to_pager(f"severity=~{values}")) for values in ("page|critical", "page"))
     assert 'severity="critical"' in untried(old, new)["pager"]
@@ -72,10 +83,12 @@ def test_the_samples_find_a_difference_whenever_any_alert_has_one(seed):
         receiver, goes_on = draw.choice(("chat", "pager", "mail")), draw.random() < 0.3
         return f"{{matchers: {matchers}, receiver: {receiver}, continue: {str(goes_on).lower()}}}"
 
-    def receivers(routes):
+    def takers(routes):
         root = build_routes(config(*routes).route)
         alerts = (dict(zip(names, chosen, strict=True)) for chosen in product(("", "d", *values), repeat=3))
-        return [sorted(taker.options.receiver for taker in root.match(labels)) for labels in alerts]
+        return [
+            sorted((taker.options.receiver, taker.key) for taker in root.match(labels)) for labels in alerts
+        ]
 
     for _ in range(15):
         old = [route() for _ in range(draw.randint(2, 6))]
@@ -83,9 +96,8 @@ def test_the_samples_find_a_difference_whenever_any_alert_has_one(seed):
         moved = new.pop(draw.randrange(len(new)))
         for added in draw.choice(([], [moved], [moved], [route()], [moved, route()])):
             new.insert(draw.randint(0, len(new)), added)
-        # With a group for each alert, it does not matter which route of a receiver takes it.
         doubts = untried(config(*old, group_by="..."), config(*new, group_by="..."))
-        assert bool(doubts) == (receivers(old) != receivers(new)), (old, new)
+        assert bool(doubts) == (takers(old) != takers(new)), (old, new)
 
 
 @pytest.mark.parametrize("group_by", ["alertname", "env"])
@@ -95,7 +107,7 @@ def test_routes_that_are_merged_put_their_alerts_into_one_group(group_by):
 
     doubts = untried(config(route("env=prod"), route("env=test")), config(route("env=~prod|test")))
     assert doubts.get("pager", "").endswith("would now share a group") == (group_by == "alertname")
-    assert bool(doubts) == (group_by == "alertname")
+    assert ("other group keys" in doubts["pager"]) == (group_by == "env")
 
 
 def test_a_typing_error_is_found_behind_routes_for_missing_labels():
