@@ -68,7 +68,7 @@ async def connected_socket(host: str, port: int | str) -> socket.socket:
 
 async def addresses(host: str, port: int | str) -> Found:
     """Resolve a host and a port. Raises OSError, and ValueError for an invalid name."""
-    port = _port_of(port) if isinstance(port, str) else port
+    port = port_of(port) if isinstance(port, str) else port
     try:
         async with asyncio.timeout(LOOKUP_S):
             found = await look_up(host)
@@ -77,7 +77,7 @@ async def addresses(host: str, port: int | str) -> Found:
     return [(*which, (place[0], port, *place[2:])) for *which, place in found]
 
 
-def _port_of(text: str) -> int:
+def port_of(text: str) -> int:
     """Return the port for a number or for the name of a service. Raises OSError."""
     if text in _SERVICES:
         return _SERVICES[text]

@@ -160,6 +160,13 @@ class Alert(_Span):
         """When it is resolved for the first time; None for never."""
         return next(self.spans_ns(self.from_ns + 1))[1]
 
+    def last_end_ns(self, begun_by_ns: int | None) -> int:
+        """The end of the last episode that has begun by a time, or of the last of all. It may be ``NEVER_NS``."""
+        end_ns = NEVER_NS if self.to_ns is None else self.to_ns
+        if self.fires_ns is None or self.every_ns is None or begun_by_ns is None:
+            return end_ns
+        return min(begun_by_ns - (begun_by_ns - self.from_ns) % self.every_ns + self.fires_ns, end_ns)
+
     def next_episode_end_ns(self, after_ns: int) -> int:
         """If it flaps for ever, the end of the first episode that begins after a time; otherwise that time."""
         if self.fires_ns is None or self.every_ns is None or self.to_ns is not None:
@@ -403,9 +410,10 @@ def _why_never_met(expectation: Expectation, test: Test, config: Config) -> str:
     if last_ns is not None and last_ns < min(times_ns):
         return f"{such} {verb} before {format_duration(min(times_ns))}"
     begun = [alert for alert in alerts if last_ns is None or alert.from_ns <= last_ns]
-    end_ns = max(NEVER_NS if alert.to_ns is None else alert.to_ns for alert in begun)
+    end_ns = max(alert.last_end_ns(last_ns) for alert in begun)
     is_too_late = expectation.status == "firing" and end_ns < expectation.after_ns
-    until = f" and by {format_duration(last_ns or 0)}" if len(begun) < len(alerts) else ""
+    fires_later = any(alert.last_end_ns(None) > end_ns for alert in alerts)
+    until = f" and by {format_duration(last_ns or 0)}" if fires_later else ""
     return f"{such} fires after {format_duration(end_ns)}{until}" if is_too_late else ""
 
 

@@ -14,17 +14,24 @@ from urllib.parse import parse_qsl, urlsplit
 from amfast.client import heads
 from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
+from amfast.client.sockets import port_of
+from amfast.client.tls import make_context
 from amfast.client.urls import in_parts, target_of
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import Secret
+from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.template_marks import TEMPLATE_MARK
+from amfast.config.tls import TlsConfig
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.config.url import Url
+from amfast.dispatch.route import build_routes
+from amfast.model.errors import AmfastError
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.receivers import opsgenie, pagerduty, pushover
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import Format, Mail
+from amfast.replay.node import named
 from amfast.template import gotime, zones
 from amfast.template.loading import load_templates
 
@@ -43,7 +50,8 @@ class Messages:
     """
 
     def __init__(self, config: Config) -> None:
-        """Raises ConfigError if a file of templates is wrong."""
+        """Raises AmfastError if a file of templates is wrong, or settings of TLS with which no node starts."""
+        _check_tls_of_all(config)
         self._now_ns = 0
         self.templates = load_templates(config.templates, lambda: gotime.Time(self._now_ns, zones.LOCAL))
         self._integrations: dict[str, Integration] = {}
@@ -97,8 +105,9 @@ class Messages:
             self._texts += _texts_of((body or b"").decode("utf-8", "replace") or urlsplit(url).query)
         return ACCEPTED
 
-    async def send(self, config: EmailConfig, mail: Mail) -> Mapping[str, NotifyError]:  # noqa: ARG002
-        """Keep the headers and the texts of a mail, and refuse no recipient."""
+    async def send(self, config: EmailConfig, mail: Mail) -> Mapping[str, NotifyError]:
+        """Keep the headers and the texts of a mail, and refuse no recipient. Raises NotifyError."""
+        _check_mail_server(config)
         message = message_from_bytes(await mail.render(Format()), policy=policy.default)
         self._texts += [
             f"{name}: {message[name]}" for name in ("Subject", "From", "To", "Cc") if name in message
@@ -113,12 +122,52 @@ async def _no_pause() -> None:
     """Return at once, because there is no other work to make way for."""
 
 
-def _check_request(url: str, headers: Mapping[str, str], config: HttpConfig) -> None:
-    """Raise HttpError for a URL or a header that cannot be sent."""
+def _check_tls_of_all(config: Config) -> None:
+    """Raise AmfastError as the start of a node would, which builds the receivers that it may notify."""
+    used = {route.options.receiver for route in build_routes(config.route).walk()}
+    for receiver in config.receivers:
+        is_built = receiver.name in used or receiver.name in config.notified_without_route
+        for whom, _, integration in named(receiver) if is_built else ():
+            if isinstance(integration, HttpIntegration) and integration.http_config is not None:
+                try:
+                    _check_tls(integration.http_config.tls_config)
+                except HttpError as error:
+                    raise AmfastError(f"no node starts with {whom}: {error}") from None
+
+
+def _check_tls(tls: TlsConfig) -> None:
+    """Raise HttpError for settings that cannot work, whatever files and variables the node has."""
+    if tls.cert_file or tls.key_file or (tls.key is not None and tls.key.written):
+        tls = replace(tls, cert="", cert_file="", key=None, key_file="")
+    if (tls := replace(tls, ca_file="")) != TlsConfig():
+        make_context(tls)
+
+
+def _check_mail_server(config: EmailConfig) -> None:
+    """Raise NotifyError if no connection could be made."""
+    try:
+        if config.smarthost is not None:
+            port_of(config.smarthost.port)
+        if config.tls_config is not None and (config.require_tls or config.force_implicit_tls):
+            _check_tls(config.tls_config)
+    except OSError as error:
+        raise NotifyError(f"smarthost {config.smarthost}: {error.strerror}", retry=False) from None
+    except HttpError as error:
+        raise NotifyError(str(error), retry=False) from None
+
+
+def _check_url(url: str, name: str) -> None:
     try:
         target_of(in_parts(url)[0])
     except ValueError:
-        raise HttpError("the URL is malformed", retry=False) from None
+        raise HttpError(f"{name} is malformed", retry=False) from None
+
+
+def _check_request(url: str, headers: Mapping[str, str], config: HttpConfig) -> None:
+    """Raise HttpError for a URL or a header that cannot be sent."""
+    _check_url(url, "the URL")
+    if config.oauth2 is not None:
+        _check_url(config.oauth2.token_url, "token_url")
     values = list(headers.values())
     for _, header in config.http_headers or ():
         values += [*header.values, *(secret.reveal() for secret in header.secrets if secret)]

@@ -481,6 +481,15 @@ PASSED = 0, "t.yml: 1 passed, 0 failed\n"
             "email_configs: [{to: '{{ .CommonLabels.to }}', from: a@b.example, smarthost: 'm:25'}]",
             "no address",
         ),
+        ("email_configs: [{to: a@b.example, from: a@b.example, smarthost: 'm:587000'}]", "no such port"),
+        (
+            "email_configs: [{to: a@b.example, from: a@b.example, smarthost: 'm:25', tls_config: {ca: junk}}]",
+            "tls_config: ca",
+        ),
+        (
+            "webhook_configs: [{url_file: gone, http_config: {oauth2: {client_id: a, token_url: host/token}}}]",
+            "token_url is malformed",
+        ),
         ('opsgenie_configs: [{api_key: "hunter2\\nhunter3"}]', "line break"),
         (
             'webhook_configs: [{url_file: gone, http_config: {authorization: {credentials: "hunter2\\nb"}}}]',
@@ -510,6 +519,24 @@ def test_a_configuration_with_which_no_node_starts_cannot_be_run(run: Run) -> No
     status, out = run(WARNING, "notified: [{receiver: team}]", config=receiver_with(keys))
     assert status == 1
     assert "secret manager" in out
+
+
+@pytest.mark.parametrize(
+    ("tls", "status"),
+    [
+        ("ca: junk", 1),
+        ("cert: junk, key: junk", 1),
+        ("min_version: TLS13, max_version: TLS12", 1),
+        ("ca_file: gone, cert_file: gone, key_file: gone", 0),
+        ("cert_file: gone, key: '${KEY}'", 0),
+    ],
+)
+def test_settings_of_tls_are_checked_as_far_as_no_file_or_variable_is_needed(
+    run: Run, tls: str, status: int
+) -> None:
+    config = receiver_with(f"webhook_configs: [{{url_file: gone, http_config: {{tls_config: {{{tls}}}}}}}]")
+    ended, out = run(WARNING, "notified: [{receiver: team}]", config=config)
+    assert (ended, "no node starts with team/webhook[0]" in out) == (status, bool(status)), out
 
 
 def storm(count: int, severity: str = "warning") -> str:
@@ -586,6 +613,11 @@ def test_a_test_that_needs_more_than_a_service_promises_passes_with_a_warning(ru
             "none that fulfils the matchers ends",
         ),
         ("alerts: []", "by: 1m", "it has none"),
+        (
+            "alerts: [{labels: {a: b}, fires: 5m, every: 2h}]",
+            "after: 20m, by: 1h",
+            "none fires after 5m and by 1h",
+        ),
         ("alerts: [{labels: {a: b}, to: 5m}]", "after: 1h, by: 5h", "none fires after 5m"),
         (
             "alerts: [{labels: {a: b}, to: 5m}, {labels: {a: b}, from: 5h}]",
