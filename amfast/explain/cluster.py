@@ -12,8 +12,10 @@ from amfast.explain.wording import UNANSWERED, denial_of, doubt_of, moment
 from amfast.matching.matcher import Matcher
 from amfast.model.timestamp import NS, parse_rfc3339
 
-_EARLIER_NS: Final = 15 * NS
-"""Another node's time of an escalation is named if it is earlier by more than this."""
+_EARLIER_NS: Final = 60 * NS
+"""Another node's time of a notification is named if it is earlier by more than this."""
+_ESCALATION_EARLIER_NS: Final = 15 * NS
+"""People take the time of an escalation for their deadline, so a smaller difference matters there."""
 
 
 class View(NamedTuple):
@@ -77,23 +79,24 @@ def _differences(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: 
     if (theirs["state"] == "firing") != (alert["state"] == "firing"):
         yield f"At {node} it {'still fires' if theirs['state'] == 'firing' else 'has ended'}."
     yield from _attempts(alert, node, theirs)
-    yield from _earlier_escalations(alert, node, theirs)
+    yield from _earlier_notifications(alert, node, theirs)
 
 
-def _earlier_escalations(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
-    """People take the time of an escalation for their deadline, and another node's group may flush first."""
-    own_ns = dict(_escalations(alert))
-    for key, at_ns in _escalations(theirs):
-        if at_ns < own_ns.get(key, 0) - _EARLIER_NS:
-            yield f"{node} expects to notify {key[0]} earlier, at {moment(at_ns)}."
-
-
-def _escalations(alert: Any) -> Iterator[tuple[tuple[str, ...], int]]:  # noqa: ANN401 - JSON
-    """Yield when each integration of a receiver with ``min_age`` is first notified of an alert."""
+def _earlier_notifications(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
+    """Another node's group may flush first, as after one of the two was replaced."""
     leads = {group["receiver"]["name"] for group in alert["groups"] if group.get("minAge")}
-    for key, one in _integrations(alert):
-        if key[0] in leads and one["nextTold"] and not one["lastTold"]:
-            yield key, parse_rfc3339(one["nextTold"]["at"]).ns
+    integrations = dict(_integrations(alert))
+    for key, their_integration in _integrations(theirs):
+        integration = integrations.get(key)
+        if not (integration and integration["nextTold"] and their_integration["nextTold"]):
+            continue
+        if bool(integration["lastTold"]) != bool(their_integration["lastTold"]):
+            continue  # One of the two means a first notification, and the other a repeat.
+        own_ns = parse_rfc3339(integration["nextTold"]["at"]).ns
+        their_ns = parse_rfc3339(their_integration["nextTold"]["at"]).ns
+        is_escalation = key[0] in leads and not integration["lastTold"]
+        if their_ns < own_ns - (_ESCALATION_EARLIER_NS if is_escalation else _EARLIER_NS):
+            yield f"{node} expects to notify {key[0]} earlier, at {moment(their_ns)}."
 
 
 def _attempts(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON

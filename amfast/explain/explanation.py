@@ -267,6 +267,10 @@ class Past:
     """From when its incident may have been notified."""
     expired_ns: int = 0
     """When an earlier firing of its incident has last expired; 0 if none has."""
+    first_resolutions: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
+    """The first resolution that each integration has got since the last firing began."""
+    has_unread_incidents: bool = False
+    """Whether the search for an earlier incident that was more than a blip has stopped before the oldest."""
     reloaded_ns: int = 0
     """When a reload has first changed the configuration during the last firing; 0 if none has."""
     first_starts_ns: int = 0

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import LastNotification, Past, PastMute, PastRoute
 from amfast.explain.inhibition_times import Inhibition, SourceChange, inhibition_from
+from amfast.explain.wording import INHIBITED
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
@@ -65,6 +67,8 @@ def past_of(mentions: Sequence[Mention]) -> Past:
         if was_muted and (previous.ends_at_ns or NEVER_NS) - (previous.since_ns or 0) >= _QUIET_NS:
             past.previous = previous
             break
+    else:
+        past.has_unread_incidents = bool(older)
     return past
 
 
@@ -240,6 +244,9 @@ def _note(past: Past, mention: Mention) -> None:
 
 
 def _note_resolution(past: Past, mention: Mention) -> None:
+    if mention.kind == "notified":
+        resolution = replace(_notification(mention), node=mention.entry.get("node") or "")
+        past.first_resolutions[_integration(mention)] = resolution
     if mention.kind == "notified" and _integration(mention) not in past.notified:
         past.resolved[_integration(mention)] = _notification(mention)
     elif mention.kind == "failed":
@@ -388,7 +395,7 @@ def _integration(mention: Mention) -> tuple[str, str]:
 
 def _mute(kind: str, by: Any) -> str:  # noqa: ANN401 - JSON
     if kind == "inhibited":
-        return f"inhibited by {by['labels'].get('alertname') or 'the alert ' + by['fingerprint']}"
+        return f"{INHIBITED} {by['labels'].get('alertname') or 'the alert ' + by['fingerprint']}"
     return _silenced(by["createdBy"], by["comment"], is_acknowledged="acknowledgedAt" in by)
 
 

@@ -45,6 +45,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     yield from _gap_before_page(about, past)
     for notified in past.notified:
         yield from _page(about, past, notified)
+    yield from _early_resolutions(about, past, past.ends_at_ns or 0)
     integrations = [(group, one) for group in about.groups for one in group.integrations]
     unrecorded = {
         (group.receiver, one.name): _unrecorded(about, why_not(about, past, group, one), one.doubt)
@@ -76,6 +77,8 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         yield f"It had fired already at {moment(past.incident_began_ns or 0)}, within the same incident."
     if past.previous is not None and not past.was_notified:
         yield _previous_incident(past.previous)
+    elif past.has_unread_incidents:
+        yield "It had many earlier incidents, of which only the latest were looked at; the history has all."
     yield from _later_gap(about, past)
 
 
@@ -130,6 +133,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
     """What the history adds for an alert that still fires: why its pages were or are late, and where else it went."""
     past = about.past or Past()
     yield from _earlier_expiry(past)
+    yield from _early_resolutions(about, past, past.ends_at_ns or about.now_ns)
     yield from _start_before_record(about, past)
     yield from _gap_before_page(about, past)
     for name, first in past.notified_first.items():
@@ -176,6 +180,20 @@ def _earlier_expiry(past: Past) -> Iterator[str]:
             f"It had expired at {moment(past.expired_ns)} because nobody repeated it, "
             "so any resolution of that time did not come from its sender."
         )
+
+
+def _early_resolutions(about: Explanation, past: Past, ends_ns: int) -> Iterator[str]:
+    """The history leaves out an expiry that only a node has seen which was cut off. People got its resolution."""
+    for name, resolution in past.first_resolutions.items():
+        page, resolved_ns = past.notified.get(name), resolution.at_ns or 0
+        if page is None or not (page.at_ns or 0) < resolved_ns < ends_ns - ARRIVAL_NS:
+            continue
+        # A gap may hide a real end.
+        if about.coverage is not None and not any(about.coverage.gaps_within(page.at_ns or 0, resolved_ns)):
+            yield (
+                f"{'/'.join(name)} got a resolution at {moment(resolved_ns)} although the alert still fired: "
+                f"{resolution.node or 'a node'} took it for over, as happens when its repeats do not reach a node."
+            )
 
 
 def _began_earlier(past: Past) -> bool:
@@ -231,10 +249,12 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
         yield f"{whom} had failed earlier in its incident ({error})."
     elif (error := past.errors.get(name, named_error)) != named_error:
         yield f"{whom} also failed while it fired ({error})."
+    fallbacks = {group.fallback.receiver for group in about.groups if group.fallback}
+    is_gone = not integrations and name[0] not in fallbacks
     if about.state == "absent" and name not in past.resolved:
         if name in past.resolution_errors:
             yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
-        elif past.ends_at_ns is not None and not about.doubt and any(map(_awaits_resolution, integrations)):
+        elif past.ends_at_ns and not about.doubt and (is_gone or any(map(_awaits_resolution, integrations))):
             yield f"No resolution to {whom} is recorded."
 
 

@@ -136,7 +136,10 @@ def sentence(about: Explanation, group: Group, one: Integration) -> str:
         if not (one.last or one.next):  # The log drops a resolution with the group's next message.
             one = replace(one, last=(about.past or Past()).resolved.get((group.receiver, one.name)))
         then = "" if one.has_missed and not (one.next or one.last) else f"; {_resolution(one, name)}"
-        return f"{_ENDED[about.ended_by]} at {moment(about.ends_at_ns or about.now_ns)}{then}."
+        # A resolution that comes after an expiry gives the alert the end that its sender has seen.
+        is_overwritten = about.ended_by == "expiry" and about.is_resolved_late
+        ended_ns = about.past.ends_at_ns if about.past and is_overwritten else about.ends_at_ns
+        return f"{_ENDED[about.ended_by]} at {moment(ended_ns or about.now_ns)}{then}."
     if one.last is None:
         return ""
     what = "fires" if one.last.fires else "has ended"

@@ -9,7 +9,16 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from amfast.explain.explanation import Explanation, Group, Integration, Past, PastMute, PastRoute
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, ON_AND_OFF, UNANSWERED, listed, moment
+from amfast.explain.wording import (
+    ARRIVAL_NS,
+    INHIBITED,
+    LISTED_MAX,
+    NO_NEWS,
+    ON_AND_OFF,
+    UNANSWERED,
+    listed,
+    moment,
+)
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS
@@ -150,6 +159,8 @@ def _mutes_of(past: Past) -> list[str]:
         until = f" until {moment(mute.ends_ns or 0)}" if after_ns else ""
         if mute.ends_ns is not None and not mute.is_end_known:
             until = " until a time that the node no longer knows"
+        if words.startswith(INHIBITED) and mute.found_ns < past.reloaded_ns < mute.known_end_ns:
+            until += f" (unless the reload at {moment(past.reloaded_ns)} has ended that)"
         mutes.append(words + (ON_AND_OFF if mute.has_pauses else "") + since + until)
     return mutes
 

@@ -83,6 +83,7 @@ def test_a_resolution_that_comes_after_the_expiry_is_named(nodes: Nodes) -> None
     nodes.pass_s(5)
     assert "Its sender has resolved it since." in text(nodes)
     assert "the problem may" not in text(nodes)
+    assert "Expired at 08:04:30Z" in text(nodes)
 
 
 def test_a_message_of_changes_is_not_promised_for_a_relapse_that_is_no_news(tmp_path: Path) -> None:
@@ -182,3 +183,35 @@ def test_a_resolution_is_still_named_after_a_later_message_of_its_group(nodes: N
     nodes.post(THIRD)
     nodes.pass_s(300)
     assert "Resolved by its sender at 08:02:10Z; pager/webhook[0] was notified at 08:06:00Z." in text(nodes)
+
+
+def test_an_inhibition_is_not_said_to_have_outlasted_a_reload_that_may_have_removed_its_rule(
+    nodes: Nodes,
+) -> None:
+    nodes.post(PAGE, {"alertname": "RackDown"})
+    nodes.pass_s(400)
+    nodes.config = CONFIG.replace("alertname=RackDown", "alertname=Other")
+    nodes.reload()
+    nodes.pass_s(100)
+    nodes.post(PAGE, ends_in_s=0, began_s=500)
+    nodes.pass_s(3000)
+    assert "inhibited by RackDown (unless the reload at 08:07:10Z has ended that)" in text(nodes)
+
+
+def test_a_receiver_that_was_renamed_before_its_resolution_is_said_to_lack_it(nodes: Nodes) -> None:
+    nodes.post(PAGE)
+    nodes.pass_s(100)
+    nodes.post(PAGE, ends_in_s=0, began_s=100)
+    nodes.config = CONFIG.replace("receiver: pager", "receiver: duty").replace("name: pager", "name: duty")
+    nodes.reload()
+    nodes.pass_s(4000)
+    assert "No resolution to pager/webhook[0] is recorded." in text(nodes)
+
+
+def test_the_answer_says_so_if_it_has_not_looked_at_all_blips_since_a_page(nodes: Nodes) -> None:
+    for fires_s in (100, *[5] * 22):
+        nodes.post(PAGE)
+        nodes.pass_s(fires_s)
+        nodes.post(PAGE, ends_in_s=0, began_s=fires_s)
+        nodes.pass_s(700)
+    assert "only the latest were looked at" in text(nodes)

@@ -221,6 +221,28 @@ def test_a_firing_that_was_no_news_is_not_denied_while_a_member_cannot_be_asked(
         assert "node1 could not be asked" in text(nodes)
 
 
+def test_a_resolution_that_a_node_has_sent_while_it_was_cut_off_is_named(
+    tmp_path: Path,
+) -> None:
+    with Nodes(CONFIG, 3, "chat pager lead").with_histories(tmp_path) as nodes:
+        for minute in range(30):
+            if minute == 3:
+                heal = nodes.cut_off(0)
+            elif minute == 18:
+                heal()
+            for node in (1, 2) if 3 <= minute < 18 else (0, 1, 2):
+                nodes.post(PAGE, only=node, ends_in_s=240, began_s=60 * minute)
+            nodes.pass_s(60)
+        assert [len(notification.resolved) for notification in nodes.notified] == [0, 1, 0]
+        false_resolution = (
+            "got a resolution at 08:11:00Z although the alert still fired: node0 took it for over"
+        )
+        assert false_resolution in text(nodes)
+        nodes.post(PAGE, ends_in_s=0, began_s=1800)
+        nodes.pass_s(3000)
+        assert false_resolution in text(nodes)
+
+
 def test_a_replaced_node_names_the_earlier_escalation_of_its_peer(tmp_path: Path) -> None:
     routes = "receiver: pager, continue: true}\n  - {matchers: [severity=page], receiver: lead}"
     config, extra = CONFIG.replace("receiver: pager}", routes), "receivers: {lead: {min_age: 10m}}"
@@ -235,7 +257,9 @@ def test_a_replaced_node_names_the_earlier_escalation_of_its_peer(tmp_path: Path
         nodes.pass_s(20)
         assert "lead is notified at 08:11:38Z unless" in text(nodes)
         assert "node1 expects to notify lead earlier, at 08:11:00Z." in text(nodes)
-        assert "earlier" not in str(nodes.get("explain?filter=instance=a", 1)["alerts"][0]["sentences"])
+        of_peer = str(nodes.get("explain?filter=instance=a", 1)["alerts"][0]["sentences"])
+        assert "lead earlier" not in of_peer
+        assert "node0 expects to notify pager earlier, at 2027-01-15T12:01:38Z." in of_peer
         nodes.until(11 * 60 + 20)
         assert [len(one.firing) for one in nodes.notified if one.receiver == "lead"] == [1, 2]
 
