@@ -127,10 +127,16 @@ class AttemptReport:
         elif attempts.doubt is not None and attempts.doubt.words == _ONLY_PEERS:
             attempts.doubt = None
 
-    def failed(self, due: Due, error: NotifyError, retry_us: int, *, is_final: bool) -> None:
-        """Report an error that is followed by another attempt. It is logged if it differs from the last one."""
+    def failed(
+        self, due: Due, error: NotifyError, retry_us: int, *, is_final: bool, follows_pause: bool
+    ) -> None:
+        """Report an error that is followed by another attempt. It is logged if it differs from the last one.
+
+        ``follows_pause`` says that the destination has taken nothing since it last asked for a pause.
+        """
         why = str(error)
-        if error.is_too_many and error.after_s <= _SHORT_PAUSE_S and self.attempt.number == 1:
+        is_first_refusal = error.is_too_many and self.attempt.number == 1 and not follows_pause
+        if is_first_refusal and error.after_s <= _SHORT_PAUSE_S:
             self._log(logging.DEBUG, "The destination takes no more, waiting in line", err=why)
             self._attempts.settle(self._flush.group_key)
             self.attempt.error = why

@@ -490,7 +490,13 @@ class Outgoing:
             elif number > 1 and paused_until_us <= now_us:
                 self._not_before_us = now_us + int(PAUSE_MIN_S * 1e6)
         retry_us = max(self._not_before_us, paused_until_us, asked_us)
-        self._report.failed(self.due, error, retry_us, is_final=self._is_final(error))
+        self._report.failed(
+            self.due,
+            error,
+            retry_us,
+            is_final=self._is_final(error),
+            follows_pause=self._ticket.was_first_after_pause,
+        )
 
     def _leave(self) -> None:
         """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""

@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from amfast.client.answers import Answer
 from amfast.config.integration_digests import service_digest, settings_digest
 from amfast.config.load import loads
 from amfast.model.pace import Destination
@@ -195,6 +196,21 @@ def test_a_test_alert_that_arrives_ends_the_failure_although_its_resolution_is_r
         (tried,) = retest(nodes, "page")[1]["integrations"]
         assert (tried["error"], "close its incident by hand" in tried["warning"]) == ("", True)
         assert failing(nodes) == []
+
+
+def test_a_service_that_only_ever_asks_for_short_pauses_is_failing_however_often_the_group_flushes(
+    monkeypatch,
+):
+    async def too_many(*_, **__):
+        return Answer(429, b"", {"retry-after": "10"})
+
+    with Nodes(CONFIG.replace("30s", "10s")) as nodes:
+        monkeypatch.setattr(nodes.nodes[0].app._http, "request", too_many)
+        nodes.post(ALERT)
+        nodes.pass_s(5)
+        assert failing(nodes) == []
+        nodes.pass_s(20)
+        assert failing(nodes) == [0]
 
 
 @pytest.mark.parametrize("status", [400, 404])
@@ -474,6 +490,7 @@ def test_health_and_explain_warn_while_the_limit_per_alertname_drops_alerts(tmp_
         assert warning["text"].startswith("--alerts.per-alertname-limit drops alerts")
         (explained,) = (await get(node.app, "explain?filter=alertname=Down&filter=instance=b"))["alerts"]
         assert any(sentence.startswith("It may have been dropped") for sentence in explained["sentences"])
+        assert "a node drops such an alert while 1 of its name fire." in " ".join(explained["sentences"])
         await node.clock.sleep(400)
         assert (await get(node.app, "cluster"))["warnings"] == []
 
