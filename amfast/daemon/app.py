@@ -201,13 +201,7 @@ class App:
         if self._recorder is not None:
             await self._recorder.start(config.event_recorder)
             self._record(Started(API_VERSION, f"({_build_info().runtime})"))
-        collects = gc.isenabled()
-        # What is read now stays in memory. To look through it for cycles again and again costs more than to read it.
-        gc.disable()
-        self._folder.open()
-        if collects:
-            gc.freeze()
-            gc.enable()
+        self._open_folder()
         self._answers.begin_recording()
         self._missed.begin()
         if self._peer is not None:
@@ -242,6 +236,17 @@ class App:
         watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
         await watchers.begin(self._tasks, lambda: self._settled() is None)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
+
+    def _open_folder(self) -> None:
+        collects = gc.isenabled()
+        # What is read now stays in memory. To look through it for cycles again and again costs more than to read it.
+        gc.disable()
+        self._folder.open()
+        if collects:
+            gc.freeze()
+            gc.enable()
+        if not self._options.history_size:
+            self.history_store.note_switched_off()
 
     async def _follow_failures(self, coordinator: Coordinator) -> None:
         """Have the failures of integrations follow the changes of the configuration, and of the network."""

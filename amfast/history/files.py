@@ -49,6 +49,8 @@ class Files:
         self._journal = path.with_name(f"{path.name}-journal")
         self.removal_mark = path.with_name(f"{path.name}.removed")
         """This empty file, which even a full disk may take, tells the next write that the history was removed."""
+        self.off_mark = path.with_name(f"{path.name}.off")
+        """This empty file tells the next write that a process has run without the history."""
 
     def size(self) -> int:
         """Measure all files."""

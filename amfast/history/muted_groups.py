@@ -19,6 +19,8 @@ class _Report(NamedTuple):
     at_ns: int
     firings: array[int]
     """Each alert has a number here that is made of its hash and its start."""
+    resolved: array[int]
+    """The hashes of those that were over. One that has expired may come back with its old start."""
 
 
 class MutedGroups:
@@ -38,11 +40,15 @@ class MutedGroups:
         if len(self._reports) >= MUTED_MAX:
             self._reports.clear()
         firings = array("q", map(hash, zip(event.alerts, event.starts_ns, strict=True)))
-        self._reports[event.group.name] = _Report(event.intervals, now_ns, firings)
+        self._reports[event.group.name] = _Report(
+            event.intervals, now_ns, firings, array("Q", event.resolved)
+        )
         if before is None or before.intervals != event.intervals or now_ns - before.at_ns > MUTED_AGAIN_NS:
             return replace(event, starts_ns=())
-        if firings == before.firings:
+        returned = set(before.resolved).difference(event.resolved)
+        if firings == before.firings and not returned:
             return None
         known = set(before.firings)
-        new = [alert for alert, firing in zip(event.alerts, firings, strict=True) if firing not in known]
+        alerts = zip(event.alerts, firings, strict=True)
+        new = [alert for alert, firing in alerts if firing not in known or alert in returned]
         return replace(event, alerts=new, starts_ns=()) if new else None

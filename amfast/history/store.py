@@ -6,6 +6,7 @@ import contextlib
 import tempfile
 import threading
 from collections.abc import Collection
+from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -20,6 +21,8 @@ from amfast.history.salvage import Salvage
 
 _BUSY_S: Final = 0.25
 """A writer that needs room waits this long for the history's thread, and then retries its write."""
+
+_SWITCHED_OFF: Final = "the history was switched off for all or part of that time"
 
 
 class Written(NamedTuple):
@@ -62,6 +65,12 @@ class Store:
         self._has_warned = False
         """The shortage of room was logged since the disk last had enough."""
 
+    def note_switched_off(self) -> None:
+        """Note that this process keeps no history. The gap would otherwise say that no node ran, and so none paged."""
+        with suppress(OSError):
+            if self.path.exists():
+                self._files.off_mark.touch()
+
     def write(self, batch: Batch, keep_from_ns: int, progress: Progress | None = None) -> Written:
         """Store a batch, and remove the entries before ``keep_from_ns``."""
         with self._lock:
@@ -80,11 +89,16 @@ class Store:
     def _write(self, batch: Batch, keep_from_ns: int, progress: Progress | None) -> Written:
         database = self._opened()
         unwritten_since_ns = 0
-        if progress is not None and not progress.lost_because:
+        was_off = progress is not None and self._files.off_mark.exists()
+        if progress is not None and was_off:
+            progress = progress._replace(lost_because=_SWITCHED_OFF)
+        elif progress is not None and not progress.lost_because:
             extent = database.extent()
             if extent.end_reason == NOT_WRITTEN and extent.until_ns < progress.since_ns:
                 unwritten_since_ns = extent.until_ns
         too_large = database.write(batch, keep_from_ns, progress)
+        if was_off:
+            self._files.off_mark.unlink(missing_ok=True)
         was_removed, self._was_removed = self._was_removed or self._files.removal_mark.exists(), False
         if was_removed:
             self._files.removal_mark.unlink(missing_ok=True)

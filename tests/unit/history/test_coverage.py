@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sqlite3
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -101,6 +102,23 @@ def test_a_history_that_was_removed_for_its_room_says_so_after_a_restart(single:
     (entry,) = single.get("history?event=damaged")["entries"]
     assert entry["error"] == "it was removed, as the disk was full"
     assert not coverage(single, "history?since=35s").is_complete
+
+
+def test_a_time_in_which_the_node_ran_without_a_history_is_not_called_a_stop(
+    single: Nodes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    single.get("history")
+    with monkeypatch.context() as patch:
+        options = replace(single.nodes[0].options(), history_size=0)
+        patch.setattr(single.nodes[0], "options", lambda: options)
+        single.restart(0)
+        single.pass_s(100)
+    single.restart(0)
+    single.pass_s(30)
+    single.restart(0)
+    single.pass_s(30)
+    off, stopped = coverage(single).gaps
+    assert ("switched off" in off.reason, stopped.reason) == (True, NOT_RUNNING)
 
 
 def test_events_that_were_dropped_leave_a_gap(single: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -191,6 +191,18 @@ def test_a_node_that_comes_back_does_not_record_a_lasting_time_interval_again(
         assert [entry["total"] for entry in entries(nodes, "event=muted")] == [1, 1]
 
 
+def test_a_time_interval_is_recorded_again_for_an_alert_that_has_expired_and_come_back(
+    tmp_path: Path,
+) -> None:
+    config = CONFIG.replace("group_by", "routes: [{mute_time_intervals: [always]}], group_by")
+    config += "time_intervals: [{name: always, time_intervals: [{}]}]"
+    with Nodes(config).with_histories(tmp_path) as nodes:
+        for _ in range(2):
+            nodes.post(DOWN, began_s=nodes.now_s, ends_in_s=240)
+            nodes.pass_s(600)
+        assert len(entries(nodes, "event=muted")) == 2
+
+
 def test_the_tool_of_c85b1dd_gets_only_the_kinds_that_it_can_print(nodes: Nodes) -> None:
     async def kinds(query: str, agent: bytes) -> set[str]:
         request = Request("GET", parse_target(f"/api/v2/history?{query}".encode()), [(b"user-agent", agent)])
