@@ -15,7 +15,7 @@ from amfast.dispatch.route import Route, build_routes
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.timestamp import NS
-from amfast.notify.dedup import REPEAT
+from amfast.notify.dedup import FIRST, REPEAT
 from amfast.replay.node import Node, Record, RecordedNotification, longest_wait_ns, named
 from amfast.replay.past import Past, with_repeats
 
@@ -186,6 +186,8 @@ class _Notified:
         """The firing alerts of the last notification, by group."""
         for one in notifications:
             firing = frozenset(one.firing)
+            if one.reason == FIRST:
+                known.pop(one.group, None)  # Without ``send_resolved``, no message has shown the group's end.
             for its_hash in firing.difference(known.get(one.group, ())):
                 self.first.setdefault(self.firing(its_hash, one.at_ns), one)
             known[one.group] = firing

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 _EXIT_STATUS: Final = {"unchanged": 0, "changes": 2, "unknown": 3}
 _BAR: Final = 30
 _NAMES_SHOWN: Final = 10
+_SAME_EXTRA: Final = "The present amfast.yml is taken to stay as it is; --config.extra tries another"
 _DIGESTS: Final = (
     "salt",
     "original",
@@ -101,7 +102,8 @@ def run(options: Options, call: Call) -> int:
 
 
 def _verdict(options: Options, call: Call) -> Verdict:
-    from amfast.replay.compare import compare  # noqa: PLC0415 - slow to load
+    from amfast.config.extra import Extra  # noqa: PLC0415 - slow to load
+    from amfast.replay.compare import compare  # noqa: PLC0415
     from amfast.replay.printed import UnreadableError  # noqa: PLC0415
     from amfast.replay.verdict import Outcome, judge, without_present  # noqa: PLC0415
 
@@ -129,6 +131,8 @@ def _verdict(options: Options, call: Call) -> Verdict:
     if not options.present and verdict.outcome is not Outcome.CHANGES:
         verdict = replace(verdict, unknown=[*verdict.unknown, *_doubts_about_node(new, call)])
     has_changes = verdict.changes_secret or any(finding.settings for finding in verdict.findings)
+    if not options.config_extra and new.extra != Extra():
+        caveat = ". ".join(filter(None, (caveat, _SAME_EXTRA)))
     return replace(
         verdict, caveat=caveat, failing=_failing(call) if has_changes and not options.events else ()
     )

@@ -257,6 +257,19 @@ def test_receivers_that_match_nothing_are_refused(tool: Replay) -> None:
     )
 
 
+def test_a_replay_says_that_it_has_not_tried_another_second_file(tool: Replay) -> None:
+    Path("amfast.yml").write_text("receivers: {team: {fallback: mail}}")
+    for flags, is_said in ((), True), (("--config.extra=amfast.yml",), False):
+        status, out = tool(CONFIG, change(0, "A"), until(9), flags=("--present.extra=amfast.yml", *flags))
+        assert (status, "The present amfast.yml is taken to stay as it is" in out) == (0, is_said), out
+
+
+def test_an_alert_that_fires_again_is_notified_again_also_without_resolutions(tool: Replay) -> None:
+    new = CONFIG.replace("hunter2'", "hunter2', send_resolved: false")
+    status, out = tool(new, change(0, "A"), change(100, "A", "ended"), change(2000, "A"), until(2100))
+    assert (status, "no longer be notified" in out) == (2, False), out
+
+
 def test_a_chosen_receiver_includes_its_fallback(tool: Replay) -> None:
     Path("amfast.yml").write_text("receivers: {team: {fallback: mail}}")
     flags = "--receivers=team", "--present.extra=amfast.yml"
