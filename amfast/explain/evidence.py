@@ -176,8 +176,9 @@ def _evidence_in(
             evidence.unread_ns = max(evidence.unread_ns, at_ns)
         silence = find_silence(entry["by"]["silence"]) if entry["event"] == "silenced" else None
         source = sources.course_of(entry["by"]["fingerprint"]) if entry["event"] == "inhibited" else ()
+        is_rule_gone = entry["event"] == "inhibited" and entry["by"]["fingerprint"] in sources.without_rule
         for alert in entry["alerts"]:
-            mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence, source))
+            mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence, source, is_rule_gone))
         yield
     if page["next"]:
         evidence.unread_ns = max(evidence.unread_ns, at_ns or LAST_NS)

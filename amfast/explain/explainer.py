@@ -30,6 +30,7 @@ from amfast.explain.intervals import muting_intervals, unmuted_ns
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
 from amfast.explain.past import add_unrecorded_silences, may_have_fired_ns
+from amfast.explain.why_not import with_doubt_about_start
 from amfast.explain.wording import ARRIVAL_NS, ON_TIME_NS, UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
@@ -132,10 +133,11 @@ async def explain(
             near = await near_labels(
                 labels, parts.store, (of_alert for of_alert, _ in recent.alerts.values()), parts.clock
             )
-            unknown = ex.Unknown(near, parts.store.limited_ns, tuple((await inquiry.of_all()).retests))
+            retests = tuple((await inquiry.of_all()).retests)
+            unknown = ex.Unknown(near, parts.store.limited_ns, retests, parts.store.limit)
             explanations = [replace(await explainer.explanation(labels, None), unknown=unknown)]
         if parts.routing.dispatcher is dispatcher:  # otherwise a reload has replaced the groups
-            return count, explanations
+            return count, list(map(with_doubt_about_start, explanations))
 
 
 async def answer(

@@ -247,6 +247,8 @@ class PastMute(NamedTuple):
     is_end_known: bool = False
     """Otherwise there is none, or it is that which a silence had at the flush, and may have been changed since."""
     has_pauses: bool = False
+    is_rule_gone: bool = False
+    """Whether it is an inhibition by a rule that the present configuration lacks."""
 
     @property
     def known_end_ns(self) -> int:
@@ -355,6 +357,8 @@ class Unknown:
     """When the limit per alertname has last dropped an alert, of which no record is kept; 0 if it never has."""
     retests: tuple[tuple[int, str], ...] = ()
     """See :attr:`amfast.explain.evidence.Evidence.retests`."""
+    limit: int = 0
+    """The limit per alertname; 0 if there is none."""
 
 
 class Member(NamedTuple):

@@ -54,6 +54,8 @@ class Sources:
         self._rules = rules
         self._kin: dict[str, _Kin] = {}
         self._courses: dict[_Kin | None, Sequence[SourceChange]] = {}
+        self.without_rule: set[str] = set()
+        """The fingerprints of the sources for whose inhibition no present rule was found."""
 
     def course_of(self, fingerprint: str) -> Sequence[SourceChange]:
         """The latest changes of a source, from a start on and the earliest first; none if they are not known."""
@@ -88,6 +90,7 @@ class Sources:
                     return _Kin(
                         (*same, *rule.source), rule.target if _fulfils(target, rule.source, budget) else None
                     )
+        self.without_rule.add(entry["by"]["fingerprint"])
         return _Kin(tuple(Matcher(MatchType.EQUAL, *label) for label in source.items()))
 
     async def _read(self, kin: _Kin) -> Sequence[SourceChange]:

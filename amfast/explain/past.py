@@ -9,7 +9,6 @@ from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import LastNotification, Past, PastMute, PastRoute
 from amfast.explain.inhibition_times import Inhibition, SourceChange, inhibition_from
-from amfast.explain.wording import INHIBITED
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
@@ -37,6 +36,8 @@ class Mention(NamedTuple):
     """The silence of the entry as it is now, unless the node has forgotten it. Its end may have changed since."""
     source: Sequence[SourceChange] = ()
     """See :meth:`amfast.explain.inhibition_times.Sources.course_of`."""
+    is_rule_gone: bool = False
+    """Whether no present rule would inhibit as the entry says."""
     inhibition: Inhibition = Inhibition()
 
     @property
@@ -313,7 +314,14 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
         is_end_known = mention.silence is not None or mention.inhibition.ends_ns is not None
         start_ns = max(_ns(start), mention.inhibition.began_ns) if start else None
-        times = PastMute(mention.at_ns, start_ns, ends_ns, is_end_known, mention.inhibition.has_pauses)
+        times = PastMute(
+            mention.at_ns,
+            start_ns,
+            ends_ns,
+            is_end_known,
+            mention.inhibition.has_pauses,
+            mention.is_rule_gone,
+        )
         is_of_last_firing = mention.at_ns >= past.arrived_ns - _BATCH_NS
         if not (is_of_last_firing and was_over):
             key, of_firing = (mute, times.began_ns), past.mutes if is_of_last_firing else past.mutes_earlier
@@ -395,7 +403,7 @@ def _integration(mention: Mention) -> tuple[str, str]:
 
 def _mute(kind: str, by: Any) -> str:  # noqa: ANN401 - JSON
     if kind == "inhibited":
-        return f"{INHIBITED} {by['labels'].get('alertname') or 'the alert ' + by['fingerprint']}"
+        return f"inhibited by {by['labels'].get('alertname') or 'the alert ' + by['fingerprint']}"
     return _silenced(by["createdBy"], by["comment"], is_acknowledged="acknowledgedAt" in by)
 
 

@@ -188,11 +188,12 @@ def _early_resolutions(about: Explanation, past: Past, ends_ns: int) -> Iterator
         page, resolved_ns = past.notified.get(name), resolution.at_ns or 0
         if page is None or not (page.at_ns or 0) < resolved_ns < ends_ns - ARRIVAL_NS:
             continue
+        by = f" from {resolution.node}" if resolution.node else ""
         # A gap may hide a real end.
         if about.coverage is not None and not any(about.coverage.gaps_within(page.at_ns or 0, resolved_ns)):
             yield (
-                f"{'/'.join(name)} got a resolution at {moment(resolved_ns)} although the alert still fired: "
-                f"{resolution.node or 'a node'} took it for over, as happens when its repeats do not reach a node."
+                f"{'/'.join(name)} got a resolution{by} at {moment(resolved_ns)}, but the alert fired on. "
+                "That happens if a node misses its repeats, or one of two senders resolves it early."
             )
 
 

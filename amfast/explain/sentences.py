@@ -179,6 +179,8 @@ def _unknown(about: Explanation, unknown: Unknown) -> Iterator[str]:
     if unknown.limited_ns:
         dropped_at = moment(unknown.limited_ns)
         yield f"It may have been dropped: --alerts.per-alertname-limit last dropped one at {dropped_at}."
+    if unknown.limit:
+        yield f"By --alerts.per-alertname-limit, a node drops such an alert while {unknown.limit} of its name fire."
     if unknown.near:
         yield f"Did you mean {' or '.join(f'{name}={quote(value)}' for name, value in unknown.near)}?"
     asked = [one.mismatch.name for group in about.groups for one in group.refusals]

@@ -7,11 +7,12 @@ alert. Only where it lacks them does the present route stand in.
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 
+from amfast.explain.evidence import hole_in
 from amfast.explain.explanation import Explanation, Group, Integration, Past, PastMute, PastRoute
 from amfast.explain.wording import (
     ARRIVAL_NS,
-    INHIBITED,
     LISTED_MAX,
     NO_NEWS,
     ON_AND_OFF,
@@ -21,6 +22,7 @@ from amfast.explain.wording import (
 )
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
+from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
 
 
@@ -46,6 +48,34 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     if was_paged and is_long and is_all_known:
         return f"most likely, {NO_NEWS}" + (f"; besides, {reason}" if reason else "")
     return reason
+
+
+def with_doubt_about_start(about: Explanation) -> Explanation:
+    """Take back each denial that nothing explains, if the alert has arrived just after a time without a record.
+
+    Say that Alertmanager pages at 03:00, amfast takes its folder over at 03:02, and a restarted Prometheus reports the
+    alert with a new start. The node sends no second page, and its history has only a firing without one.
+    """
+    past = about.past
+    if past is None or about.coverage is None:
+        return about
+    began_ns = past.incident_began_ns or past.arrived_ns
+    if not (hole := began_ns and hole_in(about.coverage, began_ns - QUIET_S * NS, began_ns)):
+        return about
+
+    def doubted(group: Group, integration: Integration) -> Integration:
+        name = group.receiver, integration.name
+        if not integration.has_missed or name in past.notified_earlier:
+            return integration
+        if why_not(about, past, group, integration) and not _is_only_a_partial_mute(past, group, name):
+            return integration
+        return replace(integration, has_missed=False, doubt=f"it may have fired before, and {hole}")
+
+    groups = [
+        replace(group, integrations=tuple(doubted(group, integration) for integration in group.integrations))
+        for group in about.groups
+    ]
+    return replace(about, groups=tuple(groups))
 
 
 def _of_former_integrations(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
@@ -159,7 +189,7 @@ def _mutes_of(past: Past) -> list[str]:
         until = f" until {moment(mute.ends_ns or 0)}" if after_ns else ""
         if mute.ends_ns is not None and not mute.is_end_known:
             until = " until a time that the node no longer knows"
-        if words.startswith(INHIBITED) and mute.found_ns < past.reloaded_ns < mute.known_end_ns:
+        if mute.is_rule_gone and mute.found_ns < past.reloaded_ns < mute.known_end_ns:
             until += f" (unless the reload at {moment(past.reloaded_ns)} has ended that)"
         mutes.append(words + (ON_AND_OFF if mute.has_pauses else "") + since + until)
     return mutes
@@ -300,16 +330,29 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
         young = f"its incident had lasted only {format_duration(age_ns // NS * NS)}"
         is_one_firing = 0 <= length_ns - age_ns <= ARRIVAL_NS and length_ns < route.min_age_ns
         return f"{short if is_one_firing else young}, less than the min_age of {format_duration(route.min_age_ns)}"
-    if length_ns < route.group_wait_ns and not route.min_age_ns:
-        # A group that lives on only for resolutions that are held back waits for group_wait again.
-        if route.has_joined and length_ns < route.group_interval_ns:
-            return (
-                f"{short}, and changes of its group are sent every {format_duration(route.group_interval_ns)}"
-            )
-        return f"{short}, less than the group_wait of {format_duration(route.group_wait_ns)}"
+    if wait := _group_wait_not_outlasted(past, route, length_ns, ends_ns):
+        return f"{short}, {wait}"
     if _was_mostly_muted(past, route, ends_ns):
         return f"muted time did not count for the min_age of {format_duration(route.min_age_ns)}"
     return _between_flushes(past, route, length_ns, age_ns, ends_ns, may_have_been_muted=may_have_been_muted)
+
+
+def _group_wait_not_outlasted(past: Past, route: PastRoute, length_ns: int, ends_ns: int) -> str:
+    """How a firing has ended before the first flush that could take it; empty if it has not."""
+    if route.min_age_ns:
+        return ""
+    wait = format_duration(route.group_wait_ns)
+    if length_ns < route.group_wait_ns:
+        # A group that lives on only for resolutions that are held back waits for group_wait again.
+        if route.has_joined and length_ns < route.group_interval_ns:
+            return f"and changes of its group are sent every {format_duration(route.group_interval_ns)}"
+        return f"less than the group_wait of {wait}"
+    is_reloaded_in_wait = (
+        not route.has_joined and 0 < past.reloaded_ns < past.arrived_ns + route.group_wait_ns
+    )
+    if is_reloaded_in_wait and ends_ns < past.reloaded_ns + route.group_wait_ns:
+        return f"and a route that changes begins its group_wait of {wait} anew"
+    return ""
 
 
 def _was_mostly_muted(past: Past, route: PastRoute, ends_ns: int) -> bool:

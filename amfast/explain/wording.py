@@ -13,7 +13,6 @@ ARRIVAL_NS: Final = 60 * NS
 ON_TIME_NS: Final = 20 * NS
 """A notification that comes this long after it was due, as after a peer wait, needs no reason."""
 LISTED_MAX: Final = 5
-INHIBITED: Final = "inhibited by"
 NO_NEWS: Final = "without send_resolved, the node still took the alert for notified"
 ON_AND_OFF: Final = " on and off"
 UNANSWERED: Final = "an attempt without an answer may have arrived"

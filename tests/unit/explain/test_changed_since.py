@@ -215,3 +215,16 @@ def test_the_answer_says_so_if_it_has_not_looked_at_all_blips_since_a_page(nodes
         nodes.post(PAGE, ends_in_s=0, began_s=fires_s)
         nodes.pass_s(700)
     assert "only the latest were looked at" in text(nodes)
+
+
+def test_an_alert_that_ends_in_a_wait_which_a_reload_has_begun_anew_has_that_reason(nodes: Nodes) -> None:
+    nodes.pass_s(400)
+    nodes.post(PAGE)
+    nodes.pass_s(17)
+    nodes.config = CONFIG.replace("group_wait: 30s", "group_wait: 30s\n  repeat_interval: 20m")
+    nodes.reload()
+    nodes.pass_s(17)
+    nodes.post(PAGE, ends_in_s=0, began_s=35)
+    nodes.pass_s(600)
+    assert not nodes.notified
+    assert "begins its group_wait of 30s anew (by its route before the reload at 08:07:27Z" in text(nodes)

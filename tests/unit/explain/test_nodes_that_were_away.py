@@ -234,9 +234,7 @@ def test_a_resolution_that_a_node_has_sent_while_it_was_cut_off_is_named(
                 nodes.post(PAGE, only=node, ends_in_s=240, began_s=60 * minute)
             nodes.pass_s(60)
         assert [len(notification.resolved) for notification in nodes.notified] == [0, 1, 0]
-        false_resolution = (
-            "got a resolution at 08:11:00Z although the alert still fired: node0 took it for over"
-        )
+        false_resolution = "got a resolution from node0 at 08:11:00Z, but the alert fired on."
         assert false_resolution in text(nodes)
         nodes.post(PAGE, ends_in_s=0, began_s=1800)
         nodes.pass_s(3000)

@@ -136,6 +136,19 @@ def test_a_page_just_before_a_kill_is_not_denied(nodes: Nodes) -> None:
     )
 
 
+def test_a_page_just_before_a_kill_is_not_denied_if_the_sender_names_a_new_start(nodes: Nodes) -> None:
+    nodes.pass_s(400)
+    nodes.post(PAGE)
+    nodes.pass_s(30.5)
+    nodes.crash(0)
+    nodes.start(0)
+    nodes.pass_s(10)
+    fire(nodes, PAGE, 200)
+    nodes.pass_s(600)
+    assert [len(notification.firing) for notification in nodes.notified] == [1, 0]
+    assert not any(sentence.startswith(NOBODY) for sentence in said(nodes))
+
+
 def test_a_kill_before_the_incident_leaves_no_doubt(nodes: Nodes) -> None:
     nodes.crash(0)
     nodes.start(0)
