@@ -60,6 +60,8 @@ def secret_of(place: Place, *, may_be_template: bool) -> Secret | None:
     text = text_of(place)
     if text is None:
         return None
+    if text == SECRET_TEXT:
+        place.warn(f"{SECRET_TEXT} is what a node prints in place of a secret, and no service takes it")
     # The block warns only of its own keys, not of the items of a list.
     if not place.key and place.walk.environment is None and is_variable(text):
         place.warn(unreplaced(place.walk, "", ()))

@@ -18,9 +18,10 @@ from amfast.client.sockets import port_of
 from amfast.client.tls import make_context
 from amfast.client.urls import in_parts, target_of
 from amfast.config.http import HttpConfig
-from amfast.config.kinds import Secret
+from amfast.config.kinds import SECRET_TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
+from amfast.config.secret_digests import secrets_in
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.tls import TlsConfig
 from amfast.config.types import Config, IntegrationConfig, Receiver
@@ -69,6 +70,8 @@ class Messages:
 
         Raises NotifyError, and AmfastError if this installation cannot build the integration.
         """
+        if any(secret.reveal() == SECRET_TEXT for _, secret in secrets_in(config)):
+            raise NotifyError(f"a secret is {SECRET_TEXT}, as in a copy of what a node prints", retry=False)
         if (
             whom not in self._integrations or config.kind == "jira"
         ):  # Jira remembers the issues of the last test.

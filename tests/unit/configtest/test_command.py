@@ -490,6 +490,7 @@ PASSED = 0, "t.yml: 1 passed, 0 failed\n"
             "webhook_configs: [{url_file: gone, http_config: {oauth2: {client_id: a, token_url: host/token}}}]",
             "token_url is malformed",
         ),
+        ("pagerduty_configs: [{routing_key: <secret>}]", "is what a node prints in place of a secret"),
         ('opsgenie_configs: [{api_key: "hunter2\\nhunter3"}]', "line break"),
         (
             'webhook_configs: [{url_file: gone, http_config: {authorization: {credentials: "hunter2\\nb"}}}]',
