@@ -7,12 +7,12 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
-from itertools import islice
+from itertools import chain, islice
 from typing import Final
 
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import LAST_NS, HistoryQuery, TooMuch
-from amfast.history.reading import Reader
+from amfast.history.reading import EntriesRow, Reader
 from amfast.history.rows import members_of
 from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, MatchType, parse_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
@@ -31,6 +31,9 @@ AFTERMATH_NS: Final = 900 * NS
 """What happens this long after an alert has ended may still decide about the notification of its resolution."""
 MISSES_MAX: Final = 50_000
 """After so many tries of an alert against a silence in vain, an index of all silences is worth making."""
+_RELOADED_ROWS_MAX: Final = 200
+"""So many of the latest rows, of 32 KiB each, are searched for alerts that another configuration has moved."""
+_NEW_CONFIGURATIONS: Final = (b"\treloaded\t", b"\tstarted\t")
 _MATCHES_A_LINE: Final = 10
 """So many matches take as long as reading a line."""
 _LINES_A_SILENCE: Final = 20
@@ -57,7 +60,7 @@ class ChosenAlerts:
         self.all = self.matching
         """These alerts fulfil the matchers and are in the selected groups. None stands for every alert."""
         if self.is_of_groups:
-            members = _bounded(self._in_groups())
+            members = _bounded(chain(self._in_groups(), self._moved_into_groups()))
             self.all = members if self.matching is None else members & self.matching
 
     def read(self, count: int) -> None:
@@ -107,6 +110,25 @@ class ChosenAlerts:
                     if is_asked[tag]:
                         yield alert
                         break
+
+    def _moved_into_groups(self) -> Iterator[int]:
+        """Yield the alerts that the groups have notified or muted soon after a reload or a start.
+
+        An alert's line has only the groups in which it began, and another configuration may have moved it since.
+        """
+        is_asked: dict[str, bool] = {"": False}
+        later_rows: list[EntriesRow] = []
+        for row in islice(self._reader.between(0, self._period[1]), _RELOADED_ROWS_MAX):
+            text = row.text()
+            if not any(kind in text for kind in _NEW_CONFIGURATIONS):
+                later_rows = [row]
+                continue
+            for entry in chain(row.entries(text), *(later.entries() for later in later_rows)):
+                if entry.group not in is_asked:
+                    group = json.loads(entry.group)
+                    is_asked[entry.group] = self.takes_group(group["id"], group["receiver"]["name"])
+                yield from entry.alerts if is_asked[entry.group] else ()
+            later_rows = []
 
     @cached_property
     def group_ids(self) -> set[str]:
@@ -197,9 +219,7 @@ class ChosenAlerts:
         """The alerts of each set of matchers that a silence of the asked time has, found with one index of them all."""
         index: MatcherIndex[str] = MatcherIndex()
         blamed = self._reader.current
-        for row in self._reader.between(
-            max(self._period[0], self._span[0]), min(self._period[1], self._span[1])
-        ):
+        for row in self._reader.between(*self._period):
             text = row.text()
             for entry in row.entries(text) if b"\tsilence\t" in text else ():
                 for matcher_set in (
@@ -254,9 +274,11 @@ def _parsed(text: str) -> Sequence[Matcher] | None:
 
 
 def _bounded(alerts: Iterator[int]) -> set[int]:
-    found = set(islice(alerts, ALERTS_MAX + 1))
-    if len(found) > ALERTS_MAX:
-        raise TooMuch
+    found: set[int] = set()
+    while batch := set(islice(alerts, ALERTS_MAX + 1)):
+        found |= batch
+        if len(found) > ALERTS_MAX:
+            raise TooMuch
     return found
 
 

@@ -120,7 +120,8 @@ class Selection:
         if chosen.all is None or entry.kind == "damaged":
             return True
         if entry.kind in AROUND_ALERTS:
-            return chosen.were_current(entry.at_ns)
+            # Most silences are made before their alerts fire. Later it is checked that they match one.
+            return entry.kind == "silence" or chosen.were_current(entry.at_ns)
         if entry.group and chosen.is_of_groups and not self._is_of_group(entry.group):
             return False
         if _is_test(entry):

@@ -40,6 +40,17 @@ def test_a_start_after_a_kill_records_no_silence_again(count: int, tmp_path: Pat
         assert nodes.nodes[0].app._history._kept == 2
 
 
+def test_the_history_of_an_alert_has_a_silence_that_was_made_before_it_fired(tmp_path: Path) -> None:
+    async def main(node: Node) -> None:
+        silence(node, "instance", "a")
+        await node.clock.sleep(100)
+        post(node.app.store, alert(starts=100, updated=100, ends=200, alertname="Down", instance="a"))
+        await node.clock.sleep(5)
+        assert kinds(await node.entries("filter=instance=a")) == ["fired", "silence"]
+
+    run_node(main, tmp_path)
+
+
 def test_the_history_of_an_alert_has_what_happened_around_it_while_it_fired(tmp_path: Path) -> None:
     async def main(node: Node) -> None:
         node.app.reload_soon()
