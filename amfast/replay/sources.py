@@ -74,17 +74,20 @@ class _Timeline:
         end_ns: int,
         *,
         has_all_ends: bool,
+        last_gap_ns: int,
     ) -> None:
         """Have these alerts fire at the end. Each is given with its start.
 
         The others end, unless the timeline ``has_all_ends``: then they fire at a node that does not share its alerts.
+        One that began before the last gap has ended by the end of that, or the record would have it.
         """
         last_ns = {tuple(change.labels.items()): change.at_ns for change in self._changes}
         starts = {tuple(sorted(labels.items())): starts_ns for labels, starts_ns in firing}
         for key, starts_ns in starts.items():
             self.fires(min(max(starts_ns, last_ns.get(key, begin_ns)), end_ns), dict(key), starts_ns)
         for key in [key for key in self._fires if key not in starts and not has_all_ends]:
-            self.ended(end_ns, dict(key), end_ns)
+            ended_ns = last_gap_ns if last_ns[key] < last_gap_ns < end_ns else end_ns
+            self.ended(ended_ns, dict(key), ended_ns)
 
     def _time_out(self, key: _Labels, at_ns: int) -> None:
         starts_ns, until_ns = self._fires.get(key, (0, None))
@@ -120,6 +123,7 @@ def of_node(
     end_ns: int,
     *,
     is_whole: bool = False,
+    last_gap_ns: int = 0,
 ) -> Past:
     """Read the API of a node: the history, the latest entry first, and its silences.
 
@@ -133,7 +137,7 @@ def of_node(
         _add_mentioned(timeline, entries, begin_ns)
     else:
         firing = [(alert["labels"], _ns(alert["startsAt"])) for alert in alerts]
-        timeline.end_with(firing, begin_ns, end_ns, has_all_ends=is_whole)
+        timeline.end_with(firing, begin_ns, end_ns, has_all_ends=is_whole, last_gap_ns=last_gap_ns)
     for silence in silences:
         specs = tuple(MatcherSpec(*_spec(one)) for one in silence["matchers"])
         _add_silence(timeline, silence, (specs,))
@@ -158,7 +162,9 @@ def _of_entries(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: C
     oldest_ns = _ns(entries[-1]["at"]) if entries else end_ns
     begin_ns = min(max(begin_ns, coverage.since_ns) if coverage else begin_ns, oldest_ns)
     is_whole = coverage is not None and not (coverage.gaps or coverage.unasked or any(_unnamed(entries)))
-    past = of_node(entries, snapshot["alerts"], snapshot["silences"], begin_ns, end_ns, is_whole=is_whole)
+    last_gap_ns = max((gap.until_ns for gap in coverage.gaps), default=0) if coverage else 0
+    alerts, silences = snapshot["alerts"], snapshot["silences"]
+    past = of_node(entries, alerts, silences, begin_ns, end_ns, is_whole=is_whole, last_gap_ns=last_gap_ns)
     reloads_ns = (_ns(entry["at"]) for entry in entries if entry["event"] == "reloaded" and entry["changed"])
     return replace(past, reconfigured_ns=max(reloads_ns, default=0))
 

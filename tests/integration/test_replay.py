@@ -46,7 +46,7 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
         assert "A secret changes. It may be url of team/webhook[0]." in out
         assert "Nothing changes" not in out
 
-        harmless = config.replace("routes: []", "routes: [{matchers: [alertname=Other]}]")
+        harmless = config.replace("routes: []", "routes: [{matchers: [team=db, team=web]}]")
         status, out = replay(harmless, "--since=30d")
         assert status == 3, out
         assert "The history begins at" in out

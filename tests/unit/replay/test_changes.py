@@ -813,3 +813,11 @@ def test_a_new_group_key_for_an_alert_that_was_muted_all_the_time_is_not_known_t
     new = config.replace("alertname=Disk", "alertname=~Disk")
     status, out = tool(new, *entries, old=config, snapshot=of_node_now)
     assert (status, "its alerts get other group keys" in out) == (3, True), out
+
+
+def test_an_alert_whose_end_a_gap_has_lost_inhibits_nothing_long_after_it(tool: Replay) -> None:
+    rule = "inhibit_rules: [{source_matchers: [alertname=Rack], target_matchers: [alertname=Disk]}]"
+    of_node_now = {"since": at(0), "at": at(9000), "alerts": [], "silences": []}
+    story = change(0, "Rack"), change(3000, "Disk"), change(3600, "Disk", "ended"), until(9000)
+    _, out = tool(CONFIG, *story, old=CONFIG + rule, snapshot=of_node_now, coverage=with_gaps((3, 7)))
+    assert "would also be notified" not in out
