@@ -23,6 +23,7 @@ from amfast.runtime.host_names import ascii_if_international
 from amfast.runtime.tls import client_context, trust
 from amfast.tool import wrong_server
 from amfast.tool.formats import printable
+from amfast.tool.list_parser import ListParser
 
 REQUESTS_MAX: Final = 10
 """The most requests of one call, redirects included."""
@@ -30,7 +31,6 @@ REQUESTS_MAX: Final = 10
 _PREFIX: Final = "/api/v2"
 _PROMETHEUS: Final = "/api/v1/status/buildinfo"
 _NO_SUCH_PATH: Final = (404, 405)
-_BETWEEN_ITEMS: Final = re.compile(r"\s*[\[,]\s*")
 _CHUNK_BYTES: Final = 1 << 20
 _ERROR_STATUS: Final = 400
 _GET_AFTER: Final = (301, 302, 303)
@@ -102,7 +102,16 @@ class _Answer:
     reason: str
     location: str
     content: bytes
-    is_cut: bool = False
+    """This is empty if it has gone to a stream."""
+    size: int
+    is_cut: bool
+
+
+class _Stream(NamedTuple):
+    """Takes the body of a successful answer in parts, of which no more are read after ``bytes_max``."""
+
+    take: Callable[[bytes], None]
+    bytes_max: float = inf
 
 
 class FirstItems(NamedTuple):
@@ -146,11 +155,17 @@ class Api:
 
     def first_items(self, path: str, query: Iterable[tuple[str, str]], bytes_max: int) -> FirstItems:
         """The objects in the first bytes of the list at a path. The rest of a longer list is not fetched."""
+        items: list[Any] = []
+        return FirstItems(items, self.read_items(_with_query(path, query), items.append, bytes_max))
+
+    def read_items(self, path: str, take: Callable[[Any], None], bytes_max: float = inf) -> bool:
+        """Hand each object of the list at a path to ``take`` as it arrives. Returns whether these were all."""
         self._look_once()
-        answer = self._succeed("GET", _with_query(path, query), None, bytes_max)
-        if answer.is_cut:
-            return FirstItems(list(_whole_items(answer.content.decode("utf-8", "replace"))), is_all=False)
-        return FirstItems(self._decoded(answer), is_all=True)
+        parser = ListParser(take)
+        answer = self._succeed("GET", path, None, _Stream(parser.feed, bytes_max))
+        if not (answer.is_cut or parser.is_complete):
+            raise self._stranger()
+        return not answer.is_cut
 
     def restart_timeout(self) -> None:
         """Give the next requests the whole timeout, as each page of a long listing needs."""
@@ -181,9 +196,9 @@ class Api:
     def _ask(self, method: str, path: str, body: bytes | None) -> Any:  # noqa: ANN401 - JSON
         return self._decoded(self._succeed(method, path, body))
 
-    def _succeed(self, method: str, path: str, body: bytes | None, bytes_max: float = inf) -> _Answer:
+    def _succeed(self, method: str, path: str, body: bytes | None, stream: _Stream | None = None) -> _Answer:
         """Make a request, and raise the error that its answer stands for, if any."""
-        answer = self._follow(method, _PREFIX + path, body, bytes_max)
+        answer = self._follow(method, _PREFIX + path, body, stream)
         if answer.status >= _ERROR_STATUS:
             message = _readable(answer.content)
             if not message and (advice := self._advice(answer, path)):
@@ -198,9 +213,10 @@ class Api:
         try:
             return json.loads(answer.content) if answer.content.strip() else None
         except (ValueError, RecursionError):
-            raise AmfastError(
-                f"{_where(self._url)} does not answer as Alertmanager does: check port and path"
-            ) from None
+            raise self._stranger() from None
+
+    def _stranger(self) -> AmfastError:
+        return AmfastError(f"{_where(self._url)} does not answer as Alertmanager does: check port and path")
 
     def _advice(self, answer: _Answer, path: str) -> str:
         """What to do about an error that does not come from the API; empty if it may come from there."""
@@ -215,13 +231,13 @@ class Api:
             return wrong_server.of_stranger(is_prometheus=False)
         return ""
 
-    def _follow(self, method: str, path: str, body: bytes | None, bytes_max: float = inf) -> _Answer:
+    def _follow(self, method: str, path: str, body: bytes | None, stream: _Stream | None = None) -> _Answer:
         base = self._url._replace(path=self._url.path.rstrip("/"))
         url = urlsplit(base.geturl() + path)
         for _ in range(REQUESTS_MAX):
-            answer = self._exchange(method, url, body, bytes_max)
+            answer = self._exchange(method, url, body, stream)
             asked = f"{_where(url)}{url.path}?{url.query}".removesuffix("?")
-            self._note(f"{method} {asked}: {answer.status} {answer.reason}, {len(answer.content)} bytes")
+            self._note(f"{method} {asked}: {answer.status} {answer.reason}, {answer.size} bytes")
             is_get = answer.status in _GET_AFTER
             if not (self._way.follows and answer.location and (is_get or answer.status in _SAME_AFTER)):
                 return answer
@@ -230,14 +246,14 @@ class Api:
                 method, body = "GET", None
         raise AmfastError(f"{_where(base)} redirected {REQUESTS_MAX} times")
 
-    def _exchange(self, method: str, url: SplitResult, body: bytes | None, bytes_max: float) -> _Answer:
+    def _exchange(self, method: str, url: SplitResult, body: bytes | None, stream: _Stream | None) -> _Answer:
         connection, before = self._way.connect(url, self._left_s())
         try:
             connection.putrequest(method, before + (url.path or "/") + (f"?{url.query}" if url.query else ""))
             for name, value in self._headers(url, body):
                 connection.putheader(name, value)
             connection.endheaders(body)
-            return self._read(connection, bytes_max)
+            return self._read(connection, stream)
         except TimeoutError:
             raise self._late() from None
         except (OSError, HTTPException, ValueError) as error:
@@ -254,12 +270,13 @@ class Api:
             yield "Content-Length", str(len(body))
         yield from self._way.headers(url, is_foreign=url.hostname != self._url.hostname)
 
-    def _read(self, connection: HTTPConnection, bytes_max: float) -> _Answer:
-        wire = connection.sock
-        parts, size = [], 0
+    def _read(self, connection: HTTPConnection, stream: _Stream | None) -> _Answer:
+        wire, size = connection.sock, 0
+        parts: list[bytes] = []
         with connection.getresponse() as answer:
+            take, bytes_max = stream if stream and answer.status == HTTPStatus.OK else _Stream(parts.append)
             while size <= bytes_max and (part := answer.read1(_CHUNK_BYTES)):
-                parts.append(part)
+                take(part)
                 size += len(part)
                 if not answer.isclosed():  # Python 3.12 and newer close it with the last byte
                     wire.settimeout(self._left_s())
@@ -267,7 +284,7 @@ class Api:
         if answer.length and not is_cut:
             raise HTTPException("the answer breaks off")
         location = answer.headers.get("Location", "")
-        return _Answer(answer.status, answer.reason, location, b"".join(parts), is_cut)
+        return _Answer(answer.status, answer.reason, location, b"".join(parts), size, is_cut)
 
     def _left_s(self) -> float:
         left_s = self._end_s - time.monotonic()
@@ -294,15 +311,6 @@ def basic(url: SplitResult) -> str:
 def _with_query(path: str, query: Iterable[tuple[str, str]]) -> str:
     asked = urlencode(list(query))
     return f"{path}?{asked}" if asked else path
-
-
-def _whole_items(beginning: str) -> Iterator[Any]:
-    """The items of a JSON list that is cut off somewhere."""
-    decoder, position = json.JSONDecoder(), 0
-    with suppress(ValueError, RecursionError):
-        while between := _BETWEEN_ITEMS.match(beginning, position):
-            item, position = decoder.raw_decode(beginning, between.end())
-            yield item
 
 
 def _where(url: SplitResult) -> str:

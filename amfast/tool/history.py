@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from sys import intern
 from typing import Any, Final
 
 from amfast.cli.declare import flag, words
@@ -29,7 +30,7 @@ _NAMES_SHOWN: Final = 3
 _ALERTS_READ: Final = 200
 """The names in a line come from this many alerts of its entry."""
 _NOT_FOUND: Final = 404
-_ARRIVAL_NS: Final = 300 * NS
+_ARRIVAL_NS: Final = 90 * NS
 """The start of an alert is shown if it was recorded later than this."""
 _DAY: Final = "24h"
 _WORDS_OF_ENDS: Final = {"sender": "resolved", "expiry": "expired"}
@@ -88,13 +89,14 @@ def run(options: Options, call: Call) -> None:
         return
     day, count = "", 0
     groups: dict[str, str] = {}
+    filtered_by = {matcher.name for matcher in call.words.matchers(options.matchers)}
     for entry in entries(options, call, _ALERTS_READ, coverage):
         with formats.expected():
             at = time.localtime(times.order(entry["at"]) / 1e9)
             if (its_day := time.strftime("%A, %d %B %Y (%Z)", at)) != day:
                 call.write(f"{its_day}\n")
                 day = its_day
-            text = describe(entry) + _route(entry, groups) + _node(entry, coverage)
+            text = describe(entry, filtered_by) + _route(entry, groups) + _node(entry, coverage)
             call.write(f"{time.strftime('%H:%M:%S', at)}  {formats.printable(text)}\n")
         count += 1
     is_cut = 0 < count == options.limit
@@ -146,8 +148,12 @@ def _help_with_nothing(options: Options, call: Call) -> None:
     reasons = why_no_receiver(options.receiver, call)
     if options.group and not re.fullmatch("[0-9a-f]{16}", options.group):
         reasons.append("Warning: --group takes the ID of a group. To ask by labels, give them as matchers.")
+    if options.receiver or options.group:
+        call.write(
+            "An alert counts for the groups that it began in, and those that notified it after a reload.\n"
+        )
     if options.matchers:
-        call.write("Matchers find no notifications of an alert that has never fired at amfast.\n")
+        call.write("Matchers go by the alerts that have fired at amfast, and find nothing about others.\n")
         reasons += why_no_alert(call.words.matchers(options.matchers), call, needs_near=True)
     call.warn(formats.lines(reasons))
 
@@ -177,8 +183,14 @@ def _templates(call: Call) -> dict[str, str]:
 def snapshot(since: Time, call: Call) -> dict[str, Any]:
     """What a replay needs beside the entries, which lack alerts and silences that began earlier. Raises AmfastError."""
     call.api.restart_timeout()
+    alerts: list[object] = []
+
+    def keep(alert: Mapping[str, Any]) -> None:
+        labels = {intern(name): intern(value) for name, value in alert["labels"].items()}
+        alerts.append({"labels": labels, "startsAt": intern(alert["startsAt"])})
+
     with formats.expected():
-        alerts = [{name: alert[name] for name in ("labels", "startsAt")} for alert in call.api.get("/alerts")]
+        call.api.read_items("/alerts", keep)
     period = {"since": format_nano(since), "at": format_nano(times.now())}
     return period | {"alerts": alerts, "silences": call.api.get("/silences")}
 
@@ -245,9 +257,12 @@ def _is_chosen(entry: Mapping[str, Any], events: Sequence[str]) -> bool:
 # The text of an entry
 
 
-def describe(entry: Mapping[str, Any]) -> str:
-    """Describe an entry of the history in a sentence."""
+def describe(entry: Mapping[str, Any], filtered_by: Collection[str] = ()) -> str:
+    """Describe an entry of the history in a sentence. Matchers on the labels ``filtered_by`` have chosen its alerts."""
     kind = entry["event"]
+    if kind == "notified":
+        is_whole = all(name in entry["group"]["labels"] for name in filtered_by)
+        return _notified(entry, "" if is_whole else " of those asked for")
     if kind in CHANGES:
         return f"{kind:9}  {_alerts(entry)}{_ENDS.get(entry.get('endedBy', ''), '')}{_older_start(entry)}"
     over = " (over by then)" if entry.get("over") else ""
@@ -285,7 +300,7 @@ def _route(entry: Mapping[str, Any], groups: dict[str, str]) -> str:
     return f" (group {group['id']}, key {group['key']})"
 
 
-def _notified(entry: Mapping[str, Any]) -> str:
+def _notified(entry: Mapping[str, Any], which: str) -> str:
     counts = ", ".join(f"{entry[state]} {state}" for state in ("firing", "resolved") if entry[state])
     notes = [] if entry.get("fromLog") else [entry["reason"]]
     notes += [f"at attempt {entry['attempts']}"] if "attempts" in entry else []
@@ -295,7 +310,7 @@ def _notified(entry: Mapping[str, Any]) -> str:
     notes += ["it listed only those that had changed"] if entry.get("onlyChanges") else []
     notes += [f"not all of it worked: {entry['warning']}"] if "warning" in entry else []
     why = f" ({', '.join(notes)})" if notes else ""
-    return f"notified   {_whom(entry)}: {counts}{why}: {_alerts(entry)}"
+    return f"notified   {_whom(entry)}: {counts}{which}{why}: {_alerts(entry)}"
 
 
 def _failed(entry: Mapping[str, Any]) -> str:
@@ -371,7 +386,6 @@ def _silence(entry: Mapping[str, Any]) -> str:
 
 
 _SENTENCES: Final[Mapping[str, Callable[[Mapping[str, Any]], str]]] = {
-    "notified": _notified,
     "failed": _failed,
     "muted": _muted,
     "silenced": _silenced,

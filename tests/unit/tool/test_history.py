@@ -84,7 +84,7 @@ def test_an_alert_that_began_long_before_it_was_recorded_is_shown_with_its_start
     alert = {"labels": {"alertname": "Down"}, "startsAt": "2026-01-01T08:00:00.000Z"}
     entry = {"event": "fired", "total": 1, "alerts": [alert]}
     assert describe(entry | {"at": "2026-01-01T08:01:00.000Z"}) == "fired      Down"
-    assert describe(entry | {"at": "2026-01-01T09:00:00.000Z"}).startswith("fired      Down (had begun by ")
+    assert describe(entry | {"at": "2026-01-01T08:04:00.000Z"}).startswith("fired      Down (had begun by ")
 
 
 def test_a_line_does_not_take_some_alerts_of_a_storm_for_all() -> None:
@@ -96,3 +96,18 @@ def test_a_line_does_not_take_some_alerts_of_a_storm_for_all() -> None:
     assert describe(entry | {"total": 2}) == "ended      2 alerts, Disk"
     assert describe(entry | {"total": 3}) == "ended      3 alerts, Disk and perhaps others"
     assert describe(entry | {"total": 3, "group": {"labels": {"alertname": "Disk"}}}).endswith("Disk")
+
+
+def test_the_numbers_of_a_filtered_notification_are_not_taken_for_those_of_its_message() -> None:
+    group = {"receiver": {"name": "team"}, "labels": {}}
+    entry = {
+        "event": "notified",
+        "group": group,
+        "integration": {"name": "slack", "index": 0},
+        "reason": "repeat",
+    }
+    entry |= {"firing": 1, "resolved": 0, "alerts": [{"labels": {"alertname": "Disk"}}]}
+    assert (
+        describe(entry, ["alertname"])
+        == "notified   team by slack[0]: 1 firing of those asked for (repeat): Disk"
+    )

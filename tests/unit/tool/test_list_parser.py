@@ -1,0 +1,32 @@
+"""A list is read while it arrives, wherever the network cuts it."""
+
+import json
+
+import pytest
+
+from amfast.tool.list_parser import ListParser
+
+ITEMS = [{"labels": {"city": "K\u00f6ln ]", "n": str(number)}} for number in range(3)]
+
+
+def parsed(data, size):
+    items = []
+    parser = ListParser(items.append)
+    for start in range(0, len(data), size):
+        parser.feed(data[start : start + size])
+    return items, parser.is_complete
+
+
+@pytest.mark.parametrize("size", [1, 2, 7, 1000])
+@pytest.mark.parametrize("items", [[], ITEMS])
+@pytest.mark.parametrize("indent", [None, 2])
+def test_the_items_are_the_same_in_parts_of_any_size(items, size, indent):
+    assert parsed(json.dumps(items, ensure_ascii=False, indent=indent).encode() + b"\n", size) == (
+        items,
+        True,
+    )
+
+
+@pytest.mark.parametrize("data", [b"", b"<html>", b'[{"a": 1}, {"a"', b'[{"a": 1}'])
+def test_what_is_no_whole_list_is_not_complete(data):
+    assert not parsed(data, 3)[1]
