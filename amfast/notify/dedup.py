@@ -14,6 +14,7 @@ MORE_FIRING: Final = "new alerts added"
 ALL_RESOLVED: Final = "all alerts resolved"
 SOME_RESOLVED: Final = "some alerts resolved"
 REPEAT: Final = "repeat interval elapsed"
+_REMINDER: Final = "an acknowledgement has ended"
 
 
 class Due(NamedTuple):
@@ -42,6 +43,11 @@ class Due(NamedTuple):
     def is_only_reminder(self) -> bool:
         """Whether an acknowledgement has ended, and no alert is new."""
         return bool(self.reminders) and not self.newly_firing()
+
+    @property
+    def reason_for_people(self) -> str:
+        """The reason in the history. Templates and events know only those of Alertmanager, where this is a repeat."""
+        return _REMINDER if self.reason == REPEAT and self.reminders else self.reason
 
     @property
     def has_only_resolutions(self) -> bool:

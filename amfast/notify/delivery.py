@@ -751,7 +751,7 @@ class Delivery:
                 )
             )
         if recording.keep is not None:
-            reason = due.reason
+            reason = due.reason_for_people
             if self.logged_as:
                 reason += AS_FALLBACK + flush.fallback_for
             elif due.missed:

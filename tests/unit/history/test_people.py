@@ -69,6 +69,7 @@ def test_the_history_of_an_alert_with_an_odd_label_or_a_start_ahead_has_what_peo
     nodes.request("DELETE", f"{ACKNOWLEDGEMENTS}&by=bob")
     found = entries(nodes, "event=silence&filter=alertname=Down")
     assert [(one["silence"]["createdBy"], one.get("user")) for one in found] == [
+        ("ops@example.org", None),
         ("ada", None),
         ("ada", "bob"),
     ]
@@ -201,6 +202,15 @@ def test_a_time_interval_is_recorded_again_for_an_alert_that_has_expired_and_com
             nodes.post(DOWN, began_s=nodes.now_s, ends_in_s=240)
             nodes.pass_s(600)
         assert len(entries(nodes, "event=muted")) == 2
+
+
+def test_a_page_after_the_end_of_an_acknowledgement_has_that_reason(nodes: Nodes) -> None:
+    nodes.post(DOWN)
+    nodes.pass_s(20)
+    nodes.request("POST", ACKNOWLEDGEMENTS, {"createdBy": "ada", "atMost": "5m"})
+    nodes.pass_s(500)
+    reasons = [entry["reason"] for entry in entries(nodes, "event=notified")]
+    assert reasons == ["first notification", "an acknowledgement has ended"]
 
 
 def test_the_tool_of_c85b1dd_gets_only_the_kinds_that_it_can_print(nodes: Nodes) -> None:
