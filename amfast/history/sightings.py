@@ -95,7 +95,7 @@ def wanted_for(selected: Iterable[tuple[Selected, int]]) -> Wanted:
     since: dict[int, int] = {}
     for one, back_ns in selected:
         topic, at_ns, alerts, onsets = sighting_of(one)
-        topics.add(topic)
+        topics.update(CHANGES if topic in CHANGES else (topic,))
         # A record's partner may have a nearer one on its other side, which must be known whatever the page is.
         apart_ns = _APART_NS[one.kind]
         until_ns = max(until_ns, at_ns + 2 * apart_ns)
@@ -186,7 +186,12 @@ class Sightings:
                     partner = _nearest(records, record)
                     is_earlier = (partner[1], name) < (at_ns, node)
                     is_near = abs(partner[0] - onset_ns) <= back_ns
-                    if is_earlier and is_near and _nearest(own.get(alert) or [record], partner) == record:
+                    is_pair = (
+                        is_earlier and is_near and _nearest(own.get(alert) or [record], partner) == record
+                    )
+                    if is_pair and not self._has_change_between(
+                        topic, alert, (name, node), partner[0], onset_ns
+                    ):
                         break
             else:
                 left.append(place)
@@ -199,6 +204,19 @@ class Sightings:
             alerts=[one.alerts[place] for place in left],
             states=[one.states[place] for place in left],
         )
+
+    def _has_change_between(
+        self, topic: str, alert: int, nodes: tuple[str, str], earlier_ns: int, later_ns: int
+    ) -> bool:
+        """Whether two starts have an end between them, or two ends a start. Each of the nodes has one of the two.
+
+        In a rolling restart, one node may have only the first of two firings, and another only the second.
+        """
+        if topic not in CHANGES or later_ns - earlier_ns <= SAME_MOMENT_NS:
+            return False
+        node, opposite = (nodes[0], "ended") if topic == "fired" else (nodes[1], "fired")
+        records = self._records[node].get(opposite, {}).get(alert, [])
+        return bisect_left(records, (earlier_ns + 1, 0)) < bisect_left(records, (later_ns, 0))
 
     def _has_same_end(self, node: str, alert: int, record: Record) -> bool:
         """Whether another node has recorded this very end before, however much earlier.

@@ -112,3 +112,18 @@ def test_a_process_that_was_frozen_has_a_gap(tmp_path: Path) -> None:
         assert nodes.get("history")["coverage"]["gaps"] == []
         nodes.freeze_s(120)
         assert [gap["reason"] for gap in nodes.get("history")["coverage"]["gaps"]] == ["the node was paused"]
+
+
+def test_two_firings_that_different_nodes_have_missed_stay_two(nodes: Nodes) -> None:
+    nodes.pass_s(400)
+    for away in (1, 0):
+        nodes.crash(away)
+        nodes.pass_s(15)
+        for ends_in_s, began_s in (240, 0), (0, 20):
+            for node in {0, 1, 2} - {away}:
+                nodes.post(STEADY, ends_in_s=ends_in_s, began_s=began_s, only=node)
+            nodes.pass_s(20)
+        nodes.start(away)
+        nodes.pass_s(60)
+    assert [kind for kind, _ in changes(nodes)] == ["fired", "sender"] * 2
+    assert len(nodes.get("history?event=fired")["entries"]) == 2
