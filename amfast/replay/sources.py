@@ -124,12 +124,15 @@ def of_node(
     *,
     is_whole: bool = False,
     last_gap_ns: int = 0,
+    earlier_silences: Iterable[Any] = (),
 ) -> Past:
     """Read the API of a node: the history, the latest entry first, and its silences.
 
     ``alerts`` are those that fire now, if they are known. They correct a history unless it ``is_whole``.
     """
     timeline = _Timeline()
+    for silence in earlier_silences:
+        _add_recorded_silence(timeline, silence)
     for labels, starts_ns in _firing_before(entries):
         timeline.fires(begin_ns, labels, min(starts_ns, begin_ns))
     _add_entries(timeline, entries)
@@ -163,8 +166,16 @@ def _of_entries(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: C
     begin_ns = min(max(begin_ns, coverage.since_ns) if coverage else begin_ns, oldest_ns)
     is_whole = coverage is not None and not (coverage.gaps or coverage.unasked or any(_unnamed(entries)))
     last_gap_ns = max((gap.until_ns for gap in coverage.gaps), default=0) if coverage else 0
-    alerts, silences = snapshot["alerts"], snapshot["silences"]
-    past = of_node(entries, alerts, silences, begin_ns, end_ns, is_whole=is_whole, last_gap_ns=last_gap_ns)
+    past = of_node(
+        entries,
+        snapshot["alerts"],
+        snapshot["silences"],
+        begin_ns,
+        end_ns,
+        is_whole=is_whole,
+        last_gap_ns=last_gap_ns,
+        earlier_silences=snapshot.get("earlierSilences", ()),
+    )
     reloads_ns = (_ns(entry["at"]) for entry in entries if entry["event"] == "reloaded" and entry["changed"])
     return replace(past, reconfigured_ns=max(reloads_ns, default=0))
 
@@ -226,8 +237,11 @@ def _add_entries(timeline: _Timeline, entries: Sequence[Any]) -> None:
                 has_expired = alert.get("endedBy") == "expiry"
                 timeline.ended(at_ns, alert["labels"], _ns(alert["endsAt"]), has_expired=has_expired)
         elif entry["event"] == "silence":
-            silence = entry["silence"]
-            _add_silence(timeline, silence, tuple(map(_written_set, silence["matchers"])))
+            _add_recorded_silence(timeline, entry["silence"])
+
+
+def _add_recorded_silence(timeline: _Timeline, silence: Any) -> None:  # noqa: ANN401 - JSON
+    _add_silence(timeline, silence, tuple(map(_written_set, silence["matchers"])))
 
 
 def _written_set(text: str) -> tuple[MatcherSpec, ...]:

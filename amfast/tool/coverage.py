@@ -12,8 +12,10 @@ from amfast.tool.call import Call
 class Coverage:
     """Follows the member ``cluster`` of a command's answers, and warns once of each node that could not be asked."""
 
-    def __init__(self, call: Call) -> None:
+    def __init__(self, call: Call, *, is_quiet: bool = False) -> None:
+        """One that ``is_quiet`` is for a further question of a command, whose first has given the warnings."""
         self._call = call
+        self._is_quiet = is_quiet
         self._warned: set[str] = set()
         self.has_others = False
         """Whether the cluster has other members than the node that answers."""
@@ -37,7 +39,7 @@ class Coverage:
             self.has_others |= len(cluster["asked"]) + len(cluster["unasked"]) > 1
             for one in cluster["unasked"]:
                 self.has_lost |= bool(one["lost"])
-                if one["node"] not in self._warned and not one.get("retired"):
+                if not (self._is_quiet or one["node"] in self._warned or one.get("retired")):
                     self._warned.add(one["node"])
                     text = f"Warning: the answer is incomplete, as {one['node']} could not be asked: {one['reason']}"
                     self._call.warn(f"{formats.printable(text)}\n")

@@ -192,7 +192,22 @@ def snapshot(since: Time, call: Call) -> dict[str, Any]:
     with formats.expected():
         call.api.read_items("/alerts", keep)
     period = {"since": format_nano(since), "at": format_nano(times.now())}
-    return period | {"alerts": alerts, "silences": call.api.get("/silences")}
+    silences = call.api.get("/silences")
+    return period | {
+        "alerts": alerts,
+        "silences": silences,
+        "earlierSilences": _earlier_silences(since, call),
+    }
+
+
+def _earlier_silences(since: Time, call: Call) -> list[Any]:
+    """The silences that were made before a time and held beyond it. The node forgets each some days after its end."""
+    last_versions: dict[str, Any] = {}
+    with formats.optional():  # There may be no history.
+        asked = Options(since="", until=format_nano(since), events=("silence",), limit=0)
+        for entry in entries(asked, call, 1, Coverage(call, is_quiet=True)):
+            last_versions.setdefault(entry["silence"]["id"], entry["silence"])
+    return [silence for silence in last_versions.values() if times.order(silence["endsAt"]) > since.ns]
 
 
 def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None = None) -> Iterator[Any]:

@@ -63,6 +63,7 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
 
         assert main(["history", f"--alertmanager.url={node.url}", since, "--limit=0", "--output=json"]) == 0
         (tmp_path / "export").write_bytes(capsysbinary.readouterr().out)
+        assert b'"earlierSilences":[]' in (tmp_path / "export").read_bytes()
         events = f"--events={tmp_path / 'export'}"
         assert replay(harmless, events)[0] == 0
         assert replay(config.replace("0s", "9s"), events)[0] == 2, "the alert began before the export"

@@ -821,3 +821,11 @@ def test_an_alert_whose_end_a_gap_has_lost_inhibits_nothing_long_after_it(tool: 
     story = change(0, "Rack"), change(3000, "Disk"), change(3600, "Disk", "ended"), until(9000)
     _, out = tool(CONFIG, *story, old=CONFIG + rule, snapshot=of_node_now, coverage=with_gaps((3, 7)))
     assert "would also be notified" not in out
+
+
+def test_a_silence_from_before_the_replay_mutes_although_the_node_has_forgotten_it(tool: Replay) -> None:
+    earlier = silence('{alertname="Disk"}', -900, 500)["silence"]
+    of_node_now = {"since": at(0), "at": at(900), "alerts": [], "silences": [], "earlierSilences": [earlier]}
+    story = change(0, "Disk"), change(100, "Disk", "ended"), until(900)
+    _, out = tool(CONFIG.replace("group_wait: 1s", "group_wait: 9m"), *story, snapshot=of_node_now)
+    assert "None of these alerts would be notified" in out
