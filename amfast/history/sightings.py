@@ -91,7 +91,7 @@ def reach_ns(one: Selected, catching_up: Iterable[Span]) -> int:
 
 def wanted_for(selected: Iterable[tuple[Selected, int]]) -> Wanted:
     """Return which records are needed to judge these entries, each with its :func:`reach_ns`."""
-    topics, until_ns = set(), 0
+    topics, until_ns = set[str](), 0
     since: dict[int, int] = {}
     for one, back_ns in selected:
         topic, at_ns, alerts, onsets = sighting_of(one)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import time
 from contextlib import closing
 from pathlib import Path
@@ -51,6 +52,10 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
         assert status == 3, out
         assert "The history begins at" in out
         assert "Nothing changes" not in out
+        assert (
+            main(["silence", "add", f"--alertmanager.url={node.url}", "Other", "-a", "ada", "-c", "Backup"])
+            == 0
+        )
         since = f"--since={format_nano(Time(time.time_ns()))}"
         status, out = replay(harmless, since)
         assert status == 0, out
@@ -63,7 +68,8 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
 
         assert main(["history", f"--alertmanager.url={node.url}", since, "--limit=0", "--output=json"]) == 0
         (tmp_path / "export").write_bytes(capsysbinary.readouterr().out)
-        assert b'"earlierSilences":[]' in (tmp_path / "export").read_bytes()
+        (earlier,) = json.loads((tmp_path / "export").read_bytes())["snapshot"]["earlierSilences"]
+        assert earlier["comment"] == "Backup"
         events = f"--events={tmp_path / 'export'}"
         assert replay(harmless, events)[0] == 0
         assert replay(config.replace("0s", "9s"), events)[0] == 2, "the alert began before the export"
