@@ -72,7 +72,7 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
         assert earlier["comment"] == "Backup"
         events = f"--events={tmp_path / 'export'}"
         assert replay(harmless, events)[0] == 0
-        assert replay(config.replace("0s", "9s"), events)[0] == 2, "the alert began before the export"
+        assert replay(config.replace("0s", "9m"), events)[0] == 2, "the alert began before the export"
 
         node.reload(routed)
         sink.wait_for(2)

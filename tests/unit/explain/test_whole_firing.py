@@ -159,6 +159,7 @@ def test_an_acknowledgement_is_named_although_every_flush_has_found_an_inhibitio
 
 
 def test_the_group_interval_is_not_blamed_for_a_first_flush_that_a_reload_has_put_off(nodes: Nodes) -> None:
+    nodes.pass_s(400)  # Nearer to the beginning of the history, it might have been notified before that.
     nodes.post(PAGE)
     nodes.pass_s(10)
     nodes.config = CONFIG.replace("group_wait: 30s", "group_wait: 5m")

@@ -196,7 +196,7 @@ def test_what_a_silence_keeps_back_is_recorded_once_with_who_made_it(tmp_path: P
         assert entry["by"]["silence"] == its_id
         assert (entry["by"]["createdBy"], entry["by"]["comment"]) == ("ops", "node drain")
         assert instances(entry) == ["a"]
-        assert kinds(await node.entries("filter=instance=a")) == ["silenced", "fired"]
+        assert kinds(await node.entries("filter=instance=a")) == ["silenced", "silence", "fired"]
         (made,) = await node.entries("event=silence")
         assert made["silence"]["matchers"] == ['{instance="a"}']
         await node.clock.sleep(HOUR_S)
