@@ -183,7 +183,7 @@ def _earlier_expiry(past: Past) -> Iterator[str]:
 
 
 def _early_resolutions(about: Explanation, past: Past, ends_ns: int) -> Iterator[str]:
-    """The history leaves out an expiry that only a node has seen which was cut off. People got its resolution."""
+    """Name each resolution that people got while the alert fired on. The history shows no end for it."""
     for name, resolution in past.first_resolutions.items():
         page, resolved_ns = past.notified.get(name), resolution.at_ns or 0
         if page is None or not (page.at_ns or 0) < resolved_ns < ends_ns - ARRIVAL_NS:

@@ -274,6 +274,7 @@ def _parsed(text: str) -> Sequence[Matcher] | None:
 
 
 def _bounded(alerts: Iterator[int]) -> set[int]:
+    """Collect the alerts, each of which may come many times. Raises TooMuch."""
     found: set[int] = set()
     while batch := set(islice(alerts, ALERTS_MAX + 1)):
         found |= batch
