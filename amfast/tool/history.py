@@ -29,6 +29,7 @@ _VALUE_MAX: Final = 100
 _NAMES_SHOWN: Final = 3
 _ALERTS_READ: Final = 200
 """The names in a line come from this many alerts of its entry."""
+_BAD_REQUEST: Final = 400
 _NOT_FOUND: Final = 404
 _ARRIVAL_NS: Final = 90 * NS
 """The start of an alert is shown if it was recorded later than this."""
@@ -203,11 +204,22 @@ def snapshot(since: Time, call: Call) -> dict[str, Any]:
 def _earlier_silences(since: Time, call: Call) -> list[Any]:
     """The silences that were made before a time and held beyond it. The node forgets each some days after its end."""
     last_versions: dict[str, Any] = {}
-    with formats.optional():  # There may be no history.
+    with formats.expected():
         asked = Options(since="", until=format_nano(since), events=("silence",), limit=0)
-        for entry in entries(asked, call, 1, Coverage(call, is_quiet=True)):
+        for entry in entries_if_kept(asked, call, Coverage(call, is_quiet=True)):
             last_versions.setdefault(entry["silence"]["id"], entry["silence"])
     return [silence for silence in last_versions.values() if times.order(silence["endsAt"]) > since.ns]
+
+
+def entries_if_kept(options: Options, call: Call, coverage: Coverage) -> Iterator[Any]:
+    """Entries without their alerts; none if the node has no history, or is too old for their kind. Raises AmfastError."""
+    try:
+        yield from entries(options, call, 1, coverage)
+    except NoHistoryError:
+        return
+    except ApiError as error:
+        if error.status != _BAD_REQUEST:
+            raise
 
 
 def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None = None) -> Iterator[Any]:

@@ -289,8 +289,7 @@ def _past(options: Options, call: Call) -> Past:
     except history.NoHistoryError:
         with formats.expected():
             return sources.of_snapshot(history.snapshot(since, call))
-    with formats.optional():  # An early version refuses this kind of entry.
-        entries += history.entries(replace(asked, events=("reloaded",)), call, 1, coverage)
+    entries += history.entries_if_kept(replace(asked, events=("reloaded",)), call, coverage)
     with formats.expected():
         entries.sort(key=lambda entry: times.order(entry["at"]), reverse=True)
         return sources.of_history(entries, history.snapshot(since, call), coverage.of_history)

@@ -11,6 +11,7 @@ import pytest
 
 from amfast.model.timestamp import Time, format_nano
 from amfast.tool.__main__ import main
+from amfast.tool.api import Api, ApiError
 from tests.e2e.ports import free_port
 from tests.support.reference import OurAlertmanager
 from tests.support.sink import PostSink
@@ -174,3 +175,22 @@ def test_a_file_that_has_reached_only_the_asked_member_is_not_called_unchanged(
         peer.reload(config.replace("receiver: a", "receiver: a, group_wait: 1m"))
         wait_until(lambda: main(words) == 3)
         assert b"whether anything changes for the other members" in capsysbinary.readouterr().out
+
+
+@pytest.mark.parametrize("event", ["silence", "reloaded"])
+def test_a_replay_gives_no_verdict_if_one_of_its_questions_to_the_history_fails(
+    event: str, tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    get = Api.get
+
+    def get_unless_busy(api: Api, path: str, query=()):
+        if [value for name, value in query if name == "event"] == [event]:
+            raise ApiError(503, "the search took too long")
+        return get(api, path, query)
+
+    monkeypatch.setattr(Api, "get", get_unless_busy)
+    config = CONFIG.replace("URL", "http://hook.invalid/")
+    (tmp_path / "new.yml").write_text(config)
+    with closing(OurAlertmanager(tmp_path, config)) as node:
+        assert main(["replay", f"--alertmanager.url={node.url}", f"--config.file={tmp_path}/new.yml"]) == 1
+    assert b"the search took too long" in capsysbinary.readouterr().err
