@@ -58,6 +58,8 @@ from amfast.runtime.slices import STEP_ITEMS
 FORECAST_ALERTS_MAX: Final = 30_000
 """An alert with silences of its own needs another forecast of its whole group. Once such further forecasts have gone
 through this many alerts, a request explains no more."""
+SUPPOSED_SILENCES_MAX: Final = 3_000
+"""At another time, each route of an alert has a forecast that goes through the alert's silences. This limits their sum."""
 
 
 class Routing(Protocol):
@@ -127,6 +129,7 @@ async def explain(
         explanations += [
             await explainer.explanation(of_alert, None)
             for of_alert in ([labels] if labels and labels in gone else gone[:limit])
+            if explainer.has_room
         ]
         if labels and not explanations:
             recent = Evidence() if (await inquiry.of_all()).has_failed else await inquiry.of_any()
@@ -200,6 +203,7 @@ class _Explainer:
         """Forecasts by group and matching silences, because the alerts of a group share them."""
         self._forecast_again = 0
         """The sum of the sizes of the groups, for each forecast after a group's first."""
+        self._supposed_silences = 0
         self._intervals = NamedIntervals(parts.intervals)
         self._log: dict[LogKey, _Logged] = {}
         self._expired = ExpiredSilences(parts.silences, parts.thread, parts.clock)
@@ -207,7 +211,7 @@ class _Explainer:
     @property
     def has_room(self) -> bool:
         """Whether the request may explain another alert."""
-        return self._forecast_again < FORECAST_ALERTS_MAX
+        return self._forecast_again < FORECAST_ALERTS_MAX and self._supposed_silences < SUPPOSED_SILENCES_MAX
 
     async def explanation(self, labels: Labels, alert: StoredAlert | None) -> ex.Explanation:
         """Explain an alert, or what would happen to one with these labels."""
@@ -386,6 +390,7 @@ class _Explainer:
     ) -> int | None:
         if self._at_ns is None or not isinstance(pipeline, Pipeline) or not pipeline.deliveries:
             return None
+        self._supposed_silences += len(about.stored)
         return await first_notification_ns(
             about.labels,
             route,

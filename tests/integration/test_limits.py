@@ -270,6 +270,22 @@ async def _(node: RunningNode, product: int) -> None:
     assert await explained() == (1 + 10, 90)
 
 
+@holds("with `at`, explained alerts times their routes and silences")
+async def _(node: RunningNode, product: int) -> None:
+    await node.start(
+        "route: {receiver: r, group_wait: 1h}\nreceivers: [{name: r, webhook_configs: [{url: 'http://127.0.0.1/'}]}]"
+    )
+    lower(node, explainer, "SUPPOSED_SILENCES_MAX", product, 7 * 5)
+    await node.fire(*({"alertname": "A", "number": str(number)} for number in range(20)))
+    for _ in range(5):
+        assert (await silence(node, ("alertname", "A"))).status == 200
+    now = json.loads((await node.ask("GET", "/api/v2/explain?filter=alertname=A&limit=100")).text)
+    assert len(now["alerts"]) == 20
+    target = f"/api/v2/explain?filter=alertname=A&limit=100&at={now['time']}"
+    later = json.loads((await node.ask("GET", target)).text)
+    assert (len(later["alerts"]), later["total"]) == (7, 20)
+
+
 @holds("matchers of `receiver_matchers`")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
