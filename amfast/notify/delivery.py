@@ -19,7 +19,7 @@ from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import ALL_RESOLVED, FIRST, SOME_RESOLVED, Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failed_addresses import FailedAddresses
-from amfast.notify.failing import note_abandoned
+from amfast.notify.failing import note_abandoned, note_ended_in_line
 from amfast.notify.missed import (
     AS_FALLBACK,
     CUT,
@@ -578,6 +578,9 @@ class Delivery:
         missed = sort_out(
             self._context, key, flush, alerts, can_send=not is_unwanted, has_fallback=self._has_fallback
         )
+        # Only the first node warns, because a later one seldom delivers the page that would end the warning.
+        if missed.lost and is_unwanted and not self._context.cluster_wait_s():
+            note_ended_in_line(self._context.nflog, key, self.attempts, missed.since_ns)
         if missed.lost and self.on_lost is not None:
             self.on_lost(flush, missed)
         return missed.to_send

@@ -78,3 +78,20 @@ def test_the_resolution_of_an_older_page_leaves_a_warning_until_a_page_is_taken(
         nodes.post({"alertname": "New"})
         nodes.pass_s(60)
         assert nodes.get("cluster")["warnings"] == []
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_page_that_ends_in_line_leaves_a_warning_until_a_page_is_taken(count: int) -> None:
+    pager = "pagerduty_configs: [{url: 'http://page/', routing_key: k}]"
+    config = f"route: {{receiver: page, group_by: [alertname]}}\nreceivers: [{{name: page, {pager}}}]"
+    cluster = Nodes(config, count, extra="receivers: {page: {pace: 1/50s}}")
+    for node in cluster.nodes:
+        node.clients = lambda _process: (Pagerduty(202), None)
+    with cluster as nodes:
+        nodes.post({"alertname": "First"}, {"alertname": "Second"}, ends_in_s=70)
+        nodes.pass_s(900)
+        (warning,) = nodes.get("cluster")["warnings"]
+        assert "page/pagerduty[0] never got an alert that ended while it waited" in warning["text"]
+        nodes.post({"alertname": "New"})
+        nodes.pass_s(120)
+        assert nodes.get("cluster")["warnings"] == []
