@@ -246,7 +246,11 @@ class App:
             gc.freeze()
             gc.enable()
         if not self._options.history_size:
-            self.history_store.note_switched_off()
+            try:
+                self.history_store.note_switched_off()
+            except OSError as error:
+                text = "Cannot note that the history is off. It will show this time as one in which the node did not run"
+                log.warning(text, extra={"attrs": {"err": error.strerror}})
 
     async def _follow_failures(self, coordinator: Coordinator) -> None:
         """Have the failures of integrations follow the changes of the configuration, and of the network."""

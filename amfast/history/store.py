@@ -6,7 +6,6 @@ import contextlib
 import tempfile
 import threading
 from collections.abc import Collection
-from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -66,10 +65,12 @@ class Store:
         """The shortage of room was logged since the disk last had enough."""
 
     def note_switched_off(self) -> None:
-        """Note that this process keeps no history. The gap would otherwise say that no node ran, and so none paged."""
-        with suppress(OSError):
-            if self.path.exists():
-                self._files.off_mark.touch()
+        """Note that this process keeps no history. The gap would otherwise say that no node ran, and so none paged.
+
+        Raises OSError.
+        """
+        if self.path.exists():
+            self._files.off_mark.touch()
 
     def write(self, batch: Batch, keep_from_ns: int, progress: Progress | None = None) -> Written:
         """Store a batch, and remove the entries before ``keep_from_ns``."""
