@@ -249,7 +249,9 @@ class App:
             try:
                 self.history_store.note_switched_off()
             except OSError as error:
-                text = "Cannot note that the history is off. It will show this time as one in which the node did not run"
+                text = (
+                    "Cannot note that the history is off. It will say that the node did not run at this time"
+                )
                 log.warning(text, extra={"attrs": {"err": error.strerror}})
 
     async def _follow_failures(self, coordinator: Coordinator) -> None:

@@ -59,7 +59,7 @@ FORECAST_ALERTS_MAX: Final = 30_000
 """An alert with silences of its own needs another forecast of its whole group. Once such further forecasts have gone
 through this many alerts, a request explains no more."""
 SUPPOSED_SILENCES_MAX: Final = 3_000
-"""At another time, each route of an alert has a forecast that goes through the alert's silences. This limits their sum."""
+"""At another time, each route of an alert has a forecast that reads the alert's silences. This limits their sum."""
 
 
 class Routing(Protocol):

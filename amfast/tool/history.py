@@ -212,7 +212,7 @@ def _earlier_silences(since: Time, call: Call) -> list[Any]:
 
 
 def entries_if_kept(options: Options, call: Call, coverage: Coverage) -> Iterator[Any]:
-    """Entries without their alerts; none if the node has no history, or is too old for their kind. Raises AmfastError."""
+    """Entries with one alert each; none if the node has no history or lacks their kind. Raises AmfastError."""
     try:
         yield from entries(options, call, 1, coverage)
     except NoHistoryError:
