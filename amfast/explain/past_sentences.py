@@ -18,6 +18,8 @@ from amfast.explain.wording import (
     UNANSWERED,
     denial_of,
     doubt_of,
+    failure_of,
+    is_only_a_wait,
     listed,
     moment,
     notified_at,
@@ -171,7 +173,7 @@ def _delays_so_far(about: Explanation, past: Past) -> Iterator[str]:
         yield f"While it has fired, it was {listed(over[-LISTED_MAX:])}."
     for name, integration in waiting.items():
         if name in past.errors and not (integration.attempt or integration.failure):
-            yield f"While it has fired, {'/'.join(name)} failed ({past.errors[name]})."
+            yield f"While it has fired, {failure_of('/'.join(name), past.errors[name])}."
 
 
 def _earlier_expiry(past: Past) -> Iterator[str]:
@@ -214,7 +216,7 @@ def _previous_incident(past: Past) -> str:
     pages = past.notified_first
     facts = [f"{'/'.join(name)} was notified{notified_at(first)}" for name, first in pages.items()]
     errors = past.errors_earlier | past.errors
-    facts += [f"{'/'.join(name)} failed ({error})" for name, error in errors.items() if name not in pages]
+    facts += [failure_of("/".join(name), error) for name, error in errors.items() if name not in pages]
     facts += [UNANSWERED] if past.unanswered - pages.keys() else []
     facts += [] if pages else [f"it was {mute}" for mute in past.mutes_earlier | past.mutes]
     facts = facts or [muted_by(intervals) for _, intervals in past.first_muted.values()][:1]
@@ -314,7 +316,8 @@ def _delays(about: Explanation, past: Past, name: tuple[str, str], first: LastNo
     if first.waited_ns:
         delays.append(f"its group waited in line for {format_duration(first.waited_ns)}")
     if error := past.errors_before_page.get(name):
-        delays.append(f"an attempt failed ({error})")
+        mishap = "an earlier firing was not sent" if is_only_a_wait(error) else "an attempt failed"
+        delays.append(f"{mishap} ({error})")
     return delays
 
 

@@ -17,6 +17,7 @@ from amfast.explain.wording import (
     NO_NEWS,
     ON_AND_OFF,
     UNANSWERED,
+    failure_of,
     listed,
     moment,
 )
@@ -30,7 +31,7 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     """What is known to have kept an incident from an integration; empty if nothing is."""
     name, reason = (group.receiver, integration.name), _of_last_firing(about, past, group, integration)
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
-        earlier = f"{integration.name} failed ({past.errors_earlier[name]}) earlier in its incident"
+        earlier = f"{failure_of(integration.name, past.errors_earlier[name])} earlier in its incident"
         return f"{earlier}, and the last time {reason}" if reason else earlier
     if not reason and (former := _of_former_integrations(about, past, group, integration)):
         return former
@@ -82,7 +83,7 @@ def _of_former_integrations(about: Explanation, past: Past, group: Group, integr
     """That an integration came later than the alert, and how those have failed that the receiver had before."""
     present = {one.name for one in group.integrations}
     facts = [
-        f"{name} failed ({error}), which {receiver} no longer has"
+        f"{failure_of(name, error)}, which {receiver} no longer has"
         + (f"; there, {UNANSWERED}" if (receiver, name) in past.unanswered else "")
         for (receiver, name), error in (past.errors_earlier | past.errors).items()
         if receiver == group.receiver and name not in present and (receiver, name) not in past.notified
@@ -124,7 +125,7 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
     mutes = _mutes_of(past) or (past.acknowledged_earlier if group.min_age_ns else [])
     if error := past.errors.get((group.receiver, integration.name)):
         return _with_mutes(
-            f"{integration.name} failed ({error}){_with_old_settings(about, integration)}", mutes
+            failure_of(integration.name, error) + _with_old_settings(about, integration), mutes
         )
     if (late := past.ended_in_line.get((group.receiver, integration.name))) or integration.has_waited:
         is_in_line = integration.is_waiting or (late and late.waited_ns)
@@ -165,7 +166,7 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
     """What has kept an alert from a receiver that a route gave it to then, and none would now."""
     errors = {name: error for (receiver, name), error in past.errors.items() if receiver == route.receiver}
     if errors:
-        reason = listed([f"{name} failed ({error})" for name, error in errors.items()])
+        reason = listed([failure_of(name, error) for name, error in errors.items()])
     elif route.group_id in past.muted_groups:
         reason = muted_by(past.muted_groups[route.group_id])
     else:

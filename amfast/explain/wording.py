@@ -7,6 +7,7 @@ from typing import Final
 
 from amfast.explain.explanation import LastNotification
 from amfast.model.timestamp import NS, Time, format_nano
+from amfast.notify.missed import WAITED_FOR_PEERS, WAITED_FOR_TURN
 
 ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to arrive. An incident that began this close to its start needs no mention."""
@@ -51,3 +52,13 @@ def doubt_of(name: str | None) -> str:
 def moment(time_ns: int) -> str:
     """A time to the second, in the form of the API."""
     return format_nano(Time(time_ns // NS * NS))
+
+
+def is_only_a_wait(error: str) -> bool:
+    """Whether the history's error for a lost alert says nothing against the service."""
+    return error in (WAITED_FOR_TURN, WAITED_FOR_PEERS)
+
+
+def failure_of(integration: str, error: str) -> str:
+    """Say that an integration has not got an alert, with the history's error."""
+    return f"{integration} {'never got it' if is_only_a_wait(error) else 'failed'} ({error})"

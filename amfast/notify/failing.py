@@ -29,6 +29,7 @@ from amfast.notify.failure_log import (
     logged_outage,
     write_outage,
 )
+from amfast.notify.missed import WAITED_FOR_TURN
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 from amfast.runtime.clock import Clock
@@ -176,7 +177,7 @@ def note_abandoned(
 def note_ended_in_line(nflog: NotificationLog, key: Key, attempts: Attempts, since_ns: int) -> None:
     """Have the health warn of a page that was lost although its integration is not failing."""
     if logged_outage(nflog, key) is None:
-        outage = outage_of(attempts, key, Attempt(error="it waited for its turn"))
+        outage = outage_of(attempts, key, Attempt(error=WAITED_FOR_TURN))
         words = "never got an alert that ended while it waited, and has had no page since"
         attempts.doubt = Doubt(words, outage._replace(since_ns=since_ns))
 

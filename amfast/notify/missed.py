@@ -33,6 +33,9 @@ from amfast.notify.receiver_data import with_texts
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"
 NEVER_CONFIRMED: Final = "never arrived as far as the node knows, and the alerts have resolved meanwhile"
 """The same after an attempt without an answer."""
+WAITED_FOR_TURN: Final = "it waited for its turn"
+WAITED_FOR_PEERS: Final = "the node waited for its peers, and none of them notified"
+"""One of these two stands in place of an error if an alert was lost although its service has not failed."""
 ENDED_IN_LINE: Final = ", with alerts that ended while it waited"
 """The history has this after the reason of a notification, and explain looks for it."""
 AS_FALLBACK: Final = ", as the fallback of "
@@ -75,7 +78,7 @@ def sort_out(
         outage = None if waiting is None else waiting.outage
         cause = None if flush.fallback_for else outage
         if waited_us > DAY_US or not can_send:
-            cause = outage or NotifyError(_reason_without_attempt(nflog, key), retry=False)
+            cause = outage or NotifyError(_reason_without_attempt(context, key), retry=False)
         if cause is not None and lost != ended:
             _report(context, key, flush, ended - lost, cause)
             if cause.retry:
@@ -138,12 +141,19 @@ def key_of_lost(key: Key) -> Key:
     return key[0], f"{key[1]} (never arrived)", key[2], key[3]
 
 
-def _reason_without_attempt(nflog: NotificationLog, key: Key) -> str:
+def _reason_without_attempt(context: DeliveryContext, key: Key) -> str:
     """After a restart, or at a node whose turn has not come, only the log knows that the service has failed."""
-    outage = logged_outage(nflog, key)
-    if outage is None or outage.set_aside or not outage.error:
-        return "it waited for its turn"
-    return outage.error
+    outage = logged_outage(context.nflog, key)
+    if outage is not None and outage.error and not outage.set_aside:
+        return outage.error
+    waiting = context.outbox.waiting.get(key)
+    if (
+        context.cluster_wait_s()
+        and waiting is not None
+        and not (waiting.queued_us or waiting.was_owed_before)
+    ):
+        return WAITED_FOR_PEERS
+    return WAITED_FOR_TURN
 
 
 def _waited_us(context: DeliveryContext, key: Key) -> int:

@@ -262,7 +262,8 @@ class Outgoing:
                 )
                 # The ticket of a fallback may count from before fallback_after was over.
                 is_other_wait = has_failed or self._ticket.has_outlasted_outage or self.flush.fallback_for
-                self.waited_us = 0 if is_other_wait else waited_us
+                was_left_to_peers = self._context.outbox.held_until_us(self.due.key) > 0
+                self.waited_us = 0 if is_other_wait or was_left_to_peers else waited_us
                 return True
             self._failed_us = self._ticket.began_us
             if not error.is_too_many:
