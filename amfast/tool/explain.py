@@ -69,6 +69,7 @@ def run(options: ExplainOptions, call: Call) -> int:
         answer = coverage.take(_ask(call.api, query))
         _show(answer, options.limit, call)
         if coverage.is_complete and not options.at and call.common.output != "json":
+            _mention_firing_alerts(answer, options, call)
             _mention_ended_alerts(answer, options, call)
         return int(options.all_nodes and coverage.has_lost)
     answers, has_failed = {}, False
@@ -143,6 +144,20 @@ def _show(answer: Any, limit: int, call: Call) -> None:  # noqa: ANN401 - JSON
                 f"{answer['total'] - len(answer['alerts'])} more match; name more labels{other_way}."
             )
         call.write(in_local_time(formats.lines(lines), answer["time"], layout))
+
+
+def _mention_firing_alerts(answer: Any, options: ExplainOptions, call: Call) -> None:  # noqa: ANN401 - JSON
+    """An alert with exactly the given labels is explained alone, even if it is over and one with more labels fires."""
+    with formats.optional():
+        if [alert["state"] for alert in answer["alerts"]] != ["resolved"]:
+            return
+        # With an expression among the matchers, no alert counts as the exact one.
+        query = [*call.filters(options.matchers), ("filter", 'alertname=~".*"'), ("limit", "1")]
+        for alert in call.api.get("/explain", query)["alerts"]:
+            if alert["state"] == "firing":
+                call.write(
+                    formats.lines([f"Another alert that fits is firing: {formats.labels(alert['labels'])}."])
+                )
 
 
 def _mention_ended_alerts(answer: Any, options: ExplainOptions, call: Call) -> None:  # noqa: ANN401 - JSON

@@ -200,3 +200,16 @@ def test_explain_mentions_the_alerts_that_are_over_beside_one_that_fires(
     eventually(lambda: get(node, "explain?filter=case=hosts")["total"] == 0, "both are gone")
     assert "Other alerts that fit" in explain("--limit=1")[1]
     assert "Other alerts that fit" not in explain()[1]
+
+
+def test_explain_mentions_an_alert_that_fires_beside_an_ended_one_with_exactly_the_labels(
+    programs: Programs, sink: Sink, capsysbinary
+) -> None:
+    node = Node(programs, "a", "amfast", config_text(sink.url()), flags=[AT_ONCE])
+    node.start()
+    node.wait_ready(1)
+    node.api.post_alerts({"labels": {"alertname": "Disk"}, "endsAt": in_seconds(-5)})
+    explain = partial(tool, capsysbinary, node.address, "explain", "Disk")
+    assert "Another alert that fits" not in explain()[1]
+    node.api.post_alerts({"labels": {"alertname": "Disk", "host": "a"}})
+    assert 'Another alert that fits is firing: alertname="Disk" host="a".' in explain()[1]
