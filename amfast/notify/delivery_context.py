@@ -51,6 +51,8 @@ class DeliveryContext:
     """Gives a function that waits until the cluster has settled; None if it has."""
     last_peer_wait_s: Callable[[], float] = lambda: 0.0
     """The peer wait of the last node of the cluster."""
+    has_first_member_flushed: Callable[[int], bool] = lambda _since_us: False
+    """See :meth:`amfast.sharing.sharing.Sharing.has_first_member_flushed`."""
     can_escalate: Callable[[Labels], bool] = lambda _labels: False
     """Whether a route takes an alert to a receiver with a ``min_age``."""
     is_on_call: Callable[[Labels], bool] = lambda _labels: False

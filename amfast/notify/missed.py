@@ -77,7 +77,9 @@ def sort_out(
             lost = ended.intersection(told.resolved)
         outage = None if waiting is None else waiting.outage
         cause = None if flush.fallback_for else outage
-        if waited_us > DAY_US or not can_send:
+        if not can_send and outage is None and _is_left_to_first_member(context, key):
+            unannounced, ended = unannounced - (ended - lost), lost
+        elif waited_us > DAY_US or not can_send:
             cause = outage or NotifyError(_reason_without_attempt(context, key), retry=False)
         if cause is not None and lost != ended:
             _report(context, key, flush, ended - lost, cause)
@@ -154,6 +156,18 @@ def _reason_without_attempt(context: DeliveryContext, key: Key) -> str:
     ):
         return WAITED_FOR_PEERS
     return WAITED_FOR_TURN
+
+
+def _is_left_to_first_member(context: DeliveryContext, key: Key) -> bool:
+    """Whether alerts have ended within a mere peer wait, behind a member that had them too.
+
+    Flapping puts the flushes of the nodes out of step. Say that the first node flushes at 0 s and 300 s, and this one
+    at 100 s. An alert that fires from 90 s to 110 s is then a blip that a single node would not notify either. If the
+    first node did owe it, that node reports the loss.
+    """
+    if _reason_without_attempt(context, key) != WAITED_FOR_PEERS:
+        return False
+    return context.has_first_member_flushed(context.outbox.waiting[key].since_us)
 
 
 def _waited_us(context: DeliveryContext, key: Key) -> int:

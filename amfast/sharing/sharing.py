@@ -40,6 +40,7 @@ LIMIT_FIELD: Final = "limit"
 
 _US: Final = 1_000_000
 _FRAME_ENTRIES: Final = 8192
+_STARTING_US: Final = 300_000_000
 _LOOK_S: Final = 0.05
 _SLEEP_MAX_S: Final = 3600.0
 
@@ -50,6 +51,8 @@ class _Running:
 
     link: Link
     started: str
+    flushes_from_us: int
+    """A member that has joined after this node was ready may still be starting until then."""
     following: asyncio.Task[None]
     announcing: asyncio.Task[None]
 
@@ -99,6 +102,7 @@ class Sharing:
         self._is_due = asyncio.Event()
         self._sweep_timer: Timer | None = None
         self._checks = self._answered_us = 0
+        self._link_ended_us = 0
         self.longest_running_s = 0
         """Of the members that have given this node all their alerts, one had been taking alerts for so long."""
         store.watch(self._reports)
@@ -236,6 +240,13 @@ class Sharing:
         """Return the members whose firing alerts stay different from this node's."""
         return [link.name for link in self._links() if link.stays_different]
 
+    def has_first_member_flushed(self, since_us: int) -> bool:
+        """Return whether another member has been first in turn since a time, and had the same alerts to flush."""
+        running = self._running.get(self._peer.members()[0][0])
+        if running is None or running.link.error or not running.link.is_listening:
+            return False
+        return max(running.flushes_from_us, self._link_ended_us) < since_us
+
     def _links(self) -> list[Link]:
         return [running.link for running in self._running.values()]
 
@@ -254,12 +265,14 @@ class Sharing:
             running.following.cancel()
             running.announcing.cancel()
             del self._running[name]
+            self._link_ended_us = self._clock.monotonic_us()
             for link in self._links():  # They may have changes that the member gave only to them.
                 link.check()
         if member is not None and started is not None and name not in self._running:
             link = Link(name, self._context, _limit_of(member))
+            flushes_from_us = self._clock.monotonic_us() + _STARTING_US if self._ready.is_set() else 0
             self._running[name] = _Running(
-                link, started, self._tasks.keep(link.follow), self._tasks.keep(link.announce)
+                link, started, flushes_from_us, self._tasks.keep(link.follow), self._tasks.keep(link.announce)
             )
             link.note_news()
         self._review()

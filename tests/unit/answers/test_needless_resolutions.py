@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -95,3 +96,26 @@ def test_a_page_that_ends_in_line_leaves_a_warning_until_a_page_is_taken(count: 
         nodes.post({"alertname": "New"})
         nodes.pass_s(120)
         assert nodes.get("cluster")["warnings"] == []
+
+
+@pytest.mark.parametrize("loses_first_node", [False, True])
+def test_a_blip_that_only_a_later_node_has_flushed_is_no_failure_while_the_first_node_runs(
+    loses_first_node: bool, tmp_path: Path
+) -> None:
+    pager = "pagerduty_configs: [{url: 'http://page/', routing_key: k}]"
+    cluster = Nodes(f"route: {{receiver: page}}\nreceivers: [{{name: page, {pager}}}]", 3)
+    for node in cluster.nodes:
+        node.clients = lambda _process: (Pagerduty(202), None)
+    with cluster.with_histories(tmp_path) as nodes:
+        first, _, last = sorted(nodes.nodes, key=lambda node: node.app.peer.position())
+        nodes.post({"alertname": "Blip"}, ends_in_s=5)
+        # The last node still has the group when the next blip comes, so it flushes that at another time.
+        nodes.pass_s(50)
+        nodes.post({"alertname": "Blip"}, ends_in_s=5)
+        nodes.pass_s(270)
+        nodes.post({"alertname": "Blip"}, ends_in_s=20)
+        nodes.pass_s(10)
+        if loses_first_node:
+            nodes.crash(first.index)
+        nodes.pass_s(900)
+        assert len(nodes.get("history?event=failed", last.index)["entries"]) == loses_first_node
