@@ -87,6 +87,14 @@ def _is_anything_owed(about: Explanation) -> bool:
     )
 
 
+def _end(about: Explanation) -> str:
+    """How and when an alert has ended."""
+    # A resolution that comes after an expiry gives the alert the end that its sender has seen.
+    is_overwritten = about.ended_by == "expiry" and about.is_resolved_late
+    ended_ns = about.past.ends_at_ns if about.past and is_overwritten else about.ends_at_ns
+    return f"{_ENDED[about.ended_by]} at {moment(ended_ns or about.now_ns)}"
+
+
 def _groups(about: Explanation) -> Iterator[str]:
     for group in about.groups:
         if group.is_restored:
@@ -96,6 +104,8 @@ def _groups(about: Explanation) -> Iterator[str]:
         if about.state == "absent":
             yield _where_to(about, group)
         elif not group.integrations:
+            if about.state == "resolved":
+                yield f"{_end(about)}."
             yield f"It goes to {group.receiver}, which has no integrations and notifies nobody."
         yield from filter(None, (sentence(about, group, one) for one in group.integrations))
         if group.fallback is not None:
@@ -136,10 +146,7 @@ def sentence(about: Explanation, group: Group, one: Integration) -> str:
         if not (one.last or one.next):  # The log drops a resolution with the group's next message.
             one = replace(one, last=(about.past or Past()).resolved.get((group.receiver, one.name)))
         then = "" if one.has_missed and not (one.next or one.last) else f"; {_resolution(one, name)}"
-        # A resolution that comes after an expiry gives the alert the end that its sender has seen.
-        is_overwritten = about.ended_by == "expiry" and about.is_resolved_late
-        ended_ns = about.past.ends_at_ns if about.past and is_overwritten else about.ends_at_ns
-        return f"{_ENDED[about.ended_by]} at {moment(ended_ns or about.now_ns)}{then}."
+        return f"{_end(about)}{then}."
     if one.last is None:
         return ""
     what = "fires" if one.last.fires else "has ended"

@@ -141,3 +141,10 @@ def test_an_end_within_the_peer_wait_is_blamed_neither_on_the_service_nor_on_its
         nodes.post(PAGE, ends_in_s=40, only=last.index)
         nodes.pass_s(4000)
         assert reason in text(nodes)
+
+
+def test_an_alert_that_goes_to_nobody_is_said_to_have_expired(tmp_path: Path) -> None:
+    with Nodes("route: {receiver: nobody}\nreceivers: [{name: nobody}]").with_histories(tmp_path) as nodes:
+        nodes.post(PAGE, ends_in_s=40)
+        nodes.pass_s(60)
+        assert text(nodes).startswith("Expired at 08:01:10Z. It goes to nobody")
