@@ -153,10 +153,14 @@ class Attempts:
         """The latest attempt of all groups; None if there was none."""
         return self._last
 
-    def overdue(
+    def overdue(self, now_us: int) -> Attempt | None:
+        """The latest attempt of the notifications that are overdue."""
+        return next(iter(self.all_overdue(now_us)), None)
+
+    def all_overdue(
         self, now_us: int, is_made_good: Callable[[str, Attempt], bool] | None = None
-    ) -> Attempt | None:
-        """The latest attempt of the notifications that are overdue, except those that another node has delivered."""
+    ) -> list[Attempt]:
+        """The attempts of the overdue notifications that no other node has delivered, the latest first."""
         hanging = [
             (group_key, attempt)
             for group_key, (attempt, _) in self._under_way.items()
@@ -170,7 +174,7 @@ class Attempts:
             and not attempt.is_outdated
             and not (is_made_good and is_made_good(group_key, attempt))
         ]
-        return max(overdue, key=lambda attempt: attempt.began_us or 0, default=None)
+        return sorted(overdue, key=lambda attempt: attempt.began_us or 0, reverse=True)
 
 
 Known = tuple[IntegrationConfig, Attempts]

@@ -57,18 +57,18 @@ def failing(
     zero_ns = clock.now_ns() - now_us * 1000  # Monotonic time was 0 at this wall time.
 
     outage = _outage_in_force(nflog, name, attempts)
-    attempt = attempts.overdue(now_us, partial(_is_made_good, nflog, name, attempts))
-    if attempt is None:
+    overdue = attempts.all_overdue(now_us, partial(_is_made_good, nflog, name, attempts))
+    if not overdue:
         return outage and Failing(
             outage.overdue_ns or outage.since_ns,
             outage.error or "a notification has failed",
             node=outage.node,
         )
-    since_ns = zero_ns + attempt.first_began_us * 1000
+    since_ns = zero_ns + min(attempt.first_began_us for attempt in overdue) * 1000
     return Failing(
         min(since_ns, outage.overdue_ns or outage.since_ns) if outage else since_ns,
-        attempt.trouble(now_us),
-        attempt,
+        overdue[0].trouble(now_us),
+        overdue[0],
     )
 
 
