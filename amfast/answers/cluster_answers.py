@@ -11,7 +11,7 @@ from typing import Any, Final
 from amfast.answers.members import ClusterMembers, private
 from amfast.cluster.questions import NOTHING, Form, as_json
 from amfast.explain import cluster as explained
-from amfast.matching.matcher import Matcher
+from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
 from amfast.matching.transfer import matchers_from, specs_of
 from amfast.model.members import Unasked, coverage
@@ -22,6 +22,7 @@ from amfast.web.ports import Explain, IntegrationStatus, StatusReader
 
 PATIENCE_S: Final = 0.5
 """The list of receivers waits this long for a member. Clients of Alertmanager's API expect it at once."""
+_LOOKED_UP_MAX: Final = 10
 _Name = tuple[str, str, int]
 _Statuses = Mapping[_Name, IntegrationStatus]
 
@@ -58,7 +59,14 @@ class ClusterAnswers:
         )
         unasked += unanswered
         name = self._members.name
-        total, merged = explained.merged(name, explained.View(total, list(alerts)), views, matchers, limit)
+        own = explained.View(total, list(alerts))
+        # Members answer without the history, so this node looks up the ended alerts that only they still have.
+        for labels in explained.ended_elsewhere(own, views)[:_LOOKED_UP_MAX]:
+            exact = [Matcher(MatchType.EQUAL, *label) for label in labels.items()]
+            count, remembered = await self._explain(exact, 1)
+            if not count:
+                own.alerts.extend(remembered)
+        total, merged = explained.merged(name, own, views, matchers, limit)
         return {"alerts": merged, "cluster": coverage(name, [name, *views], unasked), "total": total}
 
     async def _serve_explain(self, request: tuple[Any, int]) -> explained.View:

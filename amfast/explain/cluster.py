@@ -31,9 +31,23 @@ def view_in(reply: bytes) -> View:
     view = View(int(total), [alert for alert in alerts if alert["state"] in ("firing", "resolved")])
     for alert in view.alerts:
         alert["fingerprint"], alert["sentences"] = str(alert["fingerprint"]), list(alert["sentences"])
-        alert["labels"] = dict(alert["labels"])
+        alert["labels"] = {str(name): str(value) for name, value in dict(alert["labels"]).items()}
         list(_differences(json.loads(json.dumps(alert)), "", alert))
     return view
+
+
+def ended_elsewhere(own: View, others: Mapping[str, View]) -> list[dict[str, str]]:
+    """Return the labels of the ended alerts that other nodes explain, and that this one is known to lack."""
+    if len(own.alerts) < own.total:
+        return []
+    explained = {alert["fingerprint"] for alert in own.alerts}
+    ended = {
+        alert["fingerprint"]: alert["labels"]
+        for view in others.values()
+        for alert in view.alerts
+        if alert["state"] == "resolved" and alert["fingerprint"] not in explained
+    }
+    return [labels for _, labels in sorted(ended.items())]
 
 
 def merged(

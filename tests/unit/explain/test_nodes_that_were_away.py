@@ -315,3 +315,16 @@ def test_an_alert_that_each_node_has_given_its_own_start_fires_once_over_restart
                 nodes.restart(0)
             nodes.pass_s(43)
         assert changes(nodes) == ["fired"]
+
+
+def test_a_page_that_a_node_has_missed_is_known_also_beside_an_alert_that_it_has(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.crash(0)
+        nodes.pass_s(60)
+        nodes.post(PAGE, ends_in_s=60, only=1)
+        nodes.pass_s(400)
+        nodes.start(0)
+        nodes.pass_s(30)
+        nodes.post(PAGE | {"instance": "b"})
+        _, missed = nodes.get("explain?filter=alertname=HostDown")["alerts"]
+        assert "pager/webhook[0] was notified at 2027-01-15T08:02:00Z that it fired." in missed["sentences"]
