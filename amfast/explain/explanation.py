@@ -319,6 +319,8 @@ class Past:
     """As ``notified``, for the latest earlier firing of the same incident that each has got."""
     notified_first: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """As ``notified``, for the whole incident."""
+    paged_before_ns: dict[tuple[str, str], int] = field(default_factory=dict)
+    """When each integration last got it as firing before the last firing, in whichever incident."""
     still_open: set[tuple[str, str]] = field(default_factory=set)
     """Those of these integrations that got no resolution before the last firing began."""
     acknowledged_earlier: list[str] = field(default_factory=list)

@@ -57,6 +57,9 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 def past_of(mentions: Sequence[Mention]) -> Past:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
     past, older = _last_incident(_with_times_of_inhibitions(_without_echoes(_with_own_ends(mentions))))
+    for page in filter(_is_page, mentions):
+        if page.at_ns < past.arrived_ns:
+            past.paged_before_ns.setdefault(_integration(page), page.at_ns)
     for _ in range(_INCIDENTS_MAX):
         if not older or past.was_notified:
             break

@@ -36,19 +36,40 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
     if not reason and (former := _of_former_integrations(about, past, group, integration)):
         return former
     if was_no_news(about, past, group, integration) and name not in past.errors:
-        return f"{NO_NEWS}; besides, {reason}" if reason else NO_NEWS
-    if integration.send_resolved or (reason and not _is_only_a_partial_mute(past, group, name)):
+        adds_nothing = not reason or _is_only_a_short_firing(past, group, integration)
+        return NO_NEWS if adds_nothing else f"{NO_NEWS}; besides, {reason}"
+    if integration.send_resolved or name not in past.paged_before_ns:
         return reason
-    # Once the log has forgotten it, that is the usual way left in which a long firing can go without a message.
-    was_paged = any(
-        name in (*told.notified, *told.notified_earlier) for told in (past, past.previous or past)
-    )
+    return _after_earlier_page(about, past, group, integration, reason)
+
+
+def _after_earlier_page(
+    about: Explanation, past: Past, group: Group, integration: Integration, reason: str
+) -> str:
+    """Weigh a reason against an earlier page that no resolution has followed, and that the log has forgotten since."""
+    name = group.receiver, integration.name
+    is_recent = past.arrived_ns - past.paged_before_ns[name] < group.repeat_interval_ns
+    if is_recent and _is_only_a_short_firing(past, group, integration) and reason:
+        return f"either no flush saw it ({reason}), or, {NO_NEWS}"
+    if reason and not _is_only_a_partial_mute(past, group, name):
+        return reason
+    # That page is the usual way left in which a long firing can go without a message.
     is_long = _length_ns(about) > group.group_interval_ns + group.group_wait_ns
     may_have_been_muted = past.was_muted_otherwise and not _has_outlasted_mutes(past, group)
     is_all_known = bool(past.routes) and not (integration.doubt or may_have_been_muted)
-    if was_paged and is_long and is_all_known:
+    if is_long and is_all_known:
         return f"most likely, {NO_NEWS}" + (f"; besides, {reason}" if reason else "")
     return reason
+
+
+def _is_only_a_short_firing(past: Past, group: Group, integration: Integration) -> bool:
+    """Whether an alert has joined a group, and nothing but its length can have kept it from the flushes."""
+    name = group.receiver, integration.name
+    routes = [route for route in past.routes if route.receiver == group.receiver]
+    was_held = past.mutes or past.was_muted_otherwise or group.muted_then or group.min_age_ns
+    was_on_its_way = name in past.errors or name in past.ended_in_line or integration.has_waited
+    has_joined = any(route.has_joined and route.group_id not in past.muted_groups for route in routes)
+    return has_joined and not (was_held or was_on_its_way)
 
 
 def with_doubt_about_start(about: Explanation) -> Explanation:

@@ -148,3 +148,18 @@ def test_an_alert_that_goes_to_nobody_is_said_to_have_expired(tmp_path: Path) ->
         nodes.post(PAGE, ends_in_s=40)
         nodes.pass_s(60)
         assert text(nodes).startswith("Expired at 08:01:10Z. It goes to nobody")
+
+
+@pytest.mark.parametrize("has_other", [False, True])
+def test_a_short_relapse_without_resolutions_is_not_put_down_to_the_group_interval_alone(
+    nodes: Nodes, has_other: bool
+) -> None:
+    alert = {"alertname": "HostDown", "instance": "a"}
+    if has_other:
+        nodes.post(alert | {"instance": "b"})
+    fire(nodes, alert, 60)
+    nodes.pass_s(180)
+    fire(nodes, alert, 200)
+    nodes.pass_s(5000)
+    assert "without send_resolved, the node still took the alert for notified." in text(nodes)
+    assert ("either no flush saw it (it fired for only 3m20s" in text(nodes)) != has_other
