@@ -10,7 +10,6 @@ import asyncio
 import json
 import random
 import re
-import resource
 import socket
 import threading
 from collections.abc import Awaitable, Callable
@@ -31,6 +30,7 @@ from amfast.matching import regex
 from amfast.runtime import dns
 from amfast.web import management
 from amfast.web.server import CHECK_INTERVAL_S
+from tests.support.limit_checks import allow_files, flips, lower
 from tests.support.limits_page import limits_on_page
 from tests.support.mail_server import mail_server
 from tests.support.message_bodies import encode_body
@@ -58,27 +58,6 @@ def test_a_running_node_keeps_the_limit_of_the_manual(
 
 def test_the_manual_names_every_limit_that_is_checked() -> None:
     assert CHECKS.keys() - limits_on_page().keys() == set()
-
-
-async def flips(ask: Callable[[int], Awaitable[Answer]], most: int, status: int, said: str = "") -> None:
-    """Assert that a request of the greatest size is answered, and one that is larger by one is refused."""
-    beyond, within = await ask(most + 1), await ask(most)
-    assert beyond.status == status, beyond.text[:200]
-    assert said in beyond.text
-    assert within.status != status, within.text[:200]
-    assert within.status < 500
-
-
-def lower(node: RunningNode, module: object, name: str, on_page: int, to: int) -> None:
-    """Lower a limit that takes too long to reach, after comparing it with the page."""
-    assert getattr(module, name) == on_page
-    node.patch.setattr(module, name, to)
-
-
-def allow_files(node: RunningNode, count: int) -> None:
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, count + 500), hard))
-    node.stack.callback(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
 
 
 # The HTTP server
