@@ -39,6 +39,8 @@ class Changes(NamedTuple):
     """This has when each resolved alert was last reported."""
     is_restored: bool = False
     """Whether these are the alerts that the process has read from disk."""
+    is_inherited: bool = False
+    """Whether this is one alert that gets its labels and its end, but no start (``inherited_ends.py``)."""
 
 
 Notifications = list[tuple[int, Delivered]]

@@ -199,13 +199,15 @@ class Database:
                     self._open_block().add_notifications(some)
             elif isinstance(item, Row):
                 self._add(item, mutes)
-            else:
+            elif not item.is_inherited:
                 self._last_process = self._last_process or LastProcess(self._reader, item.at_ns)
                 found = self._without_known(self._last_process.without_repeated(item))
                 self._add_changes(found)
                 for alert in numbers(found.began) if mutes else ():
                     mutes.pop(alert, None)
         self._store_block()
+        if inherited := [item for item in batch if isinstance(item, Changes) and item.is_inherited]:
+            self._add_inherited(inherited)
         for item in batch if self._pruner.unlabelled else ():
             if isinstance(item, Changes):
                 self._pruner.unlabelled.difference_update(numbers(item.ended))
@@ -314,15 +316,30 @@ class Database:
 
     def _add_changes(self, found: Changes) -> None:
         if found.began:
-            self._alerts_count += len(found.began) >> 3
             block = self._open_block()
             block.add(found.at_ns, "fired", "", "", found.began, found.since)
-            if self._alerts is None or self._alerts.size >= FULL_BYTES:
-                self._store_alerts()
-                self._alerts = AlertsBlock(block.last)
-            self._alerts.add(block.last, found.began, found.since, found.details)
+            self._add_labels(block.last, found)
         for details, alerts, ends in ends_by_cause(found):
             self._open_block().add(found.at_ns, "ended", "", details, alerts, ends)
+
+    def _add_inherited(self, inherited: list[Changes]) -> None:
+        """Add the ends of those alerts of which the file has nothing."""
+        unknown = {numbers(end.ended)[0]: end for end in inherited}
+        for row in self._reader.alerts_rows():
+            for alert in unknown.keys() & row.hashes():
+                del unknown[alert]
+        for end in unknown.values():
+            block = self._open_block()
+            block.add(end.at_ns, "ended", "", *ends_by_cause(end)[0])
+            self._add_labels(block.last, end)
+        self._store_block()
+
+    def _add_labels(self, entry_number: int, found: Changes) -> None:
+        self._alerts_count += len(found.began) >> 3
+        if self._alerts is None or self._alerts.size >= FULL_BYTES:
+            self._store_alerts()
+            self._alerts = AlertsBlock(entry_number)
+        self._alerts.add(entry_number, found.began, found.since, found.details)
 
     def _open_block(self) -> Block:
         """Return the row in which the next entry belongs."""

@@ -26,6 +26,7 @@ from amfast.history.batch import Batch, Changes, Notifications, Row
 from amfast.history.event_format import EventFormatter, number_of
 from amfast.history.extent import NOT_WRITTEN, Progress
 from amfast.history.files import ASIDE
+from amfast.history.inherited_ends import InheritedEnds
 from amfast.history.muted_groups import MutedGroups
 from amfast.history.query import LAST_NS, Counting, NoHistory
 from amfast.history.store import DamageError, Store, Written
@@ -137,6 +138,7 @@ class History:
         """This many parts of answers wait for the thread, or have it."""
         self._recording = recording
         self._started_ns = clock.now_ns()
+        self._inherited_ends = InheritedEnds(self._started_ns)
 
     def begin(self) -> None:
         """Take events from now on. What the node has read from its files before is no news."""
@@ -148,7 +150,8 @@ class History:
         """Scan the alerts from disk before the node takes others. A resolution would else find none that has fired."""
         async with self._looking:
             self._finder = self._finder or self._find()
-            self._found += (await self._changes(self._finder))[0]
+            restored, _ = await self._changes(self._finder)
+            self._found += restored
 
     def keep(self, event: Delivered | RareEvent) -> None:
         """Queue an event for the database. It is lost if too many are waiting."""
@@ -176,6 +179,7 @@ class History:
     def _annotations_sent(self, alerts: Alerts) -> bytes:
         if self._finder is None:
             return b""
+        self._found += self._inherited_ends.among(alerts, self._now_ns())
         room = min(sent_annotations.ENTRY_BYTES_MAX, sent_annotations.WAITING_BYTES_MAX - self._sent_bytes)
         revised = self._finder.revised(alerts, max(room, 0))
         self._sent_bytes += len(revised)
