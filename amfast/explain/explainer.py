@@ -346,7 +346,10 @@ class _Explainer:
         recorded = None if about.past is None else about.past.ended_by
         if recorded is not None or alert is None:
             return recorded
-        return "sender" if _is_resolved_by_sender(alert) else "expiry"
+        if _is_resolved_by_sender(alert):
+            return "sender"
+        is_doubted_by_history = about.past is not None and about.past.ends_at_ns is not None
+        return None if is_doubted_by_history else "expiry"
 
     def _incident_began_ns(self, labels: Labels) -> int | None:
         incident = self._parts.store.incidents.of(label_fingerprint(labels))

@@ -313,6 +313,8 @@ class Past:
     """The same for the earlier firings of its incident."""
     every_mute: dict[tuple[str, int | None], PastMute] = field(default_factory=dict)
     """All mutes of its incident by their words and their start, as one cause may mute it twice."""
+    words_by_silence: dict[str, str] = field(default_factory=dict)
+    """By the id of a silence, the words under which a flush first found it. It may have been edited since."""
     was_muted_otherwise: bool = False
     """Whether one of those may have lasted into this firing."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)

@@ -315,6 +315,8 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
         if mention.at_ns < past.since_ns - _BATCH_NS or is_too_late:
             continue
         mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
+        if "silence" in by:
+            mute = past.words_by_silence.setdefault(by["silence"], mute)
         is_end_known = mention.silence is not None or mention.inhibition.ends_ns is not None
         start_ns = max(_ns(start), mention.inhibition.began_ns) if start else None
         times = PastMute(
@@ -358,6 +360,7 @@ def add_unrecorded_silences(past: Past, fingerprint: int, silences: Iterable[Sil
         muted_until_ns = max((mute.known_end_ns for mute in past.mutes.values()), default=0)
         times = PastMute(max(began_ns, past.arrived_ns), began_ns, silence.ends_at_ns, is_end_known=True)
         words = _silenced(silence.created_by, silence.comment, is_acknowledged=is_acknowledgement)
+        words = past.words_by_silence.get(silence.id, words)
         if silence.starts_at_ns <= muted_until_ns < min(silence.ends_at_ns, ends_ns):
             past.mutes[words] = _joined(past.mutes.get(words, times), times)
         elif is_acknowledgement or could_escalate or (past.mutes and began_ns - NS <= past.arrived_ns):

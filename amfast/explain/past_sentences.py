@@ -240,10 +240,7 @@ def _expired(about: Explanation) -> str:
 def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str]:
     """The notification of an integration, and what else it has got or missed since the alert's start."""
     whom, page = "/".join(name), past.notified[name]
-    integrations = [
-        one for group in about.groups for one in group.integrations if (group.receiver, one.name) == name
-    ]
-    changes_ns = (integration.changed_ns for integration in integrations)
+    changes_ns = (integration.changed_ns for integration in _integrations_named(about, name))
     page = replace(page, is_of_other_settings=(page.at_ns or 0) < max(changes_ns, default=0))
     yield f"{whom} was notified{notified_at(page, ' that it fired')}."
     yield from _first_page(about, past, name, past.notified[name])
@@ -252,9 +249,20 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
         yield f"{whom} had failed earlier in its incident ({error})."
     elif (error := past.errors.get(name, named_error)) != named_error:
         yield f"{whom} also failed while it fired ({error})."
+    yield from _missing_resolution(about, past, name)
+
+
+def _integrations_named(about: Explanation, name: tuple[str, str]) -> list[Integration]:
+    return [one for group in about.groups for one in group.integrations if (group.receiver, one.name) == name]
+
+
+def _missing_resolution(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str]:
+    """That an integration which was paged has got no resolution, and that none is to come."""
+    whom, integrations = "/".join(name), _integrations_named(about, name)
+    is_forgotten = not any(integration.last or integration.next for integration in integrations)
     fallbacks = {group.fallback.receiver for group in about.groups if group.fallback}
     is_gone = not integrations and name[0] not in fallbacks
-    if about.state == "absent" and name not in past.resolved:
+    if (about.state == "absent" or (is_forgotten and name[0] not in fallbacks)) and name not in past.resolved:
         if name in past.resolution_errors:
             yield f"No resolution to {whom} is recorded: it failed ({past.resolution_errors[name]})."
         elif past.ends_at_ns and not about.doubt and (is_gone or any(map(_awaits_resolution, integrations))):
@@ -282,6 +290,8 @@ def _earlier_page(
         yield f"{whom} had failed earlier in its incident ({error})."
     elif is_open and (error := past.errors.get(name)):
         yield f"{whom} failed while it last fired ({error})."
+    if is_open:
+        yield from _missing_resolution(about, past, name)
 
 
 def _error_of_delay(past: Past, name: tuple[str, str]) -> str:
