@@ -167,16 +167,24 @@ def coverage_of(
 def _departed(
     by_node: Mapping[str, Extent], unasked: Collection[str], since_ns: int
 ) -> tuple[tuple[str, int], ...]:
-    """Return the members that have taken a record of the time since ``since_ns`` with them, and when.
-
-    A pod that restarts on its volume comes back under another address. Its record then has a gap at that time.
-    """
-    gaps = [gap for extent in by_node.values() for gap in extent.gaps]
+    """Return the members that have taken a record of the time since ``since_ns`` with them, and when."""
     latest = dict(sorted(departure for extent in by_node.values() for departure in extent.departures))
     return tuple(
         (member, gone_ns)
         for member, gone_ns in latest.items()
         if since_ns < gone_ns
         and not (member in by_node or member in unasked)
-        and not any(gap.since_ns - _NOTICED_NS < gone_ns < gap.until_ns + _NOTICED_NS for gap in gaps)
+        and not any(_may_be_record_of(member, gone_ns, extent) for extent in by_node.values())
+    )
+
+
+def _may_be_record_of(member: str, gone_ns: int, extent: Extent) -> bool:
+    """A pod that restarts on its volume comes back under another address. Its record then has a gap at that time.
+
+    A node that saw the member go before its own gap began is another one.
+    """
+    witnessed_ns = dict(extent.departures).get(member, LAST_NS)
+    return any(
+        gap.since_ns - _NOTICED_NS < gone_ns < gap.until_ns + _NOTICED_NS and gap.since_ns < witnessed_ns
+        for gap in extent.gaps
     )

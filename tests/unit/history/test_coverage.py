@@ -261,3 +261,10 @@ def test_a_member_that_is_back_on_its_folder_under_another_name_has_not_departed
     assert alone.sentence().endswith(
         "10.0.0.1:9094 has been gone since 1970-01-01T01:00:00Z, with the record of its attempts."
     )
+
+
+def test_a_node_that_restarts_just_after_it_saw_a_member_go_is_not_that_member() -> None:
+    hour_ns = 3600 * NS
+    restart = Gap(hour_ns + 12 * NS, hour_ns + 20 * NS, NOT_WRITTEN)
+    witness = Extent(0, 3 * hour_ns, (restart,)).with_member("a", hour_ns)
+    assert coverage_of({"b": witness}, [], Span(0, 3 * hour_ns), 3 * hour_ns).departed == (("a", hour_ns),)
