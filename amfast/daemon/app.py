@@ -84,7 +84,8 @@ from amfast.web.message import Request, Response
 from amfast.web.metrics import MetricsPage
 from amfast.web.origins import AllowedOrigins
 from amfast.web.ports import BuildInfo, Ports
-from amfast.web.site import Site, SiteOptions
+from amfast.web.site import Site
+from amfast.web.site_options import SiteOptions
 from amfast.web.sockets import inherited, split_address
 
 GETS_MIN: Final = 8

@@ -8,6 +8,7 @@ from functools import partial
 from heapq import merge
 from itertools import islice
 from typing import Final
+from urllib.parse import unquote
 
 from xxhash import xxh3_64
 
@@ -121,9 +122,9 @@ class SilencesApi:
         except SilenceNotFound:
             return json_response(404, "silence not found")
 
-    def get_one(self, _request: Request, silence_id: str) -> Response:
+    def get_one(self, request: Request) -> Response:
         """Show one silence. Raises RequestRefused."""
-        _check_id(silence_id)
+        silence_id = _id_in_path(request)
         silence = self._store.get(silence_id)
         if silence is None:
             return Response(404)
@@ -131,9 +132,9 @@ class SilencesApi:
             200, _shown(silence, self._clock.now_ns()) + b"\n", JSON_HEADERS
         )
 
-    def delete(self, request: Request, silence_id: str) -> Response | Awaitable[Response]:
+    def delete(self, request: Request) -> Response | Awaitable[Response]:
         """End one silence, or the series that has a window with this id. Raises RequestRefused."""
-        _check_id(silence_id)
+        silence_id = _id_in_path(request)
         if self._series is not None and self._series.may_name_series(silence_id):
             return self._end_series(self._series, silence_id, request.user or "")
         if self._decisions is not None and self._decisions.is_acknowledgement(silence_id):
@@ -178,9 +179,12 @@ async def _after(settled: Awaitable[None], response: Response) -> Response:
     return response
 
 
-def _check_id(silence_id: str) -> None:
+def _id_in_path(request: Request) -> str:
+    """Raises RequestRefused."""
+    silence_id = unquote(request.target.raw_path.rstrip("/").rpartition("/")[2])
     if not is_uuid(silence_id):
         raise wrong_format("silenceID", "path", "uuid", silence_id)
+    return silence_id
 
 
 def _has(silence: Silence, specs: set[MatcherSpec]) -> bool:

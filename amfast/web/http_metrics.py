@@ -15,25 +15,14 @@ _METHODS: Final = frozenset(
 )
 _UNKNOWN_PATHS_MAX: Final = 100
 _OTHER_PATH: Final = "/api/v2/{other}"
-_KNOWN_PATHS: Final = frozenset(
-    f"/api/v2/{name}"
-    for name in (
-        "alerts",
-        "alerts/groups",
-        "alerts/groups/summary",
-        "events",
-        "receivers",
-        "silences",
-        "silence/{silenceID}",
-        "status",
-    )
-)
 
 
 class HttpMetrics:
     """Measures handlers; a path that nobody registered has a series of its own only while those are few."""
 
-    def __init__(self, stopwatch_ns: Callable[[], int]) -> None:
+    def __init__(self, stopwatch_ns: Callable[[], int], labels: Mapping[str, str] | None = None) -> None:
+        """``labels`` has the label of each path of the API."""
+        self._labels = labels or {}
         self._now_ns = stopwatch_ns
         self._durations: dict[tuple[str, ...], Histogram] = {}
         self._sizes: dict[tuple[str, ...], Histogram] = {}
@@ -81,10 +70,10 @@ class HttpMetrics:
 
     def path_label(self, path: str) -> str:
         """Return the label for a version 2 path without its prefix. All silence ids share one label."""
-        if path in _KNOWN_PATHS:
-            return path
-        if path.startswith("/api/v2/silence/"):
-            return "/api/v2/silence/{silenceID}"
+        for pattern, label in self._labels.items():
+            start, has_parameter, _ = pattern.partition("{")
+            if path == pattern or (has_parameter and path.startswith(start)):
+                return label
         if path not in self._unknown_paths:
             if len(self._unknown_paths) >= _UNKNOWN_PATHS_MAX:
                 return _OTHER_PATH

@@ -8,7 +8,6 @@ from typing import Final
 from amfast.model.errors import AmfastError
 from amfast.web.message import Request, Response, text_error
 
-PROBES: Final = ("/-/healthy", "/-/ready")
 _TEXT: Final = (("Content-Type", "text/plain; charset=utf-8"),)
 
 

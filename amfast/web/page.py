@@ -12,6 +12,7 @@ from xxhash import xxh3_64
 
 from amfast.web.compression import coding_for, compressing
 from amfast.web.message import Request, Response, text_error
+from amfast.web.router import redirect
 
 _INDEX: Final = "index.html"
 _TYPES: Final = {
@@ -68,6 +69,12 @@ def index(request: Request) -> Response | Awaitable[Response]:
 def file(request: Request) -> Response | Awaitable[Response]:
     """Serve one file of the page."""
     return _answer(request, request.path.rpartition("/page/")[2])
+
+
+def lead_to_index(prefix: str, request: Request) -> Response:
+    """Lead from Alertmanager's second page to ours. The link is relative, as a proxy may change the prefix."""
+    depth = request.target.raw_path.count("/") - prefix.count("/") - 1
+    return redirect(302, "../" * depth, request.method)
 
 
 def _answer(request: Request, name: str) -> Response | Awaitable[Response]:

@@ -69,7 +69,7 @@ class Router:
             - {method}
         )
         if not allowed:
-            return text_error(404, "404 page not found")
+            return not_found(request)
         allow = ("Allow", ", ".join(sorted({*allowed, "OPTIONS"})))
         if method == "OPTIONS":
             return Response(200, b"", (allow,))
@@ -146,3 +146,7 @@ def redirect(status: int, location: str, method: str) -> Response:
         return Response(status, b"", headers)
     page = f'<a href="{html.escape(location)}">{_REDIRECT_TEXTS[status]}</a>.\n\n'
     return Response(status, page.encode("utf-8", "replace"), (_HTML_HEADER, *headers))
+
+
+def not_found(_request: Request) -> Response:
+    return text_error(404, "404 page not found")

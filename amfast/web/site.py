@@ -1,54 +1,29 @@
-"""Puts together everything that the server serves. No other module knows all handlers."""
+"""Finds the route of a request, and wraps its handler in the limits and metrics that the table asks for."""
 
 from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable, Iterable, Iterator
-from dataclasses import dataclass, field
 from functools import partial
 
-from amfast.matching.matcher import MatcherMode
 from amfast.model.duration import format_go_duration
 from amfast.model.metric import Family, Measured
 from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import Tracing
-from amfast.web import management, page
 from amfast.web.api_alerts import AlertsApi
-from amfast.web.api_cluster import ClusterApi
-from amfast.web.api_events import EventsApi
-from amfast.web.api_explain import ExplainApi
-from amfast.web.api_history import HistoryApi
-from amfast.web.api_on_call import OnCallApi
-from amfast.web.api_series import SeriesApi
-from amfast.web.api_silences import SilencesApi
-from amfast.web.api_status import StatusApi, retest_receiver, version_1_gone
 from amfast.web.http_metrics import HttpMetrics
 from amfast.web.large_queries import LargeQueries
 from amfast.web.limits import Limits
-from amfast.web.message import Handler, Request, Response, text_error
+from amfast.web.message import Handler, Request, Response
 from amfast.web.metrics import MetricsPage
-from amfast.web.origins import AllowedOrigins, OriginCheck
-from amfast.web.ports import BuildInfo, Ports
-from amfast.web.router import Match, Router, clean_path, redirect
+from amfast.web.origins import OriginCheck
+from amfast.web.ports import Ports
+from amfast.web.route import API_PATH, Slots, WebRoute
+from amfast.web.route_table import RouteTable
+from amfast.web.router import Match, Router, clean_path, not_found, redirect
+from amfast.web.site_options import SiteOptions
 from amfast.web.traces import traced
-from amfast.web.v2 import API_PATH, V2, Operation, filters_alerts, is_endless, is_summary, waits_for_peers
-
-
-@dataclass(frozen=True, slots=True)
-class SiteOptions:
-    """The options of the site. ``route_prefix`` begins with a slash, and ends without one unless it is ``/``.
-
-    Without ``timeout_ns``, requests have no time limit.
-    """
-
-    build: BuildInfo
-    route_prefix: str = "/"
-    gets_max: int = 8
-    timeout_ns: int = 0
-    mode: MatcherMode = MatcherMode.FALLBACK
-    origins: AllowedOrigins = field(default_factory=AllowedOrigins)
-    external_url: str = ""
-    page_title: str = ""
+from amfast.web.v2 import V2
 
 
 class Site:
@@ -69,9 +44,8 @@ class Site:
         tracing: Tracing | None = None,
     ) -> None:
         self._tracing = tracing or Tracing()
-        self._prefix = options.route_prefix.rstrip("/")
+        self._prefix = options.prefix
         self._v2_path = self._prefix + API_PATH
-        self._log = log
         self._large_queries = LargeQueries(clock, options.mode, ports.alerts)
         self._alerts = AlertsApi(
             large=self._large_queries,
@@ -80,30 +54,11 @@ class Site:
             status=ports.status,
             mode=options.mode,
         )
-        more: dict[str, dict[str, Operation]] = {
-            "/api/v2/cluster": {"GET": ClusterApi(ports.health, options.page_title, clock).get}
-        }
-        if ports.retest is not None:
-            more["/api/v2/receivers/retest"] = {"POST": partial(retest_receiver, ports.status, ports.retest)}
-        if ports.decisions is not None:
-            on_call = OnCallApi(
-                ports.decisions, ports.silences, self._alerts.read_filter, self._large_queries
-            )
-            more["/api/v2/acknowledgements"] = {"POST": on_call.post, "DELETE": on_call.delete}
-            series = SeriesApi(ports.decisions, ports.silences, self._large_queries, clock)
-            more["/api/v2/series"] = {"GET": series.get_series}
-            more["/api/v2/series/finish"] = {"POST": series.finish}
-            more["/api/v2/series/skip"] = {"POST": series.skip}
-        self._v2 = V2(
-            self._alerts,
-            SilencesApi(ports.silences, clock, options.mode, ports.decisions),
-            StatusApi(ports.status, options.build, options.mode, self._large_queries, ports.members),
-            EventsApi(ports.reader, ports.silences, ports.status, clock),
-            ExplainApi(ports.explain, ports.members, clock, options.mode),
-            HistoryApi(ports.history, clock, options.mode),
-            more,
-            options.origins,
-        )
+        self.metrics_page = MetricsPage([self, *parts], options.build, ports.reader.count, clock.pause)
+        table = RouteTable(ports, options, self._alerts, self.metrics_page, self._large_queries, clock, log)
+        self.routes = tuple(table.routes())
+        api_routes = [route for route in self.routes if route.is_of_api]
+        self._v2 = V2(api_routes, options.origins)
         self._origin_check = OriginCheck(options.origins, options.external_url, clock=clock, log=log)
         make_limits = partial(
             Limits,
@@ -114,11 +69,10 @@ class Site:
         )
         self._limits = make_limits()
         self._limits_of_cluster = make_limits()
-        """Requests that may wait seconds for a frozen peer have slots of their own, so that they delay no list."""
-        self._http = HttpMetrics(stopwatch_ns or (lambda: clock.monotonic_us() * 1000))
-        pause = clock.pause
-        self.metrics_page = MetricsPage([self, *parts], options.build, ports.reader.count, pause)
-        self._router = self._routes(ports)
+        labels = {route.path: route.label for route in api_routes}
+        self._http = HttpMetrics(stopwatch_ns or (lambda: clock.monotonic_us() * 1000), labels)
+        self._router = self._build_router()
+        self._probes = {self._prefix + route.path for route in self.routes if route.slots is Slots.PROBE}
         self._limited_router = self._limits.wrap(self._answer_routed)
 
     def handle(self, request: Request) -> Response | Awaitable[Response]:
@@ -135,23 +89,29 @@ class Site:
             return refuse
         raw_path = request.target.raw_path
         if raw_path.startswith(self._v2_path) and "//" not in raw_path and "/." not in raw_path:
-            label = self._http.path_label(request.path.removeprefix(self._prefix))
-            api_path = raw_path.removeprefix(self._prefix)
-            answer_v2 = self._v2.find(request, api_path)
-            if request.method == "GET" and is_endless(api_path):
-                return answer_v2
-            limited = answer_v2
-            if request.method == "GET":
-                counted = self._large_queries.wrap(answer_v2, filters_alerts=filters_alerts(api_path))
-                limits = self._limits_of_cluster if waits_for_peers(api_path) else self._limits
-                limited = limits.wrap(counted, is_shared=is_summary(api_path))
-            return self._http.wrap(limited, request.method, label, sized=False)
+            return self._find_in_api(request, raw_path.removeprefix(self._prefix))
         if raw_path == "*":
             return _answer_asterisk
-        if raw_path in [self._prefix + path for path in management.PROBES]:
-            # A probe takes no slot. If it waited behind slow GETs, a node that works would be restarted.
+        if raw_path in self._probes:
             return self._answer_routed
         return self._answer_elsewhere
+
+    def _find_in_api(self, request: Request, raw_path: str) -> Handler:
+        route, handler = self._v2.find(request, raw_path)
+        if route is not None and route.slots is Slots.STREAM:
+            return handler
+        if request.method == "GET":
+            handler = self._limited(handler, route)
+        label = self._http.path_label(request.path.removeprefix(self._prefix))
+        return self._http.wrap(handler, request.method, label, sized=False)
+
+    def _limited(self, handler: Handler, route: WebRoute | None) -> Handler:
+        """Wrap the handler of a GET in the limits of its route. Without a route, it is one that refuses."""
+        if route is None:
+            return self._limits.wrap(handler)
+        counted = self._large_queries.wrap(handler, filters_alerts=route.filters_alerts)
+        limits = self._limits_of_cluster if route.slots is Slots.CLUSTER else self._limits
+        return limits.wrap(counted, is_shared=route.slots is Slots.SHARED)
 
     def metrics(self) -> Iterator[Family]:
         yield from self._alerts.metrics()
@@ -181,43 +141,18 @@ class Site:
             return self._http.wrap(found.handler, request.method, found.label, sized=True)(request)
         return found
 
-    def _routes(self, ports: Ports) -> Router:
+    def _build_router(self) -> Router:
         router = Router(self._prefix)
         if self._prefix:
             router.add_root(self._to_prefix)
-        router.add("GET", "/", page.index)
-        router.add("GET", "/page/*path", page.file)
-        router.add("GET", "/ui/*path", self._to_page)
-        router.add("GET", "/favicon.ico", _not_found)
-        router.add("GET", "/assets/*path", _not_found)
-        router.add("GET", "/metrics", self.metrics_page.get)
-        router.add("POST", "/-/reload", partial(management.reload, ports.reload))
-        for path in management.PROBES:
-            router.add("GET HEAD", path, management.health)
-        router.add("GET POST", "/debug/*subpath", _not_found)
-        gone: Handler = partial(version_1_gone, log=self._log)
-        for methods, path in (
-            ("GET", "/status"),
-            ("GET", "/receivers"),
-            ("GET POST", "/alerts"),
-            ("GET POST", "/silences"),
-            ("GET DELETE", "/silence/:sid"),
-        ):
-            router.add(methods, "/api/v1" + path, gone, path)
+        for route in self.routes:
+            if not route.is_of_api:
+                router.add(route.method, route.path, route.handler, route.label)
         return router
-
-    def _to_page(self, request: Request) -> Response:
-        """Lead from Alertmanager's second page to ours. The link is relative, as a proxy may change the prefix."""
-        depth = request.target.raw_path.count("/") - self._prefix.count("/") - 1
-        return redirect(302, "../" * depth, request.method)
 
     def _to_prefix(self, request: Request) -> Response:
         return redirect(302, self._prefix, request.method)
 
 
 def _answer_asterisk(request: Request) -> Response:
-    return Response(200) if request.method == "OPTIONS" else text_error(404, "404 page not found")
-
-
-def _not_found(_request: Request) -> Response:
-    return text_error(404, "404 page not found")
+    return Response(200) if request.method == "OPTIONS" else not_found(request)

@@ -2,39 +2,21 @@
 
 from __future__ import annotations
 
-import posixpath
-from collections.abc import Awaitable, Callable, Mapping
-from functools import partial
-from typing import Final, TypeAlias
+from collections.abc import Awaitable, Iterable
+from typing import Final
 from urllib.parse import quote, unquote
 
 from amfast._ext.http.middleware import WithHeaders
-from amfast.web.api_alerts import AlertsApi
-from amfast.web.api_events import EventsApi
-from amfast.web.api_explain import ExplainApi
-from amfast.web.api_history import HistoryApi
-from amfast.web.api_silences import SilencesApi
-from amfast.web.api_status import StatusApi
 from amfast.web.compression import coding_for, compressing
 from amfast.web.errors import RequestRefused, method_unknown, path_unknown
 from amfast.web.etags import tagging
 from amfast.web.json_out import json_response
-from amfast.web.message import Headers, Request, Response
+from amfast.web.message import Handler, Headers, Request, Response
 from amfast.web.negotiation import check_media_types
-from amfast.web.openapi import get_document
 from amfast.web.origins import AllowedOrigins, is_preflight
 from amfast.web.params import dropped_name
+from amfast.web.route import Slots, WebRoute
 
-Operation: TypeAlias = Callable[[Request], Response | Awaitable[Response]]
-
-API_PATH: Final = "/api/v2/"
-EVENTS_PATH: Final = "/api/v2/events"
-_SUMMARY_PATH: Final = "/api/v2/alerts/groups/summary"
-_SILENCE_PATH: Final = "/api/v2/silence/"
-_AS_ALERTMANAGER: Final = frozenset(
-    API_PATH + path for path in ("alerts", "alerts/groups", "receivers", "silences", "status")
-)
-"""These paths ignore a parameter that cannot be read, as Alertmanager does."""
 _NO_STORE: Final = ("Cache-Control", "no-store")
 _PATH_SAFE: Final = "$&+,/:;=@!'()*~"
 
@@ -42,109 +24,59 @@ _PATH_SAFE: Final = "$&+,/:;=@!'()*~"
 class V2:
     """Answers every request below ``/api/v2/``; paths are without the route prefix."""
 
-    def __init__(
-        self,
-        alerts: AlertsApi,
-        silences: SilencesApi,
-        status: StatusApi,
-        events: EventsApi,
-        explain: ExplainApi,
-        history: HistoryApi,
-        more: Mapping[str, Mapping[str, Operation]],
-        origins: AllowedOrigins,
-    ) -> None:
+    def __init__(self, routes: Iterable[WebRoute], origins: AllowedOrigins) -> None:
         self._origins = origins
-        self._silences = silences
-        self._events = events
-        self._paths: Mapping[str, Mapping[str, Operation]] = {
-            "/api/v2/alerts": {"GET": alerts.get, "POST": alerts.post},
-            "/api/v2/alerts/groups": {"GET": alerts.get_groups},
-            _SUMMARY_PATH: {"GET": alerts.get_summary},
-            "/api/v2/alerts/labels": {"GET": alerts.get_labels},
-            "/api/v2/alerts/silenced": {"GET": alerts.get_silenced},
-            EVENTS_PATH: {"GET": self._events.get},
-            "/api/v2/explain": {"GET": explain.get},
-            "/api/v2/history": {"GET": history.get},
-            "/api/v2/history/counts": {"GET": history.get_counts},
-            "/api/v2/openapi.json": {"GET": get_document},
-            "/api/v2/receivers": {"GET": status.get_receivers},
-            "/api/v2/status/digests": {"GET": status.get_digests},
-            "/api/v2/routes": {"GET": status.get_routes},
-            "/api/v2/silences": {"GET": silences.get, "POST": silences.post},
-            "/api/v2/status": {"GET": status.get},
-            **more,
-        }
+        self._routes: dict[str, dict[str, WebRoute]] = {}
+        """The routes by path and method. A path with a parameter ends with the slash before that."""
+        for route in routes:
+            self._routes.setdefault(route.path.partition("{")[0], {})[route.method] = route
 
-    def find(self, request: Request, raw_path: str) -> Operation:
-        """Return the operation for all requests that have the same head and likewise have or lack a body.
+    def find(self, request: Request, raw_path: str) -> tuple[WebRoute | None, Handler]:
+        """Return the route and the handler for all requests that have the same head and likewise have or lack a body.
 
-        ``raw_path`` is the path as it was sent, without the prefix.
+        ``raw_path`` is the path as it was sent, without the prefix. It has no empty and no dot segments.
         """
         if is_preflight(request):
-            return self._origins.preflight
-        headers = (_NO_STORE, *self._origins.headers(request))
-        if request.method == "GET" and is_endless(raw_path):
-            return WithHeaders(self._events.get, headers, _response_to, _finish)
+            return None, self._origins.preflight
+        route = None
         try:
-            operation = self._find(request, raw_path)
-            check_media_types(request)
+            route = self._route_of(request.method, raw_path)
+            handler = route.handler if route.slots is Slots.STREAM else _negotiated(route, request)
         except RequestRefused as refused:
-            operation = _refusing(refused)
-        known = request.header(b"if-none-match")
-        if request.method == "GET" and (known is not None or is_summary(raw_path)):
-            operation = tagging(operation, known or "")
-        if request.method == "GET" and (
-            coding := coding_for(",".join(request.header_values(b"accept-encoding")))
-        ):
-            operation = compressing(operation, coding)
-        return WithHeaders(operation, headers, _response_to, _finish)
+            handler = _refusing(refused)
+        headers = (_NO_STORE, *self._origins.headers(request))
+        return route, WithHeaders(handler, headers, _response_to, _finish)
 
-    def _find(self, request: Request, raw_path: str) -> Operation:
-        path = raw_path if "/." not in raw_path else posixpath.normpath(raw_path)
-        path = path.rstrip("/")
-        operations = self._paths.get(path)
-        if operations is None and path.startswith(_SILENCE_PATH) and path.count("/") == 4:  # noqa: PLR2004
-            silence_id = unquote(path.removeprefix(_SILENCE_PATH))
-            operations = {
-                "GET": partial(self._silences.get_one, silence_id=silence_id),
-                "DELETE": partial(self._silences.delete, silence_id=silence_id),
-            }
-        if operations is None:
+    def _route_of(self, method: str, raw_path: str) -> WebRoute:
+        """Raises RequestRefused."""
+        path = raw_path.rstrip("/")
+        by_method = self._routes.get(path) or self._routes.get(path.rpartition("/")[0] + "/")
+        if by_method is None:
             raise path_unknown(_escaped(raw_path))
-        operation = operations.get(request.method)
-        if operation is None:
-            raise method_unknown(request.method, sorted(operations))
-        if path in self._paths and path not in _AS_ALERTMANAGER:
-            name = dropped_name(request.target.query)
-            if name is not None:  # Without the parameter, the answer would be one to another question.
-                text = (
-                    f"the parameter {name!r} has a semicolon or a broken escape: write ; as %3B and % as %25"
-                )
-                return lambda _request: json_response(400, text)
-        return operation
+        if method not in by_method:
+            raise method_unknown(method, sorted(by_method))
+        return by_method[method]
 
 
-def is_endless(raw_path: str) -> bool:
-    """Return whether a GET of this path streams until one side leaves, so that no limit may apply."""
-    return raw_path.rstrip("/") == EVENTS_PATH
+def _negotiated(route: WebRoute, request: Request) -> Handler:
+    """Return a route's handler with the tags and the compression that a request asks for. Raises RequestRefused."""
+    check_media_types(request)
+    if not route.is_lenient and (name := dropped_name(request.target.query)) is not None:
+        # Without the parameter, the answer would be one to another question.
+        text = f"the parameter {name!r} has a semicolon or a broken escape: write ; as %3B and % as %25"
+        return lambda _request: json_response(400, text)
+    handler = route.handler
+    if request.method != "GET":
+        return handler
+    known_tag = request.header(b"if-none-match")
+    if known_tag is not None or route.is_always_tagged:
+        handler = tagging(handler, known_tag or "")
+    if coding := coding_for(",".join(request.header_values(b"accept-encoding"))):
+        handler = compressing(handler, coding)
+    return handler
 
 
-def is_summary(raw_path: str) -> bool:
-    """Return whether concurrent requests for this path mostly share one response."""
-    return raw_path.rstrip("/") == _SUMMARY_PATH
-
-
-def waits_for_peers(raw_path: str) -> bool:
-    """Return whether the answer for this path may wait seconds for another member."""
-    return raw_path.startswith(("/api/v2/cluster", "/api/v2/explain", "/api/v2/history"))
-
-
-def filters_alerts(raw_path: str) -> bool:
-    """Return whether the matchers of a query for this path are tried on alerts."""
-    return raw_path.rstrip("/") not in ("/api/v2/silences", "/api/v2/routes")
-
-
-def _refusing(refused: RequestRefused) -> Operation:
+def _refusing(refused: RequestRefused) -> Handler:
     refused.__traceback__ = None  # The traceback would keep the request alive.
     return lambda _request: refused.response()
 

@@ -12,7 +12,7 @@ import pytest
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.web.api_events import ALIVE_LOOKS, LOOK_S
-from amfast.web.site import SiteOptions
+from amfast.web.site_options import SiteOptions
 from tests.support.alert_side import body_of
 from tests.support.alerts import alert
 from tests.support.waiting import PATIENCE_S

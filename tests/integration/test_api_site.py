@@ -20,7 +20,7 @@ from amfast.model.metric import Family
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time
 from amfast.web.message import Request, Response, Target
-from amfast.web.site import SiteOptions
+from amfast.web.site_options import SiteOptions
 from tests.support.waiting import wait_until
 from tests.support.web import (
     BUILD,

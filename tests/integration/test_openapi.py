@@ -125,14 +125,10 @@ def test_the_node_serves_a_valid_openapi_document(client: Client) -> None:
 def test_the_document_has_exactly_the_routes_of_the_node() -> None:
     with Nodes("route: {receiver: a}\nreceivers: [{name: a}]") as nodes:
         site = nodes.nodes[0].app._site
-    served = {(method, path) for path, methods in site._v2._paths.items() for method in methods}
-    served |= {(method, "/api/v2/silence/{silenceID}") for method in ("GET", "DELETE")}
-    served |= {
-        (route.method, route.pattern)
-        for route in site._router._routes
-        if route.pattern != "/" and not route.pattern.startswith(NOT_API)
-    }
-    assert served == OPERATIONS
+    served = [route for route in site.routes if route.path != "/" and not route.path.startswith(NOT_API)]
+    assert sorted((route.method, route.path) for route in served) == sorted(OPERATIONS)
+    writes = {route.permission for route in served if route.method not in ("GET", "HEAD")}
+    assert writes == {"send", "silence", "reload"}, "no change falls under a permission to look"
 
 
 def test_answers_about_alerts_in_every_state_fit_the_document(client: Client) -> None:

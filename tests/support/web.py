@@ -23,7 +23,8 @@ from amfast.web.message import Handler
 from amfast.web.ports import BuildInfo, ClusterStatus, IntegrationStatus, Ports
 from amfast.web.server import Server
 from amfast.web.settings import Settings
-from amfast.web.site import Site, SiteOptions
+from amfast.web.site import Site
+from amfast.web.site_options import SiteOptions
 from tests.support.waiting import PATIENCE_S
 
 LOG = logging.getLogger("test.web")

@@ -12,7 +12,7 @@ from urllib.parse import quote
 import pytest
 
 from amfast.web.params import Params, params_of
-from amfast.web.v2 import API_PATH, EVENTS_PATH
+from amfast.web.route import API_PATH, Slots
 from tests.support.api_calls import call
 from tests.support.nodes import Nodes
 
@@ -119,9 +119,12 @@ def parameters(nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple[
     for method in ("many", "last"):
         read = getattr(Params, method)
         monkeypatch.setattr(Params, method, lambda self, name, read=read: names.add(name) or read(self, name))
-    for path, operations in nodes.nodes[0].app._site._v2._paths.items():
-        if "GET" in operations and path != EVENTS_PATH:
-            route = path.removeprefix(API_PATH)
+    for declared in nodes.nodes[0].app._site.routes:
+        is_query = (
+            declared.method == "GET" and declared.slots is not Slots.STREAM and "{" not in declared.path
+        )
+        if declared.is_of_api and is_query:
+            route = declared.path.removeprefix(API_PATH)
             names.clear()
             params_of.cache_clear()
             ask(nodes, f"{route}?{NEEDED.get(route, '')}x=y")

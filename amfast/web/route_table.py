@@ -1,0 +1,143 @@
+"""The table of all routes of the web server. No other module knows all handlers.
+
+A new route is a handler, one row here, and its entry in ``openapi.yml``, which a test holds against this table.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import partial
+from typing import Final
+
+from amfast.model.permission import Permission
+from amfast.runtime.clock import Clock
+from amfast.web import management, page
+from amfast.web.api_alerts import AlertsApi
+from amfast.web.api_cluster import ClusterApi
+from amfast.web.api_events import EventsApi
+from amfast.web.api_explain import ExplainApi
+from amfast.web.api_history import HistoryApi
+from amfast.web.api_on_call import OnCallApi
+from amfast.web.api_series import SeriesApi
+from amfast.web.api_silences import SilencesApi
+from amfast.web.api_status import StatusApi, retest_receiver, version_1_gone
+from amfast.web.large_queries import LargeQueries
+from amfast.web.metrics import MetricsPage
+from amfast.web.openapi import get_document
+from amfast.web.ports import Ports
+from amfast.web.route import Slots, WebRoute
+from amfast.web.router import not_found
+from amfast.web.site_options import SiteOptions
+
+READ: Final = Permission.READ
+SEND: Final = Permission.SEND
+SILENCE: Final = Permission.SILENCE
+
+
+@dataclass(frozen=True, slots=True)
+class RouteTable:
+    """Makes the routes of one node from its parts."""
+
+    ports: Ports
+    options: SiteOptions
+    alerts: AlertsApi
+    metrics_page: MetricsPage
+    large_queries: LargeQueries
+    clock: Clock
+    log: logging.Logger
+
+    def routes(self) -> Iterator[WebRoute]:
+        yield from self._of_alerts()
+        yield from self._of_silences()
+        yield from self._of_status()
+        yield from self._of_cluster()
+        yield from self._outside_the_api()
+        yield from self._of_version_1()
+
+    def _of_alerts(self) -> Iterator[WebRoute]:
+        alerts = self.alerts
+        yield WebRoute("POST", "/api/v2/alerts", alerts.post, SEND, is_lenient=True)
+        yield WebRoute("GET", "/api/v2/alerts", alerts.get, READ, is_lenient=True)
+        yield WebRoute("GET", "/api/v2/alerts/groups", alerts.get_groups, READ, is_lenient=True)
+        yield WebRoute(
+            "GET",
+            "/api/v2/alerts/groups/summary",
+            alerts.get_summary,
+            READ,
+            slots=Slots.SHARED,
+            is_always_tagged=True,
+        )
+        yield WebRoute("GET", "/api/v2/alerts/labels", alerts.get_labels, READ)
+        yield WebRoute("GET", "/api/v2/alerts/silenced", alerts.get_silenced, READ)
+
+    def _of_silences(self) -> Iterator[WebRoute]:
+        store, decisions = self.ports.silences, self.ports.decisions
+        silences = SilencesApi(store, self.clock, self.options.mode, decisions)
+        yield WebRoute("GET", "/api/v2/silences", silences.get, READ, is_lenient=True, filters_alerts=False)
+        yield WebRoute("POST", "/api/v2/silences", silences.post, SILENCE, is_lenient=True)
+        yield WebRoute("GET", "/api/v2/silence/{silenceID}", silences.get_one, READ, is_lenient=True)
+        yield WebRoute("DELETE", "/api/v2/silence/{silenceID}", silences.delete, SILENCE, is_lenient=True)
+        if decisions is None:
+            return
+        on_call = OnCallApi(decisions, store, self.alerts.read_filter, self.large_queries)
+        yield WebRoute("POST", "/api/v2/acknowledgements", on_call.post, SILENCE)
+        yield WebRoute("DELETE", "/api/v2/acknowledgements", on_call.delete, SILENCE)
+        series = SeriesApi(decisions, store, self.large_queries, self.clock)
+        yield WebRoute("GET", "/api/v2/series", series.get_series, READ)
+        yield WebRoute("POST", "/api/v2/series/finish", series.finish, SILENCE)
+        yield WebRoute("POST", "/api/v2/series/skip", series.skip, SILENCE)
+
+    def _of_status(self) -> Iterator[WebRoute]:
+        ports, options = self.ports, self.options
+        status = StatusApi(ports.status, options.build, options.mode, self.large_queries, ports.members)
+        events = EventsApi(ports.reader, ports.silences, ports.status, self.clock)
+        yield WebRoute("GET", "/api/v2/status", status.get, READ, is_lenient=True)
+        yield WebRoute("GET", "/api/v2/status/digests", status.get_digests, READ)
+        yield WebRoute("GET", "/api/v2/routes", status.get_routes, READ, filters_alerts=False)
+        yield WebRoute("GET", "/api/v2/receivers", status.get_receivers, READ, is_lenient=True)
+        yield WebRoute("GET", "/api/v2/events", events.get, READ, slots=Slots.STREAM)
+        yield WebRoute("GET", "/api/v2/openapi.json", get_document, READ)
+        if ports.retest is not None:
+            # A retest pages people, as a posted alert can.
+            retest = partial(retest_receiver, ports.status, ports.retest)
+            yield WebRoute("POST", "/api/v2/receivers/retest", retest, SEND)
+
+    def _of_cluster(self) -> Iterator[WebRoute]:
+        ports, options = self.ports, self.options
+        cluster = ClusterApi(ports.health, options.page_title, self.clock)
+        explain = ExplainApi(ports.explain, ports.members, self.clock, options.mode)
+        history = HistoryApi(ports.history, self.clock, options.mode)
+        yield WebRoute("GET", "/api/v2/cluster", cluster.get, READ, slots=Slots.CLUSTER)
+        yield WebRoute("GET", "/api/v2/explain", explain.get, READ, slots=Slots.CLUSTER)
+        yield WebRoute("GET", "/api/v2/history", history.get, READ, slots=Slots.CLUSTER)
+        yield WebRoute("GET", "/api/v2/history/counts", history.get_counts, READ, slots=Slots.CLUSTER)
+
+    def _outside_the_api(self) -> Iterator[WebRoute]:
+        yield WebRoute("GET", "/", page.index, READ)
+        yield WebRoute("GET", "/page/*path", page.file, READ)
+        yield WebRoute("GET", "/ui/*path", partial(page.lead_to_index, self.options.prefix), READ)
+        yield WebRoute("GET", "/favicon.ico", not_found, READ)
+        yield WebRoute("GET", "/assets/*path", not_found, READ)
+        yield WebRoute("GET", "/metrics", self.metrics_page.get, Permission.METRICS)
+        yield WebRoute("POST", "/-/reload", partial(management.reload, self.ports.reload), Permission.RELOAD)
+        for method in ("GET", "HEAD"):
+            yield WebRoute(method, "/-/healthy", management.health, Permission.HEALTH, slots=Slots.PROBE)
+            yield WebRoute(method, "/-/ready", management.health, Permission.HEALTH, slots=Slots.PROBE)
+        yield WebRoute("GET", "/debug/*subpath", not_found, READ)
+        yield WebRoute("POST", "/debug/*subpath", not_found, READ)
+
+    def _of_version_1(self) -> Iterator[WebRoute]:
+        gone = partial(version_1_gone, log=self.log)
+        for method, path, permission in (
+            ("GET", "/status", READ),
+            ("GET", "/receivers", READ),
+            ("GET", "/alerts", READ),
+            ("POST", "/alerts", SEND),
+            ("GET", "/silences", READ),
+            ("POST", "/silences", SILENCE),
+            ("GET", "/silence/:sid", READ),
+            ("DELETE", "/silence/:sid", SILENCE),
+        ):
+            yield WebRoute(method, "/api/v1" + path, gone, permission, counted_as=path)

@@ -1,0 +1,31 @@
+"""What the flags say about the site."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from amfast.matching.matcher import MatcherMode
+from amfast.web.origins import AllowedOrigins
+from amfast.web.ports import BuildInfo
+
+
+@dataclass(frozen=True, slots=True)
+class SiteOptions:
+    """The options of the site. ``route_prefix`` begins with a slash, and ends without one unless it is ``/``.
+
+    Without ``timeout_ns``, requests have no time limit.
+    """
+
+    build: BuildInfo
+    route_prefix: str = "/"
+    gets_max: int = 8
+    timeout_ns: int = 0
+    mode: MatcherMode = MatcherMode.FALLBACK
+    origins: AllowedOrigins = field(default_factory=AllowedOrigins)
+    external_url: str = ""
+    page_title: str = ""
+
+    @property
+    def prefix(self) -> str:
+        """What stands before the path of each route; empty without a route prefix."""
+        return self.route_prefix.rstrip("/")
