@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from amfast.client.errors import HttpError
+from amfast.config.files import shown_name
 from amfast.config.kinds import Secret
 from amfast.config.tls import TlsConfig
 from amfast.runtime import tls
@@ -96,4 +97,6 @@ def _pem(text: str | Secret | None, file: str) -> bytes | None:
     try:
         return Path(file).read_bytes()
     except OSError as error:
-        raise HttpError(f"tls_config: cannot read {file}: {error.strerror or type(error).__name__}") from None
+        raise HttpError(
+            f"tls_config: cannot read {shown_name(file)}: {error.strerror or type(error).__name__}"
+        ) from None

@@ -6,7 +6,8 @@ nodes. So the full size and depth of the tree are counted, and limited, before a
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Any, Final
 
 import yaml
@@ -54,7 +55,7 @@ def compose(data: bytes, *, alone: bool = False) -> Node | None:
         if not parser.check_event(yaml.DocumentStartEvent):
             return None
         parser.get_event()
-        node = _Composer().document(parser)
+        node = _Composer(data).document(parser)
         if alone and parser.get_event() and not parser.check_event(yaml.StreamEndEvent):
             raise YamlError("more follows after the document")
     except yaml.MarkedYAMLError as error:
@@ -87,6 +88,7 @@ class _Open:
     size: int = 1
     depth: int = 1
     """The depth of the deepest item. A scalar has 0."""
+    has_braces: bool = False
 
     def add(self, node: Node, size: int) -> None:
         self.size += size
@@ -102,7 +104,8 @@ class _Open:
 
 
 class _Composer:
-    def __init__(self) -> None:
+    def __init__(self, data: bytes) -> None:
+        self._data = data
         self._open: list[_Open] = []
         self._anchors: dict[str, tuple[Node, int, int]] = {}
 
@@ -111,7 +114,7 @@ class _Composer:
         opened, next_event = self._open, parser.get_event
         while True:
             event: Any = next_event()
-            mark = event.start_mark
+            mark, end = event.start_mark, event.end_mark
             if type(event) is not yaml.ScalarEvent:
                 done = self._other(event, mark.line + 1, mark.column + 1)
                 if done is not None and not opened:
@@ -122,7 +125,9 @@ class _Composer:
                 _check_tag(tag, mark.line + 1, mark.column + 1)
                 _check_tagged(tag, event.value, mark.line + 1, mark.column + 1)
             plain = event.implicit[0] or tag not in (None, "!", f"{_PREFIX}str")
-            node = Scalar(event.value, plain, mark.line + 1, mark.column + 1)
+            # An alias can bring a secret to any key, and a text of several lines may have swallowed the next key.
+            may_be_secret = event.anchor is not None or (":" in event.value and end.line > mark.line)
+            node = Scalar(event.value, plain, mark.line + 1, mark.column + 1, may_be_secret)
             if event.anchor is not None:
                 self._anchors[event.anchor] = node, 1, 1
             if not opened:
@@ -145,11 +150,12 @@ class _Composer:
         if kind is yaml.AliasEvent:
             name = str(event.anchor)
             if name not in self._anchors:
-                text = f"alias *{name} refers to an anchor that is not complete before it"
-                raise YamlError(text, line, column)
+                raise YamlError(syntax_errors.ALIAS, line, column)
             return self._add(*self._anchors[name])
         if kind is yaml.SequenceEndEvent or kind is yaml.MappingEndEvent:
             last = self._open.pop()
+            if last.has_braces:
+                self._mark_keys_without_colons(last.entries)
             if last.anchor is not None:
                 self._anchors[last.anchor] = last.node, last.size, last.depth + 1
             return self._add(last.node, last.size, last.depth + 1)
@@ -160,9 +166,23 @@ class _Composer:
             self._open.append(_Open(items, event.anchor, items.items, []))
         else:
             entries = Mapping([], line, column)
-            self._open.append(_Open(entries, event.anchor, None, entries.entries))
+            self._open.append(
+                _Open(entries, event.anchor, None, entries.entries, has_braces=event.flow_style)
+            )
         _check_depth(len(self._open), self._open[-1].node)
         return None
+
+    def _mark_keys_without_colons(self, entries: list[tuple[Node, Node]]) -> None:
+        """In ``{password: ab,cd}`` and ``{password:abcd}``, YAML takes a part of the secret for such a key."""
+        for index, (name, value) in enumerate(entries):
+            if type(value) is Scalar and not value.text and value.plain and type(name) is Scalar:
+                line = self._lines[name.line]
+                if not line.startswith(f"{name.text}:", name.column - 1):
+                    entries[index] = replace(name, may_be_secret=True), replace(value, may_be_secret=True)
+
+    @cached_property
+    def _lines(self) -> list[str]:
+        return syntax_errors.numbered_lines(self._data)
 
     def _add(self, node: Node, size: int, depth: int) -> Node:
         """Add a finished node to the collection around it.
@@ -184,7 +204,7 @@ def _check_depth(depth: int, node: Node) -> None:
 
 def _check_tag(tag: str | None, line: int, column: int) -> None:
     if tag not in (None, "!") and tag not in _TAGS:
-        raise YamlError(f"the tag {tag} is not supported", line, column)
+        raise YamlError(syntax_errors.TAG, line, column)
 
 
 def _check_tagged(tag: str, text: str, line: int, column: int) -> None:

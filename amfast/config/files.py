@@ -12,6 +12,14 @@ from amfast.model.errors import ConfigError
 
 BYTES_MAX: Final = 64 << 20
 _SECRET_BYTES_MAX: Final = 64 << 10
+_SIGNS_OF_CONTENT: Final = ("\n", "-----BEGIN", "LS0tLS1CRUdJT")
+"""The last is the beginning of PEM in base64, as a Secret of Kubernetes has it."""
+
+
+def shown_name(path: str | Path) -> str:
+    """The name of a PEM file for an error, unless somebody has written the key itself in its place."""
+    is_content = any(sign in str(path) for sign in _SIGNS_OF_CONTENT)
+    return "a file whose name looks like its content" if is_content else str(path)
 
 
 def read_bytes(path: str | Path, what: str) -> bytes:

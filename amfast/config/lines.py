@@ -9,11 +9,14 @@ from amfast.config.compose import YamlError, compose
 from amfast.config.nodes import Mapping, Node, Scalar
 from amfast.config.places import is_null, is_template
 from amfast.model.errors import ConfigError
+from amfast.model.goquote import quote
 
 _PROBLEMS_MAX: Final = 50
 """The most errors that are listed. A file with more has one cause for all of them."""
 _LINE_MAX: Final = 500
 """The most characters of one line, because errors quote the file."""
+_QUOTED_CHARS: Final = 40
+"""Errors that cut a value quote so much of it."""
 
 
 def document(data: bytes, name: str) -> Node:
@@ -37,6 +40,15 @@ def lines_of(name: str, found: list[tuple[Node, str]]) -> list[str]:
     return ["".join(char if char.isprintable() else " " for char in line[:_LINE_MAX]) for line in lines]
 
 
+def _without_secret(node: Node, text: str) -> str:
+    """An error without the quotations of its value, if that may be secret."""
+    if isinstance(node, Scalar) and node.may_be_secret and node.text:
+        for quotation in (repr(node.text), repr(node.text[:_QUOTED_CHARS]), quote(node.text)):
+            text = text.replace(quotation, "…")
+        return text.replace(f"write [{node.text}]", "write […]")
+    return text
+
+
 def _placed(node: Node, text: str) -> str:
     """Line, column and text of an error.
 
@@ -44,6 +56,6 @@ def _placed(node: Node, text: str) -> str:
     """
     slip = syntax_errors.stray(node.text) if isinstance(node, Scalar) else None
     if slip is None:
-        return f"{node.line}:{node.column}: {text}"
+        return f"{node.line}:{node.column}: {_without_secret(node, text)}"
     at, message = slip
     return f"{node.line}:{node.column + at}: {message}"

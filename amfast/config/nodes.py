@@ -13,6 +13,8 @@ class Scalar:
     plain: bool
     line: int
     column: int
+    may_be_secret: bool = False
+    """Whether a secret may have slipped into this place, whatever belongs here. Errors do not quote the text."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -13,6 +13,8 @@ from amfast.config.scalars import NULLS
 from amfast.matching.matcher import MatcherMode
 
 MERGE: Final = "<<"
+UNNAMED: Final = "?"
+"""This stands in a path for a key that is no text, or that may be a secret."""
 
 TemplateProblem = Callable[[str], str | None]
 Advice = dict[tuple[str | None, str], str]
@@ -83,6 +85,9 @@ class Place:
         """The path, such as ``route.routes[0]``. It is only made for an error."""
         if self.parent is None:
             return self.key
+        node = self.node
+        if self.key and isinstance(node, Scalar) and node.may_be_secret and node.text in ("", self.key):
+            return join_path(self.parent.path, UNNAMED)
         return join_path(self.parent.path, self.key) if self.key else f"{self.parent.path}[{self.index}]"
 
     def refuse(self, text: str, key: str | None = None) -> None:
@@ -157,7 +162,7 @@ def _pairs(
 ) -> Iterator[tuple[Scalar, Node]]:
     for name, node in mapping.entries:
         if not isinstance(name, Scalar):
-            place.at_key("?", name).refuse(f"expected a key, found {describe(name)}")
+            place.at_key(UNNAMED, name).refuse(f"expected a key, found {describe(name)}")
         elif name.plain and name.text == MERGE:
             for merged in _merged(place, node):
                 inner = seen if once_with_merges else set()

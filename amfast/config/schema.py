@@ -262,8 +262,7 @@ def _nodes_by_key(place: Place, rows: Rows) -> dict[str, Node]:
         if row is not None and row.built:
             nodes[name.text] = node
         elif row is None:
-            hint = unknown_keys.meant(place, name.text, by_name)
-            place.at_key(name.text, name).refuse(f"unknown key{hint}")
+            unknown_keys.refuse(place, name, by_name)
         elif not (is_null(node) or (isinstance(node, Sequence) and not node.items)):
             path = join_path(place.path, row.name)
             place.walk.problems.append((name, f"{path} is not supported by this version of amfast"))

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from amfast.config.containers import TEXTS_OR_UNSET, ListOf
+from amfast.config.files import shown_name
 from amfast.config.kinds import BOOL, TEXT, Secret
 from amfast.config.schema import Block, Kind, Place, key
 from amfast.model.errors import ConfigError
@@ -44,7 +45,9 @@ class Pem:
             with self.path.open("rb") as file:
                 data = file.read(PEM_BYTES_MAX + 1)
         except OSError as error:
-            raise ConfigError(f"{self.where}: cannot read {self.path}: {error.strerror or error}") from None
+            raise ConfigError(
+                f"{self.where}: cannot read {shown_name(self.path)}: {error.strerror or error}"
+            ) from None
         if len(data) > PEM_BYTES_MAX:
             raise ConfigError(f"{self.where}: {self.path} is larger than {PEM_BYTES_MAX >> 20} MiB")
         return data

@@ -16,6 +16,12 @@ _LIST_THEN_TEXT = re.compile(r"[ -]*(?:[a-z_]+: +)?(\[).*\]\Z")
 _QUOTED: Final = "needs quotes around it"
 _VARIABLE: Final = "variables are not replaced: write the value itself, or in a secret ${NAME} in quotes"
 BRACES: Final = f"a text that begins with {{{{ {_QUOTED}"
+TAG: Final = f"this tag is not supported; a text that begins with ! {_QUOTED}"
+ALIAS: Final = (
+    f"this alias refers to no anchor that is complete before it; a text that begins with * {_QUOTED}"
+)
+"""These two do not name the tag or the alias, which may be a password without its quotes."""
+NO_VALUE: Final = f"without a value; a colon needs a space after it, and a text with a comma {_QUOTED}"
 _MISSED: Final = ("expected key", "expected '-' indicator")
 """libyaml's errors for a line whose indentation fits no line above it."""
 UNFINISHED: Final = ("while scanning a simple key", "while scanning a quoted scalar")
@@ -44,9 +50,14 @@ def unreadable(data: bytes, reason: str, character: int, position: int) -> Locat
     return message, len(lines), len(lines[-1])
 
 
+def numbered_lines(data: bytes) -> list[str]:
+    """The lines of a file by their numbers, with an empty one before the first and after the last."""
+    return ["", *data.decode(_codec(data), "replace").removeprefix("\ufeff").splitlines(), ""]
+
+
 def unparsable(data: bytes, reason: str, line: int, column: int) -> Located:
     """Explain a place at which the parser stopped. The cause may be in the line before."""
-    lines = ["", *data.decode(_codec(data), "replace").removeprefix("\ufeff").splitlines(), ""]
+    lines = numbered_lines(data)
     here = lines[min(line, len(lines) - 1)]
     above = next((number for number in range(line - 1, 0, -1) if lines[number].strip(" ")), 0)
     for number, text in ((line, here), (above, lines[above])):

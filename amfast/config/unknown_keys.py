@@ -6,11 +6,14 @@ one would guess.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable
 from difflib import get_close_matches
 from typing import Final
 
-from amfast.config.places import Place
+from amfast.config.nodes import Scalar
+from amfast.config.places import UNNAMED, Place
+from amfast.config.syntax_errors import NO_VALUE
 
 _NAME_MAX: Final = 64
 """The most characters of an unknown name that are compared with known ones."""
@@ -69,6 +72,13 @@ _INSTEAD: Final[dict[str, dict[str, str]]] = {
 """For each section, unknown keys with the key that is meant, or with advice."""
 
 _IN_HTTP_CONFIG: Final = ("authorization", "basic_auth", "bearer_token", "oauth2", "proxy_url", "tls_config")
+
+
+def refuse(place: Place, name: Scalar, known: Collection[str]) -> None:
+    """Report an unknown key. One that does not look like a key is not quoted, as it may have its value in it."""
+    hint = f" {NO_VALUE}" if name.may_be_secret else meant(place, name.text, known)
+    shown = name.text if re.fullmatch(r"[\w.-]*", name.text) else UNNAMED
+    place.at_key(shown, name).refuse(f"unknown key{hint}")
 
 
 def meant(place: Place, name: str, known: Collection[str]) -> str:

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
+from amfast.config.files import shown_name
 from amfast.config.kinds import Secret
 from amfast.config.observability import Tracing
 from amfast.config.tls import TlsConfig
@@ -100,7 +101,7 @@ def _pem(text: str | Secret | None, file: str) -> bytes | None:
         given = Path(file).read_bytes() if file else text.reveal() if isinstance(text, Secret) else text
     except OSError as error:
         why = error.strerror or type(error).__name__
-        raise AmfastError(f"tracing.tls_config: cannot read {file}: {why}") from None
+        raise AmfastError(f"tracing.tls_config: cannot read {shown_name(file)}: {why}") from None
     return given.encode() if isinstance(given, str) and given else given or None
 
 

@@ -330,9 +330,9 @@ inhibit_rules:
         ("a: 1\nb\n\nc: 1", "am.yml:2:1: not valid YAML: a key without a colon after it"),
         ("a: 1\nb: 'c\n\n", "am.yml:2:4: not valid YAML: a text that begins with ' and does not end"),
         ("a: b: c", "am.yml:1:5: not valid YAML: a text with a colon and a space in it needs quotes"),
-        ("a: *b", "am.yml:1:4: alias *b refers to an anchor that is not complete before it"),
-        ("a: &b [*b]", "am.yml:1:8: alias *b refers to an anchor that is not complete before it"),
-        ("a: !!binary aGk=", "am.yml:1:4: the tag tag:yaml.org,2002:binary is not supported"),
+        ("a: *b", "am.yml:1:4: this alias refers to no anchor that is complete before it"),
+        ("a: &b [*b]", "am.yml:1:8: this alias refers to no anchor that is complete before it"),
+        ("a: !!binary aGk=", "am.yml:1:4: this tag is not supported"),
         ("a: \x01", "am.yml:1:4: not valid YAML: U+0001 is a control character, remove it"),
         (
             f"route: {{receiver: r}}\n{RECEIVER}- {{}}",
