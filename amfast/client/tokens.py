@@ -10,7 +10,7 @@ import json
 import random
 import uuid
 import weakref
-from collections.abc import Container, Mapping
+from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final, Protocol
 from urllib.parse import parse_qsl, quote_plus, urlencode
@@ -155,7 +155,13 @@ class Tokens:
             answer = await self._post(config.token_url, headers, body, http)
         except HttpError as error:
             raise HttpError(f"no token: {error}", retry=error.retry) from None
-        return token_of(answer, (*secrets, *answer.secrets))
+        return token_of(answer, (*secrets, *_secret_parameters(config), *answer.secrets))
+
+
+def _secret_parameters(config: OAuth2) -> Iterator[str]:
+    for _, value in config.endpoint_params:
+        if isinstance(value, Secret):
+            yield from (value.reveal(), quote_plus(value.reveal()), *value.parts)
 
 
 def _secret(config: OAuth2) -> str:
@@ -167,7 +173,9 @@ def _secret(config: OAuth2) -> str:
 def _form(config: OAuth2, own: dict[str, str]) -> dict[str, str]:
     if config.scopes:
         own["scope"] = " ".join(config.scopes)
-    given = dict(config.endpoint_params)
+    given = {
+        name: value.reveal() if isinstance(value, Secret) else value for name, value in config.endpoint_params
+    }
     taken = sorted((own.keys() & given.keys()) - {"grant_type"})
     if taken:
         raise HttpError(f"endpoint_params of oauth2 must not set {taken[0]}", retry=False)

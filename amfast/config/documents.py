@@ -80,6 +80,28 @@ mails fail. Before an Alertmanager reads the file, also as one member of a clust
   values. A process keeps its environment, so a new value needs a restart, not a reload.
 - `check-config`, `config routes` and `receivers test` of `amfast-tool` take the flag too, and use their own
   environment. [`test`](testing.md) and [`replay`](replay.md#secrets) need neither the flag nor the variables.
+
+## Secret parameters of OAuth 2
+
+A value in `endpoint_params` is a secret in two cases. Other parameters, such as `grant_type`, are printed.
+
+- Its name contains `token`, `secret`, `pass`, `pwd`, `assertion`, `key`, `code`, `credential`, `jwt` or `ticket`, as
+  `refresh_token` does, and does not end with `_type`, `_use`, `_format` or `_method`.
+- It has `${NAME}` in it. This hides a parameter of any name.
+
+## Secrets in errors
+
+An error gives the line and column of a mistyped secret, and does not quote it. That also holds for `amfast.yml` and the
+files of `--web.config.file` and `--cluster.tls-config`. Put secrets in single quotes to avoid these mistakes:
+
+| written | YAML reads | the error |
+|---|---|---|
+| `password: !abc`, `password: *abc` | a tag, an alias | does not name it |
+| `{password: ab,cd}`, `{password:abcd}` | a key without a value | has `?` for the key |
+| `password: &abc`, `password: #abc` | an anchor, a comment | there is none, and the password is empty |
+
+A value that has an anchor, or that may have swallowed the next key, is shown as `…`. Errors do quote the names of keys,
+files, variables and template functions, a single wrong character, and the values of keys that are not secret.
 """
 
 

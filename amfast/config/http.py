@@ -7,11 +7,12 @@ from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from amfast.config.addresses import PROXY_URL
-from amfast.config.containers import FREE_MAP, TEXT_MAP, TEXTS, BlockOf, ListOf, MapOf, Pairs, ValueBlockOf
+from amfast.config.containers import FREE_MAP, TEXTS, BlockOf, ListOf, MapOf, ValueBlockOf
 from amfast.config.headers import HEADERS, Headers
 from amfast.config.kinds import BOOL, FILE, PATH, SECRET, TEXT, Secret
 from amfast.config.schema import Block, Place, key, rows_of
 from amfast.config.tls import TlsConfig
+from amfast.config.token_parameters import TOKEN_PARAMETERS, TokenParameters
 from amfast.config.url import Url
 
 JWT_GRANT: Final = "urn:ietf:params:oauth:grant-type:jwt-bearer"
@@ -72,7 +73,11 @@ class OAuth2(Block):
     claims: Mapping[str, Any] | None = key(FREE_MAP, None, "More claims of the JWT.")
     scopes: tuple[str, ...] = key(TEXTS, (), "What the token shall allow.")
     token_url: str = key(TEXT, "", "Where the token is fetched.", required=True)
-    endpoint_params: Pairs = key(TEXT_MAP, (), "More parameters of the request for the token.")
+    endpoint_params: TokenParameters = key(
+        TOKEN_PARAMETERS,
+        (),
+        "More parameters of the request for the token. [Some are secret](#secret-parameters-of-oauth-2).",
+    )
     tls_config: TlsConfig = key(ValueBlockOf(lambda: TlsConfig), TlsConfig(), "TLS towards the token server.")
     proxy_url: Url | None = key(PROXY_URL, None, "Proxy on the way to the token server.")
     no_proxy: str = key(TEXT, "", "Comma-separated hosts that are reached without the proxy.")

@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
+from amfast.config.kinds import SECRET_TEXT, Secret
 from amfast.config.secret_digests import VARIABLES_OF, digest, secrets_by_file, variables_digest
 from amfast.config.types import Config
 from amfast.replay.compare import Difference
@@ -167,6 +168,15 @@ def _doubts(old: Config, new: Config, past: Past, *, is_alike: bool) -> Iterator
         yield "whether the reload would succeed, as amfast refuses this file"
 
 
+def _printed_alike(before: Mapping[str, Secret], after: Mapping[str, Secret]) -> list[str]:
+    """The unchanged secrets that a node of an earlier version prints, and so does not have in its digest."""
+    return [
+        path
+        for path, secret in before.items()
+        if ".endpoint_params." in path and secret.reveal() != SECRET_TEXT and secret == after.get(path)
+    ]
+
+
 def _secrets(
     old: Config,
     new: Config,
@@ -181,6 +191,8 @@ def _secrets(
     before, after = secrets_by_file(old), secrets_by_file(new)
     changes_secret = False
     for file in files & digests.keys():
+        for path in _printed_alike(before[file], after[file]):
+            del before[file][path], after[file][path]
         if digest(after[file], digests["salt"]) == digests[file]:
             files.remove(file)
         elif before[file].keys() == after[file].keys():

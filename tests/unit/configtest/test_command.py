@@ -465,6 +465,10 @@ def receiver_with(keys: str, route: str = "group_by: [alertname], group_wait: 1s
     return f"route: {{receiver: team, {route}}}\nreceivers: [{{name: team, {keys}}}]"
 
 
+WITH_REFRESH_TOKEN = (
+    "webhook_configs: [{url: 'http://h', http_config: "
+    "{oauth2: {client_id: c, token_url: 'http://t', endpoint_params: {refresh_token: '%s'}}}}]"
+)
 SLACK = "slack_configs: [{api_url: 'http://slack.invalid/'}]"
 TEAMS = "msteamsv2_configs: [{webhook_url_file: gone}]"
 PASSED = 0, "t.yml: 1 passed, 0 failed\n"
@@ -490,6 +494,7 @@ PASSED = 0, "t.yml: 1 passed, 0 failed\n"
             "webhook_configs: [{url_file: gone, http_config: {oauth2: {client_id: a, token_url: host/token}}}]",
             "token_url is malformed",
         ),
+        (WITH_REFRESH_TOKEN % "<secret>", "is what a node prints in place of a secret"),
         ("pagerduty_configs: [{routing_key: <secret>}]", "is what a node prints in place of a secret"),
         ('opsgenie_configs: [{api_key: "hunter2\\nhunter3"}]', "line break"),
         (
@@ -644,6 +649,7 @@ def test_an_expectation_that_no_alert_can_meet_is_an_error(
         "webhook_configs: [{url: 'https://user:${TOKEN}@${HOOK}:${PORT}/'}]",
         "slack_configs: [{api_url: '${HOOK}', update_message: true}]",
         "pagerduty_configs: [{routing_key: '${HOOK}'}]",
+        WITH_REFRESH_TOKEN % "${HOOK}",
         "webhook_configs: [{url_file: gone, http_config: {http_headers: {X-Key: {secrets: ['${HOOK}']}}}}]",
     ],
 )

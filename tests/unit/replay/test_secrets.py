@@ -238,3 +238,28 @@ def test_a_failing_integration_whose_url_may_change_is_named() -> None:
 def test_file_names_are_compared_as_they_are_written(before: str, after: str, is_same: bool) -> None:
     new = loads(FIRST.replace(before, after), "", extra=EXTRA)
     assert (file_names_digest(new) == at_node()[1][FILE_NAMES]) == is_same
+
+
+WITH_TOKEN = FIRST.replace(
+    "      tls_config:",
+    "      oauth2: {client_id: c, token_url: 'http://t', endpoint_params: {refresh_token: 'hunter6'}}\n"
+    "      tls_config:",
+)
+
+
+@pytest.mark.parametrize(
+    ("token", "outcome"),
+    [("hunter6", Outcome.UNCHANGED), ("hunter7", Outcome.CHANGES), ("${TOKEN}", Outcome.UNKNOWN)],
+)
+@pytest.mark.parametrize("is_node_older", [False, True])
+def test_a_refresh_token_is_compared_and_not_shown(token: str, outcome: Outcome, is_node_older: bool) -> None:
+    printed, answer = at_node(WITH_TOKEN)
+    if is_node_older:  # It prints the token, and leaves it out of its digest.
+        printed = loads(
+            printed.original.replace("refresh_token: <secret>", "refresh_token: hunter6"), "", extra=EXTRA
+        )
+        answer = at_node()[1]
+    new = loads(WITH_TOKEN.replace("hunter6", token), "", extra=EXTRA, keeps_variables=True)
+    verdict = judge(printed, new, NO_PAST, (), is_chosen=lambda _: True, digests=lambda: answer)
+    assert verdict.outcome is outcome
+    assert "hunter" not in in_words(verdict)

@@ -1,0 +1,56 @@
+"""The ``endpoint_params`` of OAuth 2, of which some are secrets and the others are printed as by Alertmanager."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from amfast.config.containers import MapOf
+from amfast.config.emit import Tree
+from amfast.config.kinds import SECRET, SECRET_TEXT, TEXT, Secret
+from amfast.config.schema import JsonSchema, Kind, Place
+from amfast.config.variables import is_variable, names_in, unreplaced
+
+TokenParameters = tuple[tuple[str, "str | Secret"], ...]
+
+_SECRET_WORDS: Final = (
+    "token",
+    "secret",
+    "pass",
+    "pwd",
+    "assertion",
+    "key",
+    "code",
+    "credential",
+    "jwt",
+    "ticket",
+)
+_ABOUT_A_SECRET: Final = re.compile(r"_(type|use|format|method)\Z")
+"""A parameter such as ``subject_token_type`` only describes a secret."""
+
+
+def _is_secret(name: str, text: str) -> bool:
+    """This depends on no flag, so that a node and the tool agree, also about what the node has printed."""
+    is_named_so = any(word in name.lower() for word in _SECRET_WORDS) and not _ABOUT_A_SECRET.search(name)
+    return is_named_so or text == SECRET_TEXT or bool(names_in(text))
+
+
+class _Parameter(Kind["str | Secret"]):
+    title = "text"
+
+    def read(self, place: Place) -> str | Secret:
+        text = TEXT.read(place)
+        if not text or not _is_secret(place.key, text):
+            return text
+        if is_variable(text) and (place.walk.environment is None or "${" not in text):
+            place.warn(unreplaced(place.walk, place.key, ()))
+        return SECRET.read(place) or ""
+
+    def show(self, value: str | Secret) -> Tree:
+        return SECRET_TEXT if isinstance(value, Secret) else value
+
+    def json_schema(self) -> JsonSchema:
+        return TEXT.json_schema()
+
+
+TOKEN_PARAMETERS: Final = MapOf(_Parameter(""))
