@@ -24,6 +24,7 @@ from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route, build_routes
 from amfast.events import NodeChanged
+from amfast.history.reload_errors import IS_SAFE
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
@@ -269,15 +270,18 @@ class Coordinator:
                 raise
             except Exception as error:
                 text = f"{type(error).__name__}: {error}"
-                self._log_failure(f"unexpectedly, {text}")
+                # Nobody knows what such a text quotes, and many may read the history.
+                self._log_failure(
+                    f"unexpectedly, {text}", f"unexpectedly, {type(error).__name__}; see the log"
+                )
                 raise AmfastError(text) from error
             finally:
                 self._succeeded = succeeded
 
-    def _log_failure(self, why: str) -> None:
+    def _log_failure(self, why: str, for_history: str = "") -> None:
         attrs = {"err": why.partition("\n")[0]}
         self._parts.log.error("Reloading failed, the configuration stays as it was", extra={"attrs": attrs})
-        self._keep_reload({"changed": False, "error": attrs["err"]})
+        self._keep_reload({"changed": False, "error": for_history or attrs["err"], IS_SAFE: True})
 
     def _keep_reload(self, members: Mapping[str, object]) -> None:
         if (keep := self._parts.context.recording.keep) is not None:

@@ -17,6 +17,7 @@ from amfast.history.descriptions import Describe
 from amfast.history.extent import Extent, coverage_of, extent_in
 from amfast.history.own_views import Trace, own_views
 from amfast.history.query import CLUSTER_ID_MIN, IDS_A_TIME, HistoryQuery, Position
+from amfast.history.reload_errors import IS_SAFE
 from amfast.history.selection import WEIGHT_MAX, Selected
 from amfast.history.sent_annotations import SENT, as_sent
 from amfast.history.sightings import Sightings, Wanted, is_seen_by_many, reach_ns, wanted_for
@@ -258,6 +259,7 @@ class _Page:
             members["by"] = members["by"] | {"labels": self._labels.get(members["by"]["fingerprint"], {})}
         if "fromLog" in members:
             members["annotationsOf"] = "start"
+        members.pop(IS_SAFE, None)
         sent = members.pop(SENT, None)
         listed = [
             _alert(entry, as_sent(details, alert, sent) if sent else details, state)

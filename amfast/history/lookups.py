@@ -19,6 +19,7 @@ from amfast.history.extent_table import read_extent
 from amfast.history.own_views import Change, Courses, Trace, courses_of, trace
 from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
 from amfast.history.reading import Reader
+from amfast.history.reload_errors import without_unsafe_error
 from amfast.history.rows import members_of
 from amfast.history.selection import Selected, Selection, position_of
 from amfast.history.sent_annotations import SENT
@@ -158,8 +159,9 @@ def selection_in(reply: bytes) -> tuple[list[Selected], bool]:
     found = []
     for (at_ns, tie), number, kind, members, alerts, states, weight in listed:
         position = Position(min(max(int(at_ns), 0), LAST_NS), int(tie))
+        safe_members = without_unsafe_error(kind, dict(members))
         one = Selected(
-            position, int(number), str(kind), dict(members), _numbers(alerts), _numbers(states), int(weight)
+            position, int(number), str(kind), safe_members, _numbers(alerts), _numbers(states), int(weight)
         )
         if len(one.alerts) != len(one.states):
             raise ValueError("each alert has one state")

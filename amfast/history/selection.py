@@ -13,6 +13,7 @@ from zlib import crc32
 from amfast.history.chosen_alerts import ChosenAlerts
 from amfast.history.query import LAST_NS, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
+from amfast.history.reload_errors import without_unsafe_error
 from amfast.history.rows import Entry, members_of
 from amfast.history.sent_annotations import SENT, only_of
 from amfast.model.entry_kinds import (
@@ -107,7 +108,7 @@ class Selection:
         self._chosen.read(len(entries))
         for entry in entries:
             if self._is_asked(entry):
-                members = members_of(entry)
+                members = without_unsafe_error(entry.kind, members_of(entry))
                 position = position_of(entry, members, self._node)
                 if position < self._before and (one := self._with_alerts(entry, members, position)):
                     yield one
