@@ -141,7 +141,9 @@ class Health:
             ),
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._in_force.holes),
-            warnings=_shortened([*self._dropping(), *self._untried(), *self._in_force.warnings]),
+            warnings=_shortened(
+                [*self._dropping(), *self._open_gossip(), *self._untried(), *self._in_force.warnings]
+            ),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),
@@ -158,6 +160,13 @@ class Health:
     def _dropping(self) -> Iterator[str]:
         if self._clock.now_ns() - self._limited_ns() < _REPEATED_NS:
             yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
+
+    def _open_gossip(self) -> Iterator[str]:
+        if self._in_force.config.extra.access and self._peer is not None and not self._peer.is_protected:
+            yield (
+                "whoever reaches the gossip port gets around the access rules; set --cluster.tls-config with "
+                "client_auth_type: RequireAndVerifyClientCert and client_ca_file"
+            )
 
     def _untried(self) -> Iterator[str]:
         in_force, failing = self._in_force, self._in_force.failing()

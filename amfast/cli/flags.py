@@ -405,7 +405,8 @@ class Options:
         "auto",
         "Share the alerts that this node receives with the amfast members of the cluster. By default it shares with "
         "those that have the same configuration, unless the web server asks for passwords or certificates and gossip "
-        "has no TLS. Nodes that all have this flag share in any case. Alertmanager does not have this flag.",
+        "has no TLS that verifies clients. Nodes that all have this flag share in any case. "
+        "Alertmanager does not have this flag.",
     )
     enable_feature: str = flag(
         "enable-feature",

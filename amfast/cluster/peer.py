@@ -224,9 +224,9 @@ class Peer:
         return "ready" if self.is_settled else "settling"
 
     @property
-    def is_encrypted(self) -> bool:
-        """Return whether gossip and requests go over TLS."""
-        return self._options.tls is not None
+    def is_protected(self) -> bool:
+        """Return whether gossip and requests go over TLS that verifies its clients."""
+        return self._options.tls is not None and self._options.tls.server.keeps_strangers_out
 
     def members(self) -> list[tuple[str, str]]:
         """Return name and ``ip:port`` of every member, including this node, sorted by name."""

@@ -26,7 +26,7 @@ Answered = TypeVar("Answered")
 
 OTHER_PROGRAM: Final = "it is Alertmanager or an older amfast"
 _PRIVATE: Final = (
-    "its web server asks for passwords or certificates, and gossip has no TLS, "
+    "its web server asks for passwords or certificates, and gossip has no TLS that verifies clients, "
     "so it reports only with --cluster.tls-config"
 )
 _UNREADABLE: Final = (*NONSENSE, struct.error)

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from amfast.config import unknown_keys
+from amfast.config.access import Access
 from amfast.config.containers import (
     MATCHERS,
     TEXT_MAP,
@@ -265,3 +266,14 @@ class Extra(Block):
         (),
         "What is added to receivers, by the names that they have in the configuration file.",
     )
+    access: Access | None = key(
+        BlockOf(lambda: Access),
+        None,
+        "[Who may do what](access.md).",
+        lost="whoever passes --web.config.file may do everything, and tokens are not known",
+    )
+
+    def checked(self, place: Place) -> Extra:
+        if self.access is None and "access" in place.values:
+            place.refuse("needs rules; leave the key out to allow everything", "access")
+        return self

@@ -192,6 +192,11 @@ class ServerTls(Block):
         return self.client_ca_file or self.client_ca
 
     @property
+    def keeps_strangers_out(self) -> bool:
+        """Whether clients need a certificate that not everybody can get, as one of a public authority."""
+        return self.client_auth == REQUIRED and bool(self.authorities or self.client_allowed_sans)
+
+    @property
     def only_tls13_suites(self) -> bool:
         """Whether suites were chosen, but none for TLS 1.2 or older."""
         return bool(self.cipher_suites) and not any(self.cipher_suites)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from amfast import __version__
 from amfast._ext.codec.pb import EntryFields
@@ -21,7 +21,6 @@ from amfast.notify.nflog import NotificationLog
 from amfast.notify.writer import Writer, writer_of
 from amfast.runtime.clock import Clock
 from amfast.web.ports import Explain, StatusReader
-from amfast.web.settings import Settings
 
 
 class Answers:
@@ -33,7 +32,7 @@ class Answers:
         history: History | None,
         nflog: NotificationLog,
         recording: Recording,
-        settings: Settings | None,
+        asks_credentials: Callable[[], bool],
         clock: Clock,
     ) -> None:
         self._history = history
@@ -42,9 +41,7 @@ class Answers:
         self._clock = clock
         self.members = None
         if peer is not None:
-            peer.questions.must_withhold = lambda: (
-                not peer.is_encrypted and settings is not None and settings.asks_credentials
-            )
+            peer.questions.must_withhold = lambda: not peer.is_protected and asks_credentials()
             self.members = ClusterMembers(peer, clock, recording)
             self.members.serve(
                 private(KIND, BYTES, BYTES), _switched_off if history is None else history.serve

@@ -15,6 +15,7 @@ import socket
 import sys
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -45,6 +46,7 @@ from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
 from amfast.daemon.retest import Retests
 from amfast.daemon.shared_alerts import SharedAlerts
+from amfast.daemon.web_access import WebAccess
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
 from amfast.matching.matcher import Matcher
@@ -52,6 +54,7 @@ from amfast.matching.search_thread import SearchThread
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Measured, single
+from amfast.model.permission import Permission
 from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time
@@ -82,7 +85,6 @@ from amfast.storage.alerts import Restored
 from amfast.tracing.manager import TracingManager
 from amfast.web.message import Request, Response
 from amfast.web.metrics import MetricsPage
-from amfast.web.origins import AllowedOrigins
 from amfast.web.ports import BuildInfo, Ports
 from amfast.web.site import Site
 from amfast.web.site_options import SiteOptions
@@ -141,16 +143,18 @@ class App:
         """What inhibition and silences have muted, as far as the history knows."""
         self._mutes_in_force = MutesInForce()
         self._explain_thread = SearchThread(clock)
-        self._origins = AllowedOrigins(options.web_cors_origin)
-        self._web_settings = parts.web_settings(options)
+        self._tasks = Tasks(clock)
+        self._web = WebAccess(options, clock, environment.run, self._tasks)
         self._answers = Answers(
-            self._peer, self._history, self._nflog, self._recording, self._web_settings, clock
+            self._peer, self._history, self._nflog, self._recording, self._web.asks_credentials, clock
         )
-        self._server = parts.web_server(self._web_settings, self._answer, clock, rng)
+        self._server = self._web.server(self._answer, self._permission_of, rng)
         self._shared = (
             None
             if self._peer is None or options.cluster_share_alerts is False
-            else SharedAlerts(options, self._store, self._peer, self._web_settings, clock, rng, environment)
+            else SharedAlerts(
+                options, self._store, self._peer, self._web.asks_credentials, clock, rng, environment
+            )
         )
         self._missed = MissedNews(self._nflog)
         saved = parts.saved_alerts(self._store, self._nflog, self.timers, self.sharing, self._missed, clock)
@@ -164,7 +168,6 @@ class App:
         self.health: Health
         """This exists once the node has started."""
         self._is_up = False
-        self._tasks = Tasks(clock)
         self._upkeep = Maintenance(clock, self._store, self._queries.mutes, self._config_file)
         self.on_call = OnCall(self._queries, self._store.incidents, self._peer, self._extra, clock)
         self._set_callbacks()
@@ -199,6 +202,7 @@ class App:
         if self._peer is not None:
             await self._peer.start()
         config = self._config_file.load()
+        self._web.prepare(config)()  # What the node offers its peers depends on the rules.
         if self._recorder is not None:
             await self._recorder.start(config.event_recorder)
             self._record(Started(API_VERSION, f"({_build_info().runtime})"))
@@ -219,7 +223,9 @@ class App:
         )
         self._upkeep.trust_clock()  # the times of restored alerts and groups are judged by it
         restored = await self._restore_alerts(config)
-        self._coordinator = Coordinator(self._coordinator_parts(url, restored))
+        self._coordinator = Coordinator(
+            replace(self._coordinator_parts(url, restored), prepare_access=self._web.prepare)
+        )
         self.health = self._build_health(self._coordinator)
         self._site = self._build_site(self._coordinator, url)
         await self._coordinator.apply(config, restored.timers)
@@ -233,7 +239,7 @@ class App:
         await self.on_call.begin(self._tasks, self._settled)
         await self._serve()
         self._is_up = True
-        self._upkeep.begin(self._tasks, options, self._coordinator, self._web_settings)
+        self._upkeep.begin(self._tasks, options, self._coordinator, self._web.settings)
         watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
         await watchers.begin(self._tasks, lambda: self._settled() is None)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
@@ -515,7 +521,7 @@ class App:
             else max(os.cpu_count() or 1, GETS_MIN),
             timeout_ns=int(self._options.web_timeout_s * 1e9),
             mode=matcher_mode(self._options),
-            origins=self._origins,
+            origins=self._web.origins,
             external_url=url,
             page_title=self._options.web_page_title,
         )
@@ -562,6 +568,7 @@ class App:
             log=parts.logger("api"),
             parts=measured,
             stopwatch_ns=time.perf_counter_ns,
+            access=self._web.control,
             tracing=self._tracing,
         )
 
@@ -570,6 +577,9 @@ class App:
         if self._site is None:
             return Response(503)
         return self._site.handle(request)
+
+    def _permission_of(self, request: Request) -> Permission:
+        return Permission.READ if self._site is None else self._site.permission_of(request)
 
     def metrics(self) -> Iterator[Family]:
         enabled = float(self._peer is not None)

@@ -99,6 +99,8 @@ class Parts:
     """Runs in a thread what takes long for a large configuration: reading it and indexing its matchers."""
     stand_ins: Callable[[Receiver], Sequence[Target]] | None = None
     """A replay builds the integrations with this."""
+    prepare_access: Callable[[Config], Callable[[], None]] = lambda _config: lambda: None
+    """See :meth:`amfast.daemon.web_access.WebAccess.prepare`."""
     on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None
     """See :attr:`amfast.dispatch.group.GroupContext.on_flushed`."""
 
@@ -316,6 +318,7 @@ class Coordinator:
         old, began_ns = self._in_force, self._parts.clock.now_ns()
         new = self._prepare(config, *await self._parts.run(partial(self._file_matchers, config)))
         findings = await self._parts.run(partial(examine, config, new.root))
+        enforce_access = self._parts.prepare_access(config)
         await self._parts.trace(config.tracing)
         try:
             await self._put_in_force(new, timers)
@@ -324,6 +327,7 @@ class Coordinator:
                 await self._parts.trace(old.config.tracing)
                 await self._put_in_force(old)
             raise
+        enforce_access()
         if old is not None and old.config.hash_of_both != config.hash_of_both:
             await self.follow_moves(began_ns)
         self._warn(new, findings)

@@ -19,6 +19,7 @@ from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, label_key
 from amfast.model.own_alerts import HEARTBEAT_MISSING
+from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.model.silence import SilenceRefused
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import (
@@ -107,8 +108,10 @@ class OnCall:
         *,
         also: Collection[str] = (),
         is_confirmed: bool = False,
+        grants: Grants = ALL_GRANTS,
     ) -> Sequence[Made]:
         alerts, left_out = await self._seen_by_people(wanted, also)
+        alerts = _within_scope(alerts, grants)
         if not alerts and any(left_out.values()):
             counts = ", ".join(f"{count} {state}" for state, count in left_out.items() if count)
             raise OnlyMuted(f"no such alert is active ({counts}), so there is nothing to acknowledge")
@@ -126,17 +129,19 @@ class OnCall:
         silences = self._queries.mutes.silences
         return silence_id in silences.kinds.acknowledgements and silences.get(silence_id) is not None
 
-    async def end_acknowledgement(self, silence_id: str, user: str = "") -> None:
-        await self._acknowledgements.end(silence_id, self._labels_of, user)
+    async def end_acknowledgement(self, silence_id: str, user: str = "", grants: Grants = ALL_GRANTS) -> None:
+        await self._acknowledgements.end(silence_id, self._labels_of, user, grants)
 
     def _labels_of(self, fingerprint: int) -> Labels | None:
         """The labels of an acknowledged alert, which the table may have removed in a gap of its incident."""
         alert = self._incidents.alert(fingerprint)
         return self._incident_ends.labels.get(fingerprint) if alert is None else alert.labels
 
-    async def unacknowledge(self, wanted: AlertFilter, user: str = "") -> Sequence[TakenBack]:
+    async def unacknowledge(
+        self, wanted: AlertFilter, user: str = "", grants: Grants = ALL_GRANTS
+    ) -> Sequence[TakenBack]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
-        return await self._acknowledgements.take_back(alerts, user)
+        return await self._acknowledgements.take_back(_within_scope(alerts, grants), user)
 
     async def _in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
         """The wanted alerts that are acknowledged and do not fire at the moment. No list has them."""
@@ -290,3 +295,12 @@ class OnCall:
                 f"{format_duration(at_most_ns)} (silences.max_duration in amfast.yml)"
             )
         return min(at_most_ns, longest_ns)
+
+
+def _within_scope(alerts: Sequence[Labels], grants: Grants) -> Sequence[Labels]:
+    """Raises OutOfScopeError if all of some alerts are other people's."""
+    if not (alerts and grants.is_scoped):
+        return alerts
+    if own := list(filter(grants.covers_alert, alerts)):
+        return own
+    raise grants.refusal()

@@ -47,9 +47,6 @@ from amfast.storage.alerts import AlertsFile, Contents
 from amfast.storage.disk import Machine
 from amfast.storage.folder import DataFolder
 from amfast.storage.snapshot import SnapshotFile
-from amfast.web.guard import Guard
-from amfast.web.message import Handler
-from amfast.web.server import Server
 from amfast.web.settings import Settings
 from amfast.web.uri import is_request_uri
 
@@ -287,13 +284,3 @@ def web_settings(options: Options) -> Settings | None:
         what = "The configuration of the web server is not in force"
         log_lines(logger("api"), what, error, file=options.web_config_file)
         raise
-
-
-def web_server(settings: Settings | None, answer: Handler, clock: Clock, rng: random.Random) -> Server:
-    """The web server. ``answer`` gets the requests that the settings allow."""
-    log = logger("api")
-    if settings is None:
-        return Server(answer, clock=clock, log=log)
-
-    guard = Guard(settings, answer, clock=clock, secret=rng.randbytes(32))
-    return Server(guard.handle, clock=clock, log=log, settings=settings)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
@@ -22,7 +23,6 @@ from amfast.sharing.sharing import Sharing
 from amfast.storage.disk import MACHINE
 from amfast.storage.folder import DataFolder
 from amfast.storage.lines_file import LinesFile
-from amfast.web.settings import Settings
 
 FILE: Final = "configurations"
 """This file has the hashes of the configurations under which the node has lately shared alerts."""
@@ -38,14 +38,14 @@ class SharedAlerts:
         options: Options,
         store: AlertStore,
         peer: Peer,
-        web_settings: Settings | None,
+        asks_credentials: Callable[[], bool],
         clock: Clock,
         rng: random.Random,
         environment: Environment,
     ) -> None:
         self._options = options
         self._peer = peer
-        self._web_settings = web_settings
+        self._asks_credentials = asks_credentials
         self._clock = clock
         self._log = logger("sharing")
         self._policy = Policy(is_forced=bool(options.cluster_share_alerts))
@@ -97,14 +97,13 @@ class SharedAlerts:
         if is_exposing and not self._is_exposing:
             self._log.warning(
                 "Alerts are not shared, because the web server asks for passwords or certificates and gossip has no "
-                "TLS; to share them, set --cluster.tls-config or --cluster.share-alerts"
+                "TLS that verifies clients; to share them, set --cluster.tls-config or --cluster.share-alerts"
             )
         self._is_exposing = is_exposing
         self.sharing.offer(is_on=not is_exposing)
 
     def _would_expose(self) -> bool:
         """Return whether the port of the gossip would be a way around the web server's authentication."""
-        settings = self._web_settings
-        if settings is None or self._peer.is_encrypted or self._options.cluster_share_alerts:
+        if self._peer.is_protected or self._options.cluster_share_alerts:
             return False
-        return settings.asks_credentials
+        return self._asks_credentials()

@@ -1,8 +1,17 @@
-"""The kinds of things that a client of the web server can do."""
+"""The kinds of things that a client of the web server can do, and those that it may."""
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from enum import StrEnum
+from typing import Final
+
+from amfast.model.labels import Labels, format_labels
+from amfast.model.silence import Silence
+
+_EQUAL: Final = 0
+"""The type of a matcher with ``=``."""
+_ANONYMOUS: Final = "anonymous"
 
 
 class Permission(StrEnum):
@@ -16,3 +25,53 @@ class Permission(StrEnum):
     SILENCE = "silence"
     """This covers acknowledgements and series too, which are silences."""
     RELOAD = "reload"
+    NAME_AUTHOR = "name_author"
+    """No route needs this. It lets a program such as karma make silences in the names of people."""
+
+
+class OutOfScopeError(Exception):
+    """A client would change what mutes alerts that are not its own."""
+
+
+@dataclass(frozen=True, slots=True)
+class Grants:
+    """What the rules allow the client of one request."""
+
+    user: str | None
+    permissions: frozenset[Permission]
+    scopes: tuple[Labels, ...]
+    """The client may silence the alerts that have all labels of one of these. An empty one stands for all alerts."""
+
+    @property
+    def is_scoped(self) -> bool:
+        return all(self.scopes)
+
+    def author(self, named: str) -> str:
+        """The author of a change for which the client has named somebody, or nobody."""
+        return named if Permission.NAME_AUTHOR in self.permissions else self.user or _ANONYMOUS
+
+    def covers_alert(self, labels: Labels) -> bool:
+        return any(scope.items() <= labels.items() for scope in self.scopes)
+
+    def covers(self, silence: Silence) -> bool:
+        """Whether each set of matchers asks for the labels of a scope by equality. Further matchers only narrow it."""
+        return all(
+            self.covers_alert({spec.name: spec.pattern for spec in specs if spec.type == _EQUAL})
+            for specs in silence.matcher_sets
+        )
+
+    def check(self, silence: Silence) -> None:
+        """Raise OutOfScopeError unless the client may make, change or end a silence."""
+        if not self.covers(silence):
+            raise self.refusal()
+
+    def refusal(self) -> OutOfScopeError:
+        scopes = " or ".join(map(format_labels, self.scopes))
+        return OutOfScopeError(
+            f"{self.user or _ANONYMOUS} may silence only {scopes}: a silence needs exactly these matchers among its "
+            "own, before and after a change"
+        )
+
+
+ALL_GRANTS: Final = Grants(None, frozenset(Permission), ({},))
+"""Every client has these at a node without rules."""

@@ -16,6 +16,7 @@ from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.matching.matcher import Matcher
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key
+from amfast.model.permission import Grants
 from amfast.model.silence import ACKNOWLEDGED, UNDO_NS, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.mute.large_silences import compile_sets
@@ -118,13 +119,19 @@ class Acknowledgements:
             restores = await self._end(earlier, user)
         return [TakenBack(silence, restores) for silence, _ in earlier]
 
-    async def end(self, silence_id: str, labels_of: Callable[[int], Labels | None], user: str = "") -> None:
+    async def end(
+        self, silence_id: str, labels_of: Callable[[int], Labels | None], user: str, grants: Grants
+    ) -> None:
         """End an acknowledgement with all that is left of it. ``labels_of`` finds an alert by its fingerprint."""
         async with self._changing:
             parts = filter(None, (*self._rests_of(silence_id), self._silences.get(silence_id)))
-            await self._end(
-                [(part, list(filter(None, map(labels_of, part.named_alerts or ())))) for part in parts], user
-            )
+            ending = [(part, list(filter(None, map(labels_of, part.named_alerts or ())))) for part in parts]
+            for part, alerts in ending if grants.is_scoped else ():
+                # Somebody in two teams acknowledges with an expression, but the silence names only their alerts.
+                are_all_known = bool(alerts) and len(alerts) == len(part.named_alerts or ())
+                if not (are_all_known and all(map(grants.covers_alert, alerts))):
+                    grants.check(part)
+            await self._end(ending, user)
 
     async def _end(self, ending: Sequence[tuple[Silence, list[Labels]]], user: str) -> list[str]:
         """End acknowledgements, of which some alerts are taken back. Returns whose acknowledgements hold again.

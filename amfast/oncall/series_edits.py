@@ -14,6 +14,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 from amfast.model.labels import Labels, make_labels
+from amfast.model.permission import Grants
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import (
     DAY,
@@ -91,6 +92,29 @@ class SeriesEdits:
                         return series.id
                     yield
         return None
+
+    def check_scope(self, series_id: str, grants: Grants) -> None:
+        """Raise OutOfScopeError unless a client may change a series. Raises SilenceNotFound."""
+        if grants.is_scoped:
+            self._check_windows(self._advanced(series_id), grants)
+
+    def check_reach(self, posted: Silence, grants: Grants) -> None:
+        """Raise OutOfScopeError unless a client may change every series that a posted silence could join or edit."""
+        if REPEAT not in posted.annotations and posted.id not in self._silences.kinds.windows:
+            return
+        old = self._silences.find(posted.id) or posted
+        named_ids = {posted.id, posted.origin, old.origin, posted.annotations.get(SERIES, "")} - {""}
+        for series in completed(self._series.stored()):
+            is_named = any(_has_id(series, named_id) for named_id in named_ids)
+            if is_named or any(mute_alike(window, posted) for window in self._unexpired(series)):
+                self._check_windows(series, grants)
+
+    def _check_windows(self, series: StoredSeries, grants: Grants) -> None:
+        for window in self._unexpired(series) or series.windows():
+            grants.check(window)
+
+    def _unexpired(self, series: StoredSeries) -> list[Silence]:
+        return [window for window in series.windows() if window.state(self._clock.now_ns()) != "expired"]
 
     def end(self, series_id: str, user: str = "") -> None:
         """Expire the running and the pending windows of a series. Raises SilenceNotFound."""

@@ -20,6 +20,7 @@ from amfast.config.types import Config, Receiver
 from amfast.config.variables import names_in
 from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
+from amfast.model.permission import Permission
 from amfast.oncall.acknowledgements import AT_MOST_NS
 from amfast.replay.node import named
 from amfast.replay.routing import routes_by_receiver
@@ -168,6 +169,14 @@ def _general(config: Config) -> _Keys:
     # A short limit ends acknowledgements sooner. A longer one only refuses requests, and people see that.
     if 0 < (max_duration_ns := config.extra.silences.max_duration) < AT_MOST_NS:
         keys["silences.max_duration"] = _Value(format_duration(max_duration_ns))
+    if (access := config.extra.access) is not None:
+        # Alerts of a sender who has lost the permission never arrive.
+        senders = [rule for rule in access.rules if Permission.SEND in rule.may]
+        names = {
+            name for rule in senders for name in (*rule.users, *rule.groups, *rule.networks) or ("anybody",)
+        }
+        keys["access.rules for send"] = _Value(", ".join(sorted(names)))
+        keys["access.tokens of senders"] = _Value(", ".join(sorted(names & dict(access.tokens).keys())))
     for heartbeat in config.extra.expect:
         keys[f"expect.{heartbeat.name}"] = _Value(BlockOf(lambda: Expectation).show(heartbeat))
     return keys

@@ -68,7 +68,7 @@ _SECTIONS: Final = (
     ("Shared alerts", ("amfast_shared_alerts",)),
     ("Gossip over TLS", ("alertmanager_tls",)),
     ("The history", ("amfast_history",)),
-    ("The HTTP server", ("alertmanager_http", "promhttp")),
+    ("The HTTP server", ("alertmanager_http", "amfast_http", "promhttp")),
     ("Recorded events", ("alertmanager_event",)),
     ("The configuration", ("alertmanager_", "amfast_config")),
     ("The process", ("process_",)),

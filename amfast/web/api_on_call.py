@@ -56,12 +56,13 @@ class OnCallApi:
     def _post(self, request: Request) -> Answer:
         user = request.user or ""
         wish, params = _read_wish(short_body(request), user), params_of(request.target.query)
+        wish = wish._replace(author=request.grants.author(wish.author))
         also = [state for state in _MUTES if params.last(state) and params.flag(state)]
         is_confirmed = bool(params.last("confirm")) and params.flag("confirm")
 
         async def acknowledge(wanted: AlertFilter) -> Response:
             made = await self._decisions.acknowledge(
-                wanted, *wish, user, also=also, is_confirmed=is_confirmed
+                wanted, *wish, user, also=also, is_confirmed=is_confirmed, grants=request.grants
             )
             if not made:
                 where = "" if wanted.takes_receivers is None else " in a route to that receiver"
@@ -73,7 +74,7 @@ class OnCallApi:
     def _delete(self, request: Request) -> Answer:
         async def unacknowledge(wanted: AlertFilter) -> Response:
             by = request.user or params_of(request.target.query).last("by")[:_NAME_MAX]
-            ended = await self._decisions.unacknowledge(wanted, by)
+            ended = await self._decisions.unacknowledge(wanted, request.grants.author(by), request.grants)
             if not ended:
                 return json_response(404, "no such alert fires and is acknowledged")
             return json_response(200, [brief(one.silence) | {"restores": one.restores} for one in ended])

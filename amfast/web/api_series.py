@@ -57,16 +57,19 @@ class SeriesApi:
 
     def finish(self, request: Request) -> Awaitable[Response]:
         """End the running window of a series. Raises RequestRefused."""
-        return self._change(self._decisions.series_edits.finish, _id_in(request), request.user or "")
+        return self._change(self._decisions.series_edits.finish, _id_in(request), request)
 
     def skip(self, request: Request) -> Awaitable[Response]:
         """Leave out the next window of a series. Raises RequestRefused."""
-        return self._change(self._decisions.series_edits.skip, _id_in(request), request.user or "")
+        return self._change(self._decisions.series_edits.skip, _id_in(request), request)
 
-    async def _change(self, act: Callable[[str, str], WindowChange], any_id: str, user: str) -> Response:
+    async def _change(
+        self, act: Callable[[str, str], WindowChange], any_id: str, request: Request
+    ) -> Response:
         series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
         try:
-            change = act(series_id or any_id, user)
+            self._decisions.series_edits.check_scope(series_id or any_id, request.grants)
+            change = act(series_id or any_id, request.user or "")
         except SilenceNotFound:
             return json_response(404, "no series has this ID")
         except SilenceRefused as error:

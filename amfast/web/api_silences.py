@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from heapq import merge
 from itertools import islice
@@ -17,6 +18,7 @@ from amfast._ext.messages.message import json_labels, json_text
 from amfast.matching.matcher import MatcherMode, valid_label_name
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.matching.search_thread import SearchThread
+from amfast.model.permission import Grants
 from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.clock import Clock
@@ -95,10 +97,10 @@ class SilencesApi:
         """Create or update a silence. Raises RequestRefused."""
         body, user = bytes(request.body), request.user or ""
         if len(body) > LARGE_BYTES or may_be_large(body.decode("latin-1")):
-            return self._post_large(body, user)
-        return self._set(partial(self._read, body, user), user)
+            return self._post_large(body, user, request.grants)
+        return self._set(partial(self._read, body, user), user, request.grants)
 
-    async def _post_large(self, body: bytes, user: str) -> Response:
+    async def _post_large(self, body: bytes, user: str, grants: Grants) -> Response:
         def read() -> tuple[Sequence[Pattern], Silence]:
             return patterns_in(body), self._read(body, user)
 
@@ -106,21 +108,37 @@ class SilencesApi:
             kept, silence = await self._thread.run(read)  # Patterns that are kept are not compiled again.
         except SilenceRefused as error:
             return json_response(400, str(error))
-        answer = self._set(lambda: silence, user)
+        answer = self._set(lambda: silence, user, grants)
         del kept
         return answer if isinstance(answer, Response) else await answer
 
     def _read(self, body: bytes, user: str) -> Silence:
         return parse_silence(body, self._clock.now_ns(), self._is_name, user)
 
-    def _set(self, read: Callable[[], Silence], user: str) -> Response | Awaitable[Response]:
+    def _set(self, read: Callable[[], Silence], user: str, grants: Grants) -> Response | Awaitable[Response]:
         try:
-            silence_id = (self._series or self._store).set(read(), user)
+            silence = read()
+            if (author := grants.author(silence.created_by)) != silence.created_by:
+                silence = replace(silence, created_by=author)
+            if grants.is_scoped:
+                self._check_scope(silence, grants)
+            silence_id = (self._series or self._store).set(silence, user)
             return self._once_kept(Response(200, b'{"silenceID":%b}\n' % json_text(silence_id), JSON_HEADERS))
         except SilenceRefused as error:
             return json_response(400, str(error))
         except SilenceNotFound:
             return json_response(404, "silence not found")
+
+    def _check_scope(self, posted: Silence, grants: Grants) -> None:
+        """Check a silence and all that it could change. Raises OutOfScopeError and SilenceNotFound."""
+        grants.check(posted)
+        if posted.id:
+            # An import may otherwise bring its own id, which could be that of another team's next window.
+            if (old := self._store.get(posted.id)) is None:
+                raise SilenceNotFound(posted.id)
+            grants.check(old)
+        if self._series is not None:
+            self._series.check_reach(posted, grants)
 
     def get_one(self, request: Request) -> Response:
         """Show one silence. Raises RequestRefused."""
@@ -136,24 +154,29 @@ class SilencesApi:
         """End one silence, or the series that has a window with this id. Raises RequestRefused."""
         silence_id = _id_in_path(request)
         if self._series is not None and self._series.may_name_series(silence_id):
-            return self._end_series(self._series, silence_id, request.user or "")
+            return self._end_series(self._series, silence_id, request)
         if self._decisions is not None and self._decisions.is_acknowledgement(silence_id):
             # The change is completed even if the client does not wait for the response.
-            return asyncio.shield(self._end_acknowledgement(self._decisions, silence_id, request.user or ""))
+            return asyncio.shield(self._end_acknowledgement(self._decisions, silence_id, request))
+        if request.grants.is_scoped:
+            if (silence := self._store.get(silence_id)) is None:
+                return Response(404)
+            request.grants.check(silence)
         is_known = self._store.expire(silence_id, request.user or "")
         return self._once_kept(Response(200)) if is_known else Response(404)
 
-    async def _end_acknowledgement(self, decisions: Decisions, silence_id: str, user: str) -> Response:
-        await decisions.end_acknowledgement(silence_id, user)
+    async def _end_acknowledgement(self, decisions: Decisions, silence_id: str, request: Request) -> Response:
+        await decisions.end_acknowledgement(silence_id, request.user or "", request.grants)
         answer = self._once_kept(Response(200))
         return answer if isinstance(answer, Response) else await answer
 
-    async def _end_series(self, series: SeriesEdits, any_id: str, user: str) -> Response:
+    async def _end_series(self, series: SeriesEdits, any_id: str, request: Request) -> Response:
         series_id = await in_steps(series.search(any_id), self._clock.pause)
         if series_id is None:
             return Response(404)
         try:
-            series.end(series_id, user)
+            series.check_scope(series_id, request.grants)
+            series.end(series_id, request.user or "")
         except SilenceNotFound:
             return Response(404)
         answer = self._once_kept(

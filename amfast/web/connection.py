@@ -17,9 +17,10 @@ from amfast.config.web_config import WebConfig
 from amfast.runtime.tls_errors import TlsError
 from amfast.web import bounds
 from amfast.web.answer_heads import BODILESS
-from amfast.web.message import Part, Request, Response, refusal
+from amfast.web.message import Part, Request, Response, WebClient, refusal
 from amfast.web.request_reader import RequestReader
 from amfast.web.server_context import ServerContext
+from amfast.web.sockets import ip_of
 from amfast.web.streaming import Stream, close_parts, cut
 
 if TYPE_CHECKING:
@@ -48,11 +49,11 @@ class Connection(RequestReader):
         "_is_last",
         "_reading",
         "_refused",
+        "_request",
         "_sending",
         "_stream",
         "_transport",
         "_unsent_bytes",
-        "_user",
         "_waiting",
         "_write_paused",
     )
@@ -72,15 +73,17 @@ class Connection(RequestReader):
         self._reading = True
         self._refused = False
         self._unsent_bytes = 0
-        self._user: str | None = None
+        self._request: Request | None = None
+        """The request whose response is being sent."""
         self._admitted_by: WebConfig | None = None
-        """These settings have let ``_user`` in, for the response that is being sent."""
+        """These settings have let that request in."""
 
     # Callbacks of asyncio
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
         self._context.connections.add(self)
+        self._io.client = WebClient(ip_of(transport.get_extra_info("peername")))
         sock = transport.get_extra_info("socket")
         is_direct = sock is not None and transport.get_extra_info("sslcontext") is None
         self._io.open(self._transport, sock.fileno() if is_direct else -1)
@@ -245,8 +248,7 @@ class Connection(RequestReader):
     def _write(self, request: Request | None, response: Response) -> None:
         if request is not None:
             self._release(len(request.body))
-            self._user = request.user
-        self._sending = response
+        self._request, self._sending = request, response
         if self._transport.is_closing():
             if response.parts is not None:
                 close_parts(response.parts)
@@ -331,7 +333,7 @@ class Connection(RequestReader):
     def _sent(self) -> None:
         """Run the callback of the last response, none of which is buffered any more."""
         if self._sending is not None:
-            sending, self._sending = self._sending, None
+            sending, self._sending, self._request = self._sending, None, None
             # The callback may refer to the response, and that cycle would keep its unsent parts alive.
             on_sent, sending.on_sent = sending.on_sent, None
             if on_sent is not None:
@@ -366,21 +368,21 @@ class Connection(RequestReader):
 
     def _expel(self) -> None:
         """Cut a response that is being sent, so that it does not look complete."""
-        attrs = {"user": self._user or ""}
+        attrs = {"user": (self._request and self._request.user) or ""}
         self._context.log.info(
             "Ended an answer, as the access of its client has changed", extra={"attrs": attrs}
         )
         cut(self._transport)
 
-    def check(self, now_us: int) -> None:
-        """Enforce the timeouts, and changed passwords on long responses. The server calls this every few seconds."""
+    def _is_still_allowed(self, request: Request) -> bool:
         settings, earlier = self._context.settings, self._admitted_by
-        if (
-            self._sending is not None
-            and settings
-            and earlier
-            and not settings.still_admits(self._user, earlier)
-        ):
+        if settings and earlier and not settings.still_admits(request.user, earlier):
+            return False
+        return self._context.still_allows(request)
+
+    def check(self, now_us: int) -> None:
+        """Enforce the timeouts, and changed access on long responses. The server calls this every few seconds."""
+        if self._request is not None and not self._is_still_allowed(self._request):
             self._expel()
             return
         if self._io.has_answered:

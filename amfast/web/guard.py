@@ -1,88 +1,163 @@
-"""Enforces the passwords and the rate limit of ``--web.config.file``."""
+"""Enforces the passwords and the rate limit of ``--web.config.file``, and the rules of ``access``."""
 
 from __future__ import annotations
 
 import binascii
 from base64 import b64decode
-from collections.abc import Awaitable
-from typing import Final
+from collections.abc import Awaitable, Callable
+from typing import Final, NamedTuple
 
 from amfast.config.web_config import RateLimit
+from amfast.model.permission import Grants, Permission
 from amfast.runtime.clock import Clock
-from amfast.web.message import TEXT_HEADERS, Handler, Request, Response, text_error
+from amfast.web.access_control import AccessControl
+from amfast.web.message import TEXT_HEADERS, Handler, Request, Response, WebClient, text_error
+from amfast.web.origins import AllowedOrigins, is_preflight
 from amfast.web.passwords import Passwords
 from amfast.web.settings import Settings
 
 _REFUSED: Final = (("WWW-Authenticate", "Basic"), *TEXT_HEADERS)
+_CLIENTS_MAX: Final = 64
+"""With each head, the decisions for this many clients are remembered."""
+
+
+class _PasswordClaim(NamedTuple):
+    """A password and the hash to check it against. ``user`` is None if the name is unknown."""
+
+    user: str | None
+    password: bytes
+    hashed: str
 
 
 class Guard:
     """Checks requests before the server's handler gets them.
 
-    The handler is cached with the head of a request. So a repeated request with the same password is not checked again
-    while the settings stay the same.
+    The handler is cached with the head of a request, which all connections share. The password or token is part of that
+    head, but the address and the certificate are not. So a decision is remembered for a head and a client together, and
+    only while the settings and the rules stay the same.
     """
 
-    def __init__(self, settings: Settings, handler: Handler, *, clock: Clock, secret: bytes) -> None:
+    def __init__(
+        self,
+        settings: Settings | None,
+        handler: Handler,
+        *,
+        access: AccessControl,
+        permission_of: Callable[[Request], Permission],
+        origins: AllowedOrigins,
+        clock: Clock,
+        secret: bytes,
+    ) -> None:
         self._settings = settings
         self._handler = handler
+        self._access = access
+        self._permission_of = permission_of
+        self._origins = origins
         self._clock = clock
         self._passwords = Passwords(secret)
-        self._bucket = Bucket(settings.config.rate_limit, clock)
+        self._bucket = Bucket(RateLimit() if settings is None else settings.config.rate_limit, clock)
 
     def handle(self, request: Request) -> Response | Awaitable[Response]:
         """Pass a request on, or refuse it."""
-        config = self._settings.config
-        if self._bucket.limit != config.rate_limit:
-            self._bucket = Bucket(config.rate_limit, self._clock)
+        if self._settings is not None and self._bucket.limit != self._settings.config.rate_limit:
+            self._bucket = Bucket(self._settings.config.rate_limit, self._clock)
         if not self._bucket.take():
             return text_error(429, "Too Many Requests")
-        if not config.users:
-            return self._admit(request)
-        given = credentials(request.header(b"authorization"))
-        if given is None:
-            return _refuse()
-        user, password = given
-        hashes = {name.encode(): hashed.reveal() for name, hashed in config.users}
-        hashed = hashes.get(user)
-        name = None if hashed is None else user.decode()
-        if hashed is None:
-            # An unknown user takes as long to check as a known one, so that timing reveals no names.
-            number = int.from_bytes(self._passwords.digest(user)[:8], "big")
-            hashed = list(hashes.values())[number % len(hashes)]
-        is_right = self._passwords.remembered(password, hashed)
+        # A browser sends no credentials when it asks whether it may send a request. The answer has only headers.
+        if is_preflight(request) and self._origins.names(request.header(b"origin") or ""):
+            return self._pass_on(request)[0]
+        if (claim := self._claim_of(request)) is None:
+            return self._admit(request, None)
+        is_right = self._passwords.remembered(claim.password, claim.hashed)
         if is_right is None:
-            return self._check(request, password, hashed, name)
-        return self._admit(request, name) if is_right and name is not None else _refuse()
+            return self._check(request, claim)
+        return self._admit(request, claim.user if is_right else None)
 
-    async def _check(self, request: Request, password: bytes, hashed: str, name: str | None) -> Response:
-        is_right = await self._passwords.check(password, hashed)
-        if not is_right or name is None:
-            return _refuse()
-        response = self._admit(request, name)
+    def still_allows(self, request: Request) -> bool:
+        """Return whether the present rules allow a request whose response is being sent."""
+        if self._access.policy is None and request.granted is None:
+            return True
+        claim = self._claim_of(request)
+        is_right = claim is not None and self._passwords.remembered(claim.password, claim.hashed)
+        return self._decide(request, claim.user if claim and is_right else None)
+
+    @property
+    def _has_passwords(self) -> bool:
+        return self._settings is not None and bool(self._settings.config.users)
+
+    def _claim_of(self, request: Request) -> _PasswordClaim | None:
+        users = () if self._settings is None else self._settings.config.users
+        if not users or (given := credentials(request.header(b"authorization"))) is None:
+            return None
+        user, password = given
+        hashes = {name.encode(): hashed.reveal() for name, hashed in users}
+        if user in hashes:
+            return _PasswordClaim(user.decode(), password, hashes[user])
+        # An unknown user takes as long to check as a known one, so that timing reveals no names.
+        number = int.from_bytes(self._passwords.digest(user)[:8], "big")
+        return _PasswordClaim(None, password, list(hashes.values())[number % len(hashes)])
+
+    async def _check(self, request: Request, claim: _PasswordClaim) -> Response:
+        is_right = await self._passwords.check(claim.password, claim.hashed)
+        is_still_valid = self._claim_of(request) == claim
+        response = self._admit(request, claim.user if is_right and is_still_valid else None)
         return response if isinstance(response, Response) else await response
 
-    def _admit(self, request: Request, user: str | None = None) -> Response | Awaitable[Response]:
-        """Pass a request on. If possible, later requests with the same head go to its handler directly."""
+    def _decide(self, request: Request, password_user: str | None) -> bool:
+        """Give a request its user and its grants, and return whether it may pass."""
+        if (policy := self._access.policy) is None:
+            request.user, request.granted = password_user or request.client.certified_name, None
+            return password_user is not None or not self._has_passwords
+        request.granted = policy.grants_of(request, password_user)
+        request.user = request.granted.user
+        return self._permission_of(request) in request.granted.permissions
+
+    def _admit(self, request: Request, password_user: str | None) -> Response | Awaitable[Response]:
+        """Decide on a request. If possible, later requests with the same head go to its handler directly."""
+        if not self._decide(request, password_user):
+            return self._refuse(request)
         has_body = bool(request.body)
-        request.user = user or request.user
-        request.answers.pop(has_body, None)
-        response = self._handler(request)
-        answer = request.answers.pop(has_body, None)
+        response, answer = self._pass_on(request)
         if answer is not None and self._bucket.is_bottomless:
-            request.answers[has_body] = self._while_unchanged(answer, user)
+            request.answers[has_body] = self._while_unchanged(answer, password_user)
         return response
 
-    def _while_unchanged(self, answer: Handler, user: str | None) -> Handler:
-        settings, version = self._settings, self._settings.version
+    def _pass_on(self, request: Request) -> tuple[Response | Awaitable[Response], Handler | None]:
+        """Return the response, and take the handler out of the cache, where it would answer without any check."""
+        has_body = bool(request.body)
+        request.answers.pop(has_body, None)
+        try:
+            return self._handler(request), request.answers.get(has_body)
+        finally:
+            request.answers.pop(has_body, None)
+
+    def _while_unchanged(self, answer: Handler, password_user: str | None) -> Handler:
+        settings, access, policy = self._settings, self._access, self._access.policy
+        version = 0 if settings is None else settings.version
+        admitted: dict[WebClient, tuple[str | None, Grants | None]] = {}
 
         def handle(request: Request) -> Response | Awaitable[Response]:
-            if settings.version != version:
+            if access.policy is not policy or (settings is not None and settings.version != version):
                 return self.handle(request)
-            request.user = user or request.user
+            if (decision := admitted.get(request.client)) is not None:
+                request.user, request.granted = decision
+            elif not self._decide(request, password_user):
+                return self._refuse(request)
+            elif len(admitted) < _CLIENTS_MAX:
+                admitted[request.client] = request.user, request.granted
             return answer(request)
 
         return handle
+
+    def _refuse(self, request: Request) -> Response:
+        if self._access.policy is None:
+            response = Response(401, b"Unauthorized\n", _REFUSED)
+        else:
+            response = self._access.refuse(
+                request, self._permission_of(request), has_passwords=self._has_passwords
+            )
+        response.headers = (*response.headers, *self._origins.headers(request))
+        return response
 
 
 class Bucket:
@@ -123,7 +198,3 @@ def credentials(header: str | None) -> tuple[bytes, bytes] | None:
     except (binascii.Error, ValueError):
         return None
     return (user, password) if colon else None
-
-
-def _refuse() -> Response:
-    return Response(401, b"Unauthorized\n", _REFUSED)

@@ -8,6 +8,7 @@ from typing import NamedTuple, TypeAlias
 from urllib.parse import unquote_to_bytes
 
 from amfast._ext.http.http_message import RequestFields, ResponseFields
+from amfast.model.permission import ALL_GRANTS, Grants
 
 Headers: TypeAlias = Sequence[tuple[str, str]]
 Part: TypeAlias = bytes | Callable[[], Awaitable[None]]
@@ -37,6 +38,16 @@ class Target(NamedTuple):
     query: str
 
 
+class WebClient(NamedTuple):
+    """The other side of a connection."""
+
+    address: str
+    """Its IP address; empty on a Unix socket."""
+    certified_name: str | None = None
+    is_verified: bool = False
+    """Whether an authority of the web configuration has signed the certificate. Anybody can make another one."""
+
+
 class Request(RequestFields):
     """One whole request. :class:`amfast._ext.http.http_message.RequestFields` describes its fields."""
 
@@ -44,6 +55,12 @@ class Request(RequestFields):
 
     target: Target
     answers: dict[bool, Handler]
+    client: WebClient
+    granted: Grants | None
+
+    @property
+    def grants(self) -> Grants:
+        return self.granted or ALL_GRANTS
 
     @property
     def path(self) -> str:

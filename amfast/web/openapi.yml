@@ -12,7 +12,7 @@ info:
 servers:
 - url: ../..
   description: The node that serves this document, with its route prefix.
-security: [{}, {password: []}]
+security: [{}, {password: []}, {token: []}]
 tags:
 - {name: alertmanager, description: Alertmanager has these operations too.}
 - {name: amfast, description: Only amfast has these operations.}
@@ -42,6 +42,7 @@ paths:
           '304': {$ref: '#/components/responses/Unchanged'}
           '400': &invalid {$ref: '#/components/responses/Invalid'}
           '401': &unauthorized {$ref: '#/components/responses/Unauthorized'}
+          '403': &forbidden {$ref: '#/components/responses/Forbidden'}
           '503': &busy {$ref: '#/components/responses/Busy'}
     post:
       operationId: postAlerts
@@ -59,7 +60,7 @@ paths:
         <<: &writing
           '400': *invalid
           '401': *unauthorized
-          '403': &forbidden {$ref: '#/components/responses/Forbidden'}
+          '403': *forbidden
           '413': {$ref: '#/components/responses/TooLarge'}
           '415': &malformed {$ref: '#/components/responses/Malformed'}
           '422': *malformed
@@ -498,6 +499,7 @@ paths:
             event of the type `alive` comes with the time.
           content: {text/event-stream: {schema: {type: string}}}
         '401': *unauthorized
+        '403': *forbidden
         '503': *busy
 
   /api/v2/openapi.json:
@@ -517,13 +519,15 @@ paths:
       responses:
         '200': {description: The node answers., content: &text {text/plain: {schema: {type: string}}}}
         '401': *unauthorized
+        '403': *forbidden
         '503': *busy
     head: &headCheck
       <<: *check
       operationId: headHealthy
       responses:
         '200': {description: The node answers.}
-        '401': {description: A password is required.}
+        '401': {description: Nobody is signed in.}
+        '403': {description: The user lacks the permission.}
   /-/ready:
     description: A node is ready as soon as it answers, also before the cluster has settled.
     get: {<<: *check, operationId: getReady}
@@ -549,11 +553,13 @@ paths:
           description: The metrics in the format that `Accept` prefers.
           content: {<<: *text, application/vnd.google.protobuf: {}}
         '401': *unauthorized
+        '403': *forbidden
         '503': *busy
 
 components:
   securitySchemes:
     password: {type: http, scheme: basic, description: Required if `--web.config.file` names users.}
+    token: {type: http, scheme: bearer, description: One of `access.tokens` in `amfast.yml`.}
 
   parameters:
     filter:
@@ -599,9 +605,11 @@ components:
     Malformed:
       description: The body is not JSON, lacks a required field, or a value has the wrong format.
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
-    Unauthorized: {description: A password is required., content: *text}
+    Unauthorized:
+      description: Nobody is signed in. With access rules, the answer is JSON.
+      content: {<<: *text, application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     Forbidden:
-      description: The request comes from a page whose origin `--web.cors.origin` does not allow.
+      description: The user lacks a permission, or `--web.cors.origin` does not allow the origin of the page.
       content: {application/json: {schema: {$ref: '#/components/schemas/Error'}}}
     TooLarge: {description: The body is too large.}
     Busy:

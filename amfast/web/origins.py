@@ -27,6 +27,7 @@ _READS: Final = ("GET", "HEAD", "OPTIONS")
 _METHODS_OF_ALL: Final = (*_READS, "POST")
 _PREFLIGHT_VARY: Final = "Origin, Access-Control-Request-Method, Access-Control-Request-Headers"
 _HEADERS: Final = ("accept", "content-type", "x-requested-with")
+_HEADERS_OF_NAMED: Final = (*_HEADERS, "authorization")
 _EMPTY_HEADERS_MAX: Final = 16
 
 _LOG_AGAIN_US: Final = 300_000_000
@@ -61,10 +62,15 @@ class AllowedOrigins:
         method = request.header(b"access-control-request-method") or ""
         wanted = request.header_values(b"access-control-request-headers")
         headers = [("Vary", _PREFLIGHT_VARY)]
-        if _are_allowed(wanted) and (allowing := self._allowing(request, method)):
+        allowed = _HEADERS_OF_NAMED if self.names(request.header(b"origin") or "") else _HEADERS
+        if _are_allowed(wanted, allowed) and (allowing := self._allowing(request, method)):
             headers += [*allowing, ("Access-Control-Allow-Methods", method)]
             headers += [("Access-Control-Allow-Headers", value) for value in wanted]
         return Response(204, b"", tuple(headers))
+
+    def names(self, origin: str) -> bool:
+        """Whether an origin is given in full, so that it may use credentials."""
+        return origin in self._named
 
     def allows(self, origin: str) -> bool:
         return self._are_all or origin in self._named or self._matches(origin)
@@ -175,12 +181,12 @@ def _pattern_of(value: str) -> Pattern:
         ) from None
 
 
-def _are_allowed(values: list[str]) -> bool:
+def _are_allowed(values: list[str], allowed: tuple[str, ...]) -> bool:
     """Browsers send the names of headers in lower case, sorted and once each; anything else is no browser's request."""
     names = [name.strip(" \t") for value in values for name in value.split(",", _EMPTY_HEADERS_MAX * 2)]
     given = [name for name in names if name]
     return (
         len(names) - len(given) <= _EMPTY_HEADERS_MAX
-        and all(name in _HEADERS for name in given)
+        and all(name in allowed for name in given)
         and all(one < other for one, other in pairwise(given))
     )

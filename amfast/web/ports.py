@@ -13,6 +13,7 @@ from amfast.matching.matcher import Matcher
 from amfast.model.cluster_health import ClusterHealth
 from amfast.model.labels import Labels
 from amfast.model.members import Unasked
+from amfast.model.permission import Grants
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time
 from amfast.oncall.acknowledgements import Made, TakenBack
@@ -195,7 +196,10 @@ class SilenceStore(Protocol):
 
 
 class Decisions(Protocol):
-    """Acknowledges alerts, and knows the series of maintenance windows. ``user`` is whom the history names."""
+    """Acknowledges alerts, and knows the series of maintenance windows. ``user`` is whom the history names.
+
+    Only the alerts within the scopes of ``grants`` are taken. If there are only others, OutOfScopeError is raised.
+    """
 
     async def acknowledge(
         self,
@@ -208,6 +212,7 @@ class Decisions(Protocol):
         *,
         also: Collection[str],
         is_confirmed: bool,
+        grants: Grants,
     ) -> Sequence[Made]:
         """Acknowledge the wanted alerts that fire now. Raises SilenceRefused.
 
@@ -215,7 +220,7 @@ class Decisions(Protocol):
         """
         ...
 
-    async def unacknowledge(self, wanted: AlertFilter, user: str, /) -> Sequence[TakenBack]:
+    async def unacknowledge(self, wanted: AlertFilter, user: str, grants: Grants, /) -> Sequence[TakenBack]:
         """End the acknowledgements of the wanted alerts, and return them. Raises SilenceRefused."""
         ...
 
@@ -223,7 +228,7 @@ class Decisions(Protocol):
         """Whether an id is that of a stored acknowledgement, which may have ended."""
         ...
 
-    async def end_acknowledgement(self, silence_id: str, user: str, /) -> None:
+    async def end_acknowledgement(self, silence_id: str, user: str, grants: Grants, /) -> None:
         """End an acknowledgement, and the silences in which it goes on after some alerts were taken out of it."""
         ...
 

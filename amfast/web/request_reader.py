@@ -7,13 +7,13 @@ The parser is llhttp, through ``httptools``. A head that it has parsed before is
 from __future__ import annotations
 
 import asyncio
-from typing import Final, TypeAlias
+from typing import Final, TypeAlias, cast
 
 import httptools
 
 from amfast._ext.http.http_protocol import ConnectionIO
 from amfast.web import bounds
-from amfast.web.message import Handler, Request, Response, Target, parse_target, refusal
+from amfast.web.message import Handler, Request, Response, Target, WebClient, parse_target, refusal
 from amfast.web.server_context import ServerContext
 
 _FRAMING_RATIO: Final = 16
@@ -316,7 +316,7 @@ class RequestReader(asyncio.BufferedProtocol):
         request = Request(
             self._method, target, self._headers, body, self._keep_alive, self._is_http10, self._answers
         )
-        request.user = self._io.user
+        request.client = cast("WebClient", self._io.client)
         self._body = b""
         self._io.ignores_input = not self._keep_alive
         self._take(request)

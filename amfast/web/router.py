@@ -8,10 +8,12 @@ from __future__ import annotations
 import html
 import posixpath
 from collections.abc import Callable
-from typing import Final, NamedTuple
+from dataclasses import replace
+from typing import Final
 from urllib.parse import quote
 
-from amfast.web.message import Handler, Request, Response, text_error
+from amfast.web.message import Request, Response, text_error
+from amfast.web.route import WebRoute
 
 _HTML_HEADER: Final = ("Content-Type", "text/html; charset=utf-8")
 _LOCATION_SAFE: Final = "".join(map(chr, range(0x21, 0x7F)))
@@ -22,51 +24,37 @@ _REDIRECT_TEXTS: Final = {
 }
 
 
-class Route(NamedTuple):
-    """A handler and the pattern it stands under; ``:x`` is one segment, a last ``*x`` all that follows."""
-
-    method: str
-    pattern: str
-    handler: Handler
-    label: str
-    """The metrics name the route by this label."""
-
-
-class Match(NamedTuple):
-    handler: Handler
-    label: str
-
-
 class Router:
-    """Finds the route of a path; ``prefix`` is empty or begins with a slash."""
+    """Finds the route of a path; ``prefix`` is empty or begins with a slash.
+
+    In the path of a route, ``:x`` is one segment, and a last ``*x`` all that follows.
+    """
 
     def __init__(self, prefix: str) -> None:
         self._prefix = prefix
-        self._routes: list[Route] = []
+        self._routes: list[WebRoute] = []
 
-    def add(self, methods: str, pattern: str, handler: Handler, label: str = "") -> None:
-        """Register ``pattern`` (below the prefix) for each of the methods, separated by blanks."""
-        for method in methods.split():
-            self._routes.append(Route(method, self._prefix + pattern, handler, label or pattern))
+    def add(self, route: WebRoute) -> None:
+        """Register a route below the prefix."""
+        self._routes.append(replace(route, path=self._prefix + route.path, counted_as=route.label))
 
-    def add_root(self, handler: Handler) -> None:
-        """Register ``GET /``, outside the prefix."""
-        self._routes.append(Route("GET", "/", handler, "/"))
+    def add_root(self, route: WebRoute) -> None:
+        """Register a route outside the prefix."""
+        self._routes.append(route)
 
-    def find(self, request: Request) -> Match | Response:
+    def find(self, request: Request) -> WebRoute | Response:
         """The handler for a request, or the redirect or error that answers it."""
         path, method = request.path, request.method
         match = self._match(method, path, _same)
         if match is not None:
-            return Match(match.handler, match.label)
+            return match
         if method != "CONNECT" and path != "/":
             found = self._spelling(method, path)
             if found is not None:
                 query = f"?{request.target.query}" if request.target.query else ""
                 return redirect(301 if method == "GET" else 307, found + query, method)
         allowed = sorted(
-            {route.method for route in self._routes if _fits(route.pattern, path, _same) is not None}
-            - {method}
+            {route.method for route in self._routes if _fits(route.path, path, _same) is not None} - {method}
         )
         if not allowed:
             return not_found(request)
@@ -77,9 +65,9 @@ class Router:
         response.headers = (allow, *response.headers)
         return response
 
-    def _match(self, method: str, path: str, same: Callable[[str, str], bool]) -> Route | None:
+    def _match(self, method: str, path: str, same: Callable[[str, str], bool]) -> WebRoute | None:
         for route in self._routes:
-            if route.method == method and _fits(route.pattern, path, same) is not None:
+            if route.method == method and _fits(route.path, path, same) is not None:
                 return route
         return None
 
@@ -92,7 +80,7 @@ class Router:
         other = cleaned[:-1] if cleaned.endswith("/") else cleaned + "/"
         for candidate in (cleaned, other):
             for route in self._routes:
-                spelling = _fits(route.pattern, candidate, _same_letters)
+                spelling = _fits(route.path, candidate, _same_letters)
                 if route.method == method and spelling is not None:
                     return spelling
         return None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import socket
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
@@ -13,7 +13,7 @@ from amfast.model.errors import AmfastError
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.tasks import attempt
 from amfast.web.connection import Connection
-from amfast.web.message import Handler
+from amfast.web.message import Handler, Request
 from amfast.web.server_context import ServerContext
 from amfast.web.settings import Settings
 from amfast.web.sockets import BACKLOG, bound, keep_alive, name_of, port_of, why
@@ -26,10 +26,20 @@ class Server:
     """Serves one handler on any number of addresses."""
 
     def __init__(
-        self, handler: Handler, *, clock: Clock, log: logging.Logger, settings: Settings | None = None
+        self,
+        handler: Handler,
+        *,
+        clock: Clock,
+        log: logging.Logger,
+        settings: Settings | None = None,
+        still_allows: Callable[[Request], bool] = lambda _request: True,
     ) -> None:
-        """``settings`` are those of ``--web.config.file``, if any. Passwords are checked by the handler."""
+        """``settings`` are those of ``--web.config.file``, if any. Passwords are checked by the handler.
+
+        A long response is cut when ``still_allows`` no longer holds for its request.
+        """
         self._context = ServerContext(handler, clock, log, settings)
+        self._context.still_allows = still_allows
         self._clock = clock
         self._log = log
         self.has_tls = settings is not None and settings.has_tls

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+from collections.abc import Callable
 from typing import Any, Protocol
 
 from amfast._ext.http.http_protocol import ServerShared
@@ -41,12 +42,14 @@ class ServerContext(ServerShared):
         "handler",
         "log",
         "settings",
+        "still_allows",
     )
 
     def __init__(
         self, handler: Handler, clock: Clock, log: logging.Logger, settings: Settings | None = None
     ) -> None:
         self.settings = settings
+        self.still_allows: Callable[[Request], bool] = lambda _request: True
         self.answer_heads = AnswerHeads(
             clock, tuple if settings is None else lambda: settings.config.http.headers
         )

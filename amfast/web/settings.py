@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from amfast.config.contexts import RenewedContext, server_source
 from amfast.config.files import read_bytes
+from amfast.config.server_tls import IF_GIVEN, REQUIRED
 from amfast.config.web_config import WebConfig, parse_web_config
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.runtime.tls import certificates_in, subject_names
@@ -21,6 +22,10 @@ class Demands(NamedTuple):
 
     client_auth: str
     authorities: frozenset[bytes]
+
+    @property
+    def verify_names(self) -> bool:
+        return self.client_auth in (IF_GIVEN, REQUIRED) and bool(self.authorities)
 
     def are_met_by(self, earlier: Demands) -> bool:
         """Return whether every client that has passed earlier demands would pass these."""

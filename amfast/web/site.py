@@ -4,13 +4,18 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from amfast.model.duration import format_go_duration
 from amfast.model.metric import Family, Measured
+from amfast.model.permission import OutOfScopeError, Permission
 from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import Tracing
+from amfast.web.access_control import AccessControl
 from amfast.web.api_alerts import AlertsApi
+from amfast.web.errors import RequestRefused
 from amfast.web.http_metrics import HttpMetrics
 from amfast.web.large_queries import LargeQueries
 from amfast.web.limits import Limits
@@ -20,7 +25,7 @@ from amfast.web.origins import OriginCheck
 from amfast.web.ports import Ports
 from amfast.web.route import API_PATH, Slots, WebRoute
 from amfast.web.route_table import RouteTable
-from amfast.web.router import Match, Router, clean_path, not_found, redirect
+from amfast.web.router import Router, clean_path, not_found, redirect
 from amfast.web.site_options import SiteOptions
 from amfast.web.traces import traced
 from amfast.web.v2 import V2
@@ -42,7 +47,9 @@ class Site:
         parts: Iterable[Measured] = (),
         stopwatch_ns: Callable[[], int] | None = None,
         tracing: Tracing | None = None,
+        access: AccessControl | None = None,
     ) -> None:
+        self._access = access or AccessControl(clock, log)
         self._tracing = tracing or Tracing()
         self._prefix = options.prefix
         self._v2_path = self._prefix + API_PATH
@@ -56,7 +63,7 @@ class Site:
         )
         self.metrics_page = MetricsPage([self, *parts], options.build, ports.reader.count, clock.pause)
         table = RouteTable(ports, options, self._alerts, self.metrics_page, self._large_queries, clock, log)
-        self.routes = tuple(table.routes())
+        self.routes = tuple(map(self._refusing_other_scopes, table.routes()))
         api_routes = [route for route in self.routes if route.is_of_api]
         self._v2 = V2(api_routes, options.origins)
         self._origin_check = OriginCheck(options.origins, options.external_url, clock=clock, log=log)
@@ -83,12 +90,47 @@ class Site:
             answer = request.answers[has_body] = traced(self._find(request), self._tracing)
         return answer(request)
 
+    def permission_of(self, request: Request) -> Permission:
+        """Return what a request needs. One without a route gets only an error or a redirect."""
+        raw_path = request.target.raw_path
+        if self._is_of_api(raw_path):
+            with suppress(RequestRefused):
+                return self._v2.route_of(request.method, raw_path.removeprefix(self._prefix)).permission
+        elif isinstance(route := self._router.find(request), WebRoute):
+            return route.permission
+        return Permission.READ
+
+    def _is_of_api(self, raw_path: str) -> bool:
+        return raw_path.startswith(self._v2_path) and "//" not in raw_path and "/." not in raw_path
+
+    def _refusing_other_scopes(self, route: WebRoute) -> WebRoute:
+        """Only the handler of a change sees whose alerts that is about. Its refusal is counted like all others."""
+
+        async def awaited(request: Request, result: Awaitable[Response]) -> Response:
+            try:
+                return await result
+            except OutOfScopeError as error:
+                return self._access.forbid(request, route.permission, str(error))
+
+        def handle(request: Request) -> Response | Awaitable[Response]:
+            try:
+                result = route.handler(request)
+            except OutOfScopeError as error:
+                return self._access.forbid(request, route.permission, str(error))
+            return (
+                result
+                if isinstance(result, Response) or not request.grants.is_scoped
+                else awaited(request, result)
+            )
+
+        return replace(route, handler=handle) if route.permission is Permission.SILENCE else route
+
     def _find(self, request: Request) -> Handler:
         """Return the handler for all requests that have the same head and likewise have or lack a body."""
         if (refuse := self._origin_check.refusing(request)) is not None:
             return refuse
         raw_path = request.target.raw_path
-        if raw_path.startswith(self._v2_path) and "//" not in raw_path and "/." not in raw_path:
+        if self._is_of_api(raw_path):
             return self._find_in_api(request, raw_path.removeprefix(self._prefix))
         if raw_path == "*":
             return _answer_asterisk
@@ -117,6 +159,7 @@ class Site:
         yield from self._alerts.metrics()
         yield from self._limits.metrics(self._limits_of_cluster)
         yield from self._http.metrics()
+        yield from self._access.metrics()
 
     def _redirected(self, request: Request) -> Response | None:
         """Redirect an unclean path, or the API's path without its slash, as Go's multiplexer does.
@@ -137,17 +180,17 @@ class Site:
 
     def _answer_routed(self, request: Request) -> Response | Awaitable[Response]:
         found = self._router.find(request)
-        if isinstance(found, Match):
+        if isinstance(found, WebRoute):
             return self._http.wrap(found.handler, request.method, found.label, sized=True)(request)
         return found
 
     def _build_router(self) -> Router:
         router = Router(self._prefix)
         if self._prefix:
-            router.add_root(self._to_prefix)
+            router.add_root(WebRoute("GET", "/", self._to_prefix, Permission.READ))
         for route in self.routes:
             if not route.is_of_api:
-                router.add(route.method, route.path, route.handler, route.label)
+                router.add(route)
         return router
 
     def _to_prefix(self, request: Request) -> Response:

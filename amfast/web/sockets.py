@@ -154,3 +154,8 @@ def why(error: OSError) -> str:
     if error.errno is not None and error.errno > 0:
         return os.strerror(error.errno)
     return error.strerror or "the name does not resolve"
+
+
+def ip_of(address: object) -> str:
+    """Return the IP address in the address of a socket; empty if it has none."""
+    return str(address[0]) if isinstance(address, tuple) else ""

@@ -11,9 +11,10 @@ from typing import Any, Final
 from amfast.runtime.tls import person_in
 from amfast.runtime.tls_errors import TlsError, refusal_of
 from amfast.web.connection import MAYBE_GOSSIP, Connection
+from amfast.web.message import WebClient
 from amfast.web.server_context import ServerContext
 from amfast.web.settings import Demands, Settings
-from amfast.web.sockets import BACKLOG
+from amfast.web.sockets import BACKLOG, ip_of
 
 HANDSHAKE_TIMEOUT_S: Final = 10.0
 _ACCEPTED_MAX: Final = 64
@@ -165,7 +166,7 @@ class TlsConnection(Connection):
         self._is_made = True
         super().connection_made(transport)
         connection = transport.get_extra_info("ssl_object")
-        self._io.user = person_in(connection)
+        self._io.client = WebClient(ip_of(self._address), person_in(connection), self.demands.verify_names)
         if not self._listener.takes(connection):
             self._context.log_refusal(_WRONG_NAME, self._address)
             self._io.ignores_input = True

@@ -40,14 +40,14 @@ class V2:
             return None, self._origins.preflight
         route = None
         try:
-            route = self._route_of(request.method, raw_path)
+            route = self.route_of(request.method, raw_path)
             handler = route.handler if route.slots is Slots.STREAM else _negotiated(route, request)
         except RequestRefused as refused:
             handler = _refusing(refused)
         headers = (_NO_STORE, *self._origins.headers(request))
         return route, WithHeaders(handler, headers, _response_to, _finish)
 
-    def _route_of(self, method: str, raw_path: str) -> WebRoute:
+    def route_of(self, method: str, raw_path: str) -> WebRoute:
         """Raises RequestRefused."""
         path = raw_path.rstrip("/")
         by_method = self._routes.get(path) or self._routes.get(path.rpartition("/")[0] + "/")

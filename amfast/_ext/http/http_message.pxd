@@ -9,7 +9,9 @@ cdef class RequestFields:
     cdef public bint keep_alive
     cdef public bint is_http10
     cdef public dict answers
+    cdef public object client
     cdef public object user
+    cdef public object granted
 
 
 cdef class ResponseFields:

@@ -26,7 +26,10 @@ class RequestFields:
     Requests with identical heads may share the cache, and the headers.
     """
     user: str | None
-    """The user whom a checked password or client certificate names."""
+    """The user who is signed in. The guard sets this and ``granted`` anew for each request."""
+    granted: Any
+    client: Any
+    """What the connection knows of the other side."""
 
     def __init__(
         self,

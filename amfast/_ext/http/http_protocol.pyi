@@ -91,8 +91,8 @@ class ConnectionIO(Generic[_B]):
     body_buffer: _B | None
     """While this is set, bytes are read into it instead of the pad."""
     last_head: Head | None
-    user: str | None
-    """The user whom the client certificate of the connection names."""
+    client: object
+    """Each request of the connection gets this."""
     ignores_input: bool
     in_message: bool
     """The next byte continues a request."""

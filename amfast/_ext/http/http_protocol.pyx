@@ -100,7 +100,7 @@ cdef class ConnectionIO:
     cdef int _socket
     cdef public object body_buffer
     cdef public Head last_head
-    cdef public object user
+    cdef public object client
     cdef public bint ignores_input, in_message, has_answered
 
     def __init__(self, ServerShared shared not None, owner not None):
@@ -174,7 +174,7 @@ cdef class ConnectionIO:
         request.method, request.target, request.headers, request.answers = meaning
         request.body = body
         request.keep_alive = True
-        request.user = self.user
+        request.client = self.client
         answers = request.answers
         if shared.draining or not owner.is_ready():
             owner.on_request(request, size)

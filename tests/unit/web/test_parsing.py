@@ -15,6 +15,7 @@ from hypothesis import strategies as st
 from amfast.matching.matcher import MatcherMode
 from amfast.model.alert import Alert
 from amfast.model.json_text import encode, encode_for_html
+from amfast.model.permission import Permission
 from amfast.model.silence import SilenceRefused
 from amfast.model.timestamp import NS, Time
 from amfast.web import compression, json_in
@@ -26,7 +27,8 @@ from amfast.web.message import Request, Response, Target, parse_target
 from amfast.web.negotiation import accepts_json
 from amfast.web.params import Params
 from amfast.web.parse_silence import parse_silence
-from amfast.web.router import Match, Router, clean_path
+from amfast.web.route import WebRoute
+from amfast.web.router import Router, clean_path
 from amfast.web.uri import is_request_uri, is_uuid
 from tests.support.alert_side import make_store, stored
 from tests.support.web import RealClock
@@ -414,7 +416,7 @@ def test_the_checks_of_texts_take_no_more_than_linear_time() -> None:
 
 def route(router: Router, method: str, path: str) -> str:
     found = router.find(Request(method, Target(path, path, ""), []))
-    if isinstance(found, Match):
+    if isinstance(found, WebRoute):
         return found.label
     return f"{found.status} {dict(found.headers).get('Location') or dict(found.headers).get('Allow', '')}".strip()
 
@@ -443,6 +445,6 @@ def route(router: Router, method: str, path: str) -> str:
 )
 def test_paths_find_their_route_redirect_or_error(method: str, path: str, result: str) -> None:
     router = Router("/p")
-    for methods, pattern in (("GET HEAD", "/one"), ("GET", "/s/:id"), ("GET", "/f/*rest")):
-        router.add(methods, pattern, lambda _request: Response(200))
+    for its_method, pattern in (("GET", "/one"), ("HEAD", "/one"), ("GET", "/s/:id"), ("GET", "/f/*rest")):
+        router.add(WebRoute(its_method, pattern, lambda _request: Response(200), Permission.READ))
     assert route(router, method, path) == result

@@ -18,9 +18,12 @@ import uvloop
 
 from amfast.config.web_config import RateLimit
 from amfast.model.errors import AmfastError
+from amfast.model.permission import Permission
 from amfast.web import bounds, passwords
+from amfast.web.access_control import AccessControl
 from amfast.web.guard import Bucket, Guard, credentials
 from amfast.web.message import Request, Response
+from amfast.web.origins import AllowedOrigins
 from amfast.web.passwords import Passwords
 from amfast.web.settings import Settings
 from amfast.web.streaming import Feed
@@ -52,10 +55,22 @@ def answer(request: Request) -> Response:
     return Response(200, b"in")
 
 
+def guarding(settings: Settings, handler, clock) -> Guard:
+    return Guard(
+        settings,
+        handler,
+        access=AccessControl(clock, LOG),
+        permission_of=lambda _request: Permission.READ,
+        origins=AllowedOrigins(),
+        clock=clock,
+        secret=b"x" * 32,
+    )
+
+
 @contextmanager
 def served(file: Path, loop_factory: Callable[[], object] | None = None) -> Iterator[ServerThread]:
     clock, settings = RealClock(), Settings(str(file), LOG)
-    guard = Guard(settings, answer, clock=clock, secret=b"x" * 32)
+    guard = guarding(settings, answer, clock)
     with ServerThread(guard.handle, clock, loop_factory, settings) as server:
         yield server
 
@@ -376,9 +391,7 @@ def test_each_request_names_the_user_of_its_own_password_or_certificate(
     def ask_twice(text: str, *ways: tuple[str | None, tuple[str, ...]]) -> None:
         file.write_text(tls_text(authority, more=more) + text)
         clock, settings = RealClock(), Settings(str(file), LOG)
-        with ServerThread(
-            Guard(settings, note, clock=clock, secret=b"x" * 32).handle, clock, None, settings
-        ) as server:
+        with ServerThread(guarding(settings, note, clock).handle, clock, None, settings) as server:
             for name, headers in ways * 2:
                 with closing(
                     Client(server.port, trusting(authority, name and authority.sign(name)))

@@ -1,0 +1,124 @@
+"""The keys below ``access`` in ``amfast.yml``: who may do what (docs/access.md)."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from ipaddress import ip_network
+from typing import Final
+
+from amfast.config.containers import TEXT_MAP, TEXTS, BlockOf, ListOf, MapOf, Pairs, ValueBlockOf
+from amfast.config.kinds import BOOL, FILE, TEXT, Text
+from amfast.config.schema import Block, Place, key
+from amfast.matching.matcher import valid_label_name
+from amfast.model.permission import Permission
+
+_HEADER_NAME: Final = re.compile(r"[A-Za-z0-9_-]*")
+
+
+class _Network(Text):
+    """An IP address, or a network in CIDR notation."""
+
+    is_text = False
+
+    def read(self, place: Place) -> str:
+        text = super().read(place)
+        try:
+            ip_network(text)
+        except ValueError:
+            place.refuse(f"{text!r} is neither an address such as 10.0.0.5 nor a network such as 10.0.0.0/24")
+        return text
+
+
+_NETWORKS: Final = ListOf(_Network("address or network"))
+
+
+def _refuse_empty(place: Place, values: dict[str, tuple[object, ...]]) -> None:
+    """A key that a template has left empty would otherwise count as missing, and allow more than was meant."""
+    for name, items in values.items():
+        if name in place.values and not (items and all(items)):
+            place.refuse("must not be empty, nor have an empty item", name)
+
+
+@dataclass(frozen=True, slots=True)
+class AccessToken(Block):
+    """A bearer token, with which a program signs in."""
+
+    file: str = key(FILE, "", "File with the token. Each further line is valid too.", required=True)
+
+
+@dataclass(frozen=True, slots=True)
+class AccessProxy(Block):
+    """A proxy that signs people in, and names them in headers."""
+
+    networks: tuple[str, ...] = key(_NETWORKS, (), "The proxy connects from one of these.", name="from")
+    user: str = key(TEXT, "", "The proxy itself signs in as this user.", name="as")
+    user_header: str = key(TEXT, "", "Header with the name of the person.", required=True)
+    groups_header: str = key(TEXT, "", "Header with their groups.")
+    groups_separator: str = key(TEXT, ",", "What stands between two groups.")
+
+    def checked(self, place: Place) -> AccessProxy:
+        _refuse_empty(
+            place, {"from": self.networks, "as": (self.user,), "groups_separator": (self.groups_separator,)}
+        )
+        if not (self.networks or self.user):
+            place.refuse("needs from or as, or any client could name any user")
+        for name in ("user_header", "groups_header"):
+            if not _HEADER_NAME.fullmatch(getattr(self, name)):
+                place.refuse("must be the name of a header, such as X-Forwarded-User", name)
+        return self
+
+
+@dataclass(frozen=True, slots=True)
+class AccessRule(Block):
+    """Grants permissions. No rule takes any away."""
+
+    anybody: bool = key(BOOL, False, "The rule holds for every client, signed in or not.")
+    users: tuple[str, ...] = key(TEXTS, (), "It holds for these users.")
+    groups: tuple[str, ...] = key(
+        TEXTS, (), "It holds for the people whom the proxy puts into one of these groups."
+    )
+    networks: tuple[str, ...] = key(
+        _NETWORKS, (), "It holds only for clients that connect from here.", name="from"
+    )
+    may: tuple[str, ...] = key(TEXTS, (), f"Any of {', '.join(Permission)}.", required=True)
+    only: Pairs = key(TEXT_MAP, (), "`silence` holds only for alerts with all these labels.")
+
+    def checked(self, place: Place) -> AccessRule:
+        _refuse_empty(
+            place, {"users": self.users, "groups": self.groups, "from": self.networks, "only": self.only}
+        )
+        if self.anybody == bool(self.users or self.groups or self.networks):
+            place.refuse("needs either anybody: true, or some of users, groups and from")
+        for word in self.may:
+            if word not in tuple(Permission):
+                place.refuse(f"{word!r} is none of {', '.join(Permission)}", "may")
+        if self.only and Permission.SILENCE not in self.may:
+            place.refuse("has no effect, as it narrows nothing but the permission silence", "only")
+        elif self.only and Permission.SEND in self.may:
+            place.refuse("does not narrow the permission send; grant that in a rule of its own", "only")
+        for name, value in self.only:
+            if not (value and valid_label_name(name, place.walk.mode)):
+                place.refuse(f"{name!r} must be the name of a label, and have a value", "only")
+        return self
+
+
+@dataclass(frozen=True, slots=True)
+class Access(Block):
+    """Who may do what through the web server."""
+
+    tokens: tuple[tuple[str, AccessToken], ...] = key(
+        MapOf(ValueBlockOf(lambda: AccessToken)), (), "Bearer tokens, by the names of their users."
+    )
+    proxy: AccessProxy | None = key(BlockOf(lambda: AccessProxy), None, "The proxy of a single sign-on.")
+    rules: tuple[AccessRule, ...] = key(
+        ListOf(BlockOf(lambda: AccessRule)), (), "What no rule grants is refused.", required=True
+    )
+
+    def checked(self, place: Place) -> Access:
+        has_groups = self.proxy is not None and self.proxy.groups_header
+        if not has_groups and any(rule.groups for rule in self.rules):
+            place.refuse("a rule with groups needs proxy.groups_header", "rules")
+        if self.rules and not any(Permission.SEND in rule.may for rule in self.rules):
+            place.refuse("no rule grants send, so every alert would be refused", "rules")
+        return self

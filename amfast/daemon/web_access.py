@@ -1,0 +1,74 @@
+"""Connects the web server's guard to the flags, the configuration and the periodic work."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable
+from functools import partial
+
+from amfast.cli.flags import Options
+from amfast.config.types import Config
+from amfast.daemon import parts
+from amfast.daemon.maintenance import WATCH_INTERVAL_S
+from amfast.model.permission import Permission
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import RunInThread
+from amfast.runtime.tasks import Tasks
+from amfast.web.access_control import AccessControl
+from amfast.web.guard import Guard
+from amfast.web.message import Handler, Request
+from amfast.web.origins import AllowedOrigins
+from amfast.web.server import Server
+
+
+class WebAccess:
+    """Has all that decides who gets in. Raises AmfastError for a wrong flag or web configuration."""
+
+    def __init__(self, options: Options, clock: Clock, run: RunInThread, tasks: Tasks) -> None:
+        self._clock = clock
+        self._run = run
+        self._tasks = tasks
+        self._log = parts.logger("api")
+        self._watches_tokens = False
+        self.origins = AllowedOrigins(options.web_cors_origin)
+        self.settings = parts.web_settings(options)
+        self.control = AccessControl(clock, self._log)
+
+    def server(
+        self, answer: Handler, permission_of: Callable[[Request], Permission], rng: random.Random
+    ) -> Server:
+        """Return the web server. ``answer`` gets the requests that are allowed."""
+        guard = Guard(
+            self.settings,
+            answer,
+            access=self.control,
+            permission_of=permission_of,
+            origins=self.origins,
+            clock=self._clock,
+            secret=b"" if self.settings is None else rng.randbytes(32),
+        )
+        return Server(
+            guard.handle,
+            clock=self._clock,
+            log=self._log,
+            settings=self.settings,
+            still_allows=guard.still_allows,
+        )
+
+    def asks_credentials(self) -> bool:
+        """Return whether the web server keeps anybody out, so that the gossip must not be a way around it."""
+        return self.control.policy is not None or (
+            self.settings is not None and self.settings.asks_credentials
+        )
+
+    def prepare(self, config: Config) -> Callable[[], None]:
+        """Read the tokens of a configuration. Returns a function that puts its rules in force. Raises AmfastError."""
+        policy = self.control.prepare(config.extra)
+
+        def put_in_force() -> None:
+            self.control.policy = policy
+            if policy is not None and not self._watches_tokens:
+                self._watches_tokens = True
+                self._tasks.every(WATCH_INTERVAL_S, partial(self.control.read_tokens, self._run))
+
+        return put_in_force

@@ -1,0 +1,133 @@
+"""Keeps the rules of ``access`` in force and their tokens fresh, and words, logs and counts refusals."""
+
+from __future__ import annotations
+
+import codecs
+import logging
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from amfast.config.access import Access
+from amfast.config.extra import Extra
+from amfast.config.files import read_start
+from amfast.model.errors import ConfigError
+from amfast.model.metric import Family
+from amfast.model.permission import Permission
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import RunInThread
+from amfast.web.access_policy import AccessPolicy, token_digest
+from amfast.web.errors import RequestRefused
+from amfast.web.message import Request, Response
+
+_TOKEN_FILE_BYTES_MAX: Final = 64 << 10
+_TOKEN: Final = re.compile(r"[!-~]{16,}")
+_LOG_AGAIN_US: Final = 60_000_000
+_LOGGED_MAX: Final = 20
+"""The log has at most this many refusals in a minute, as anybody can cause any number of them."""
+_SHOWN_CHARS: Final = 200
+
+
+class AccessControl:
+    """``policy`` is None while the configuration has no ``access``."""
+
+    def __init__(self, clock: Clock, log: logging.Logger) -> None:
+        self.policy: AccessPolicy | None = None
+        self._clock = clock
+        self._log = log
+        self._complaint = ""
+        self._refusals: dict[tuple[str, ...], int] = {("401", "send"): 0, ("403", "send"): 0}
+        """Those of senders begin at 0, so that a rule on their increase sees the first."""
+        self._logged: set[tuple[object, ...]] = set()
+        self._logged_until_us = 0
+
+    def prepare(self, extra: Extra) -> AccessPolicy | None:
+        """Return the policy of a configuration, without putting it in force. Raises ConfigError."""
+        if self.policy is not None and extra == Extra():
+            # A file is empty for a moment while it is written, which must not open the node to everybody.
+            raise ConfigError(
+                "the file of --config.extra is empty; to be without its access rules takes a restart"
+            )
+        return None if extra.access is None else _read_policy(extra.access)
+
+    async def read_tokens(self, run: RunInThread) -> None:
+        """Take changed tokens. While a file is wrong the old ones stay, so that no sender is locked out."""
+        if (policy := self.policy) is None or not policy.access.tokens:
+            return
+        try:
+            fresh = await run(lambda: _read_policy(policy.access))
+        except ConfigError as error:
+            if str(error) != self._complaint:
+                self._log.error("The tokens stay as they were", extra={"attrs": {"err": str(error)}})
+            self._complaint = str(error)
+            return
+        self._complaint = ""
+        if self.policy is policy and fresh != policy:
+            self.policy = fresh
+
+    def refuse(self, request: Request, permission: Permission, *, has_passwords: bool) -> Response:
+        """Answer a request whose client lacks a permission."""
+        if request.user is not None:
+            why = f"{request.user[:_SHOWN_CHARS]} lacks the permission {permission} (access.rules in amfast.yml)"
+            return self.forbid(request, permission, why)
+        why = f"nobody is signed in, and this needs the permission {permission}"
+        if request.header(b"authorization"):
+            why = f"the token or password is not known, and this needs the permission {permission}"
+        response = self._refusal(401, request, permission, why)
+        response.headers = (("WWW-Authenticate", "Basic" if has_passwords else "Bearer"), *response.headers)
+        return response
+
+    def forbid(self, request: Request, permission: Permission, why: str) -> Response:
+        """Answer with status 403."""
+        return self._refusal(403, request, permission, why)
+
+    def _refusal(self, status: int, request: Request, permission: Permission, why: str) -> Response:
+        labels = str(status), permission.value
+        self._refusals[labels] = self._refusals.get(labels, 0) + 1
+        if (now_us := self._clock.monotonic_us()) >= self._logged_until_us:
+            self._logged, self._logged_until_us = set(), now_us + _LOG_AGAIN_US
+        case = request.client.address, why
+        if case not in self._logged and len(self._logged) < _LOGGED_MAX:
+            self._logged.add(case)
+            asked = f"{request.method} {request.path}"[:_SHOWN_CHARS]
+            attrs = {"from": request.client.address, "request": asked, "reason": why}
+            self._log.warning("A request is refused", extra={"attrs": attrs})
+        return RequestRefused(status, status, why).response()
+
+    def metrics(self) -> Iterator[Family]:
+        yield Family(
+            "amfast_http_requests_refused_total",
+            "counter",
+            "Requests that the access rules have refused, by the permission that they needed.",
+            [(labels, float(count)) for labels, count in self._refusals.items()],
+            ("code", "permission"),
+        )
+
+
+def _read_policy(access: Access) -> AccessPolicy:
+    """Raises ConfigError."""
+    users_by_token: dict[bytes, str] = {}
+    for user, source in access.tokens:
+        for token in _tokens_in(source.file, f"access.tokens.{user}"):
+            if (other := users_by_token.setdefault(token_digest(token), user)) != user:
+                raise ConfigError(f"access.tokens: {other} and {user} have the same token")
+    return AccessPolicy(access, users_by_token)
+
+
+def _tokens_in(path: str, config_key: str) -> list[str]:
+    """Raises ConfigError, which does not name the file, as somebody may have written the token in its place."""
+    try:
+        content = read_start(path, _TOKEN_FILE_BYTES_MAX)
+    except (OSError, ValueError) as error:
+        raise ConfigError(
+            f"{config_key}: cannot read its file: {getattr(error, 'strerror', error)}"
+        ) from None
+    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    lines = content.decode("utf-16" if is_utf16 else "utf-8-sig", "replace").splitlines()
+    tokens = [line.strip() for line in lines if line.strip()]
+    if not tokens or not all(map(_TOKEN.fullmatch, tokens)):
+        raise ConfigError(
+            f"{config_key}: each line of its file must be a token of at least 16 ASCII characters without blanks; "
+            "openssl rand -hex 24 makes one"
+        )
+    return tokens

@@ -1,0 +1,350 @@
+"""A running node lets each client do what the rules of ``access`` grant it, and nothing else."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Awaitable, Callable, Sequence
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from amfast.model.permission import Permission
+from amfast.model.silence import ORIGIN, REPEAT, UNTIL
+from tests.e2e.ports import free_port
+from tests.support.certificates import Authority
+from tests.support.running_node import NOBODY, RunningNode
+from tests.support.waiting import until
+from tests.support.web import Answer, request_bytes
+from tests.unit.web.test_protection import basic, hashed, trusting
+
+PROXY = {"from": ["127.0.0.1"], "user_header": "X-Forwarded-User", "groups_header": "X-Forwarded-Groups"}
+TEAMS = {
+    "proxy": PROXY,
+    "rules": [
+        {"anybody": True, "may": ["health", "metrics", "send"]},
+        {"from": ["127.0.0.1"], "may": ["reload"]},
+        {"groups": ["db"], "may": ["read", "silence"], "only": {"team": "db"}},
+        {"groups": ["web"], "may": ["read", "silence"], "only": {"team": "web"}},
+        {"groups": ["sre"], "may": ["read", "silence"]},
+        {"users": ["karma"], "may": ["silence", "name_author"]},
+    ],
+}
+NEEDS = {
+    "health": "GET /-/healthy, HEAD /-/healthy, GET /-/ready, HEAD /-/ready",
+    "metrics": "GET /metrics",
+    "reload": "POST /-/reload",
+    "send": "POST /api/v2/alerts, POST /api/v1/alerts, POST /api/v2/receivers/retest",
+    "silence": "POST /api/v2/silences, DELETE /api/v2/silence/{silenceID}, POST /api/v2/acknowledgements, "
+    "DELETE /api/v2/acknowledgements, POST /api/v2/series/finish, POST /api/v2/series/skip, POST /api/v1/silences, "
+    "DELETE /api/v1/silence/:sid",
+}
+"""All other routes need ``read``."""
+NIGHTLY = {
+    "annotations": {REPEAT: "daily 02:00-03:00 UTC", UNTIL: "2080-01-01"},
+    "startsAt": None,
+    "endsAt": None,
+}
+
+
+def person(name: str, groups: str = "") -> list[str]:
+    return [f"X-Forwarded-User: {name}", f"X-Forwarded-Groups: {groups}"]
+
+
+ADA, BOB, SAM = person("ada", "db"), person("bob", "web"), person("sam", "sre")
+
+
+def bearer(name: str) -> str:
+    return f"Authorization: Bearer {name:x<20}"
+
+
+def team(value: str, **more: bool) -> dict[str, object]:
+    return {"name": "team", "value": value, "isRegex": False, **more}
+
+
+class GuardedNode(RunningNode):
+    def write(self, access: Any) -> None:
+        for name in access.get("tokens", ()):
+            (self.folder / name).write_text(f"{name:x<20}\n")
+        (self.folder / "amfast.yml").write_text(json.dumps({"access": access} if access else {}))
+
+    def with_rules(
+        self, access: Any, web: object = None, **flags: Any
+    ) -> Callable[[Callable[[], Awaitable[None]]], None]:
+        """Return a decorator that starts the node and runs a story at once."""
+        self.write(access)
+        if web is not None:
+            (self.folder / "web.yml").write_text(json.dumps(web))
+            flags["web_config_file"] = str(self.folder / "web.yml")
+
+        async def started(story: Callable[[], Awaitable[None]]) -> None:
+            await self.start(config_extra=str(self.folder / "amfast.yml"), **flags)
+            await story()
+
+        return lambda story: self.run(lambda: started(story))
+
+    async def status(
+        self, request: str, headers: Sequence[str] = (), source: str = "127.0.0.1", **tls: Any
+    ) -> int:
+        """Ask with a head that keeps the connection, as only such heads are cached."""
+        reader, writer = await asyncio.open_connection("127.0.0.1", self.port, local_addr=(source, 0), **tls)
+        try:
+            writer.write("\r\n".join([f"{request} HTTP/1.1", "Host: x", *headers, "\r\n"]).encode())
+            return int((await reader.readline()).split()[1])
+        finally:
+            writer.transport.abort()
+
+    async def silence(self, who: Sequence[str], *matchers: object, **more: object) -> Answer:
+        times = {"startsAt": "2000-01-01T00:00:00Z", "endsAt": "2080-01-01T00:00:00Z"}
+        fields = {"matchers": matchers, "createdBy": "eve", "comment": "why", **times, **more}
+        return await self.ask(
+            "POST", "/api/v2/silences", {name: value for name, value in fields.items() if value}, who
+        )
+
+    async def silences(self) -> list[Any]:
+        return json.loads((await self.ask("GET", "/api/v2/silences?expired=false", None, SAM)).text)
+
+
+@pytest.fixture
+def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> GuardedNode:
+    return GuardedNode(tmp_path, monkeypatch, caplog)
+
+
+@pytest.mark.parametrize("way", ["token", "password", "certificate", "proxy by address", "proxy by token"])
+def test_every_route_needs_its_permission_and_no_other(node: GuardedNode, way: str) -> None:
+    names = [*map(str, Permission)]
+    access = {
+        "tokens": {name: {"file": name} for name in (*names, "nginx")},
+        "proxy": PROXY if way == "proxy by address" else {"as": "nginx", "user_header": "X-Forwarded-User"},
+        "rules": [{"users": [name], "may": [name]} for name in names],
+    }
+    web: dict[str, object] = {"basic_auth_users": {name: hashed(name) for name in names}}
+    authority = Authority(node.folder)
+    if way == "certificate":
+        certificate, key = authority.sign("server")
+        web["tls_server_config"] = {
+            "cert_file": str(certificate),
+            "key_file": str(key),
+            "client_ca_file": str(authority.file),
+            "client_auth_type": "VerifyClientCertIfGiven",
+        }
+
+    @node.with_rules(access, web)
+    async def _() -> None:
+        needs = {request: name for name, requests in NEEDS.items() for request in requests.split(", ")}
+        for user in (*names, ""):
+            headers = {
+                "token": [bearer(user)],
+                "password": [basic(user or "read", user)],
+                "certificate": [],
+                "proxy by address": person(user),
+                "proxy by token": [bearer("nginx"), *person(user)] if user else person("read"),
+            }[way]
+            tls = (
+                {"ssl": trusting(authority, authority.sign(user) if user else None)}
+                if way == "certificate"
+                else {}
+            )
+            for route in node._app._site.routes:
+                request = f"{route.method} {route.path}"
+                for _ in ("parsed", "cached"):
+                    status = await node.status(request, headers, **tls)
+                    if user == needs.get(request, "read"):
+                        assert status not in (401, 403), (user, request)
+                    else:
+                        assert status == (403 if user else 401), (user, request)
+
+
+def test_the_headers_of_the_proxy_name_nobody_from_elsewhere_twice_or_spelt_otherwise(
+    node: GuardedNode,
+) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        for source, status in [("127.0.0.1", 200)] * 3 + [("127.0.0.2", 401), ("127.0.0.1", 200)]:
+            assert await node.status("GET /api/v2/alerts", SAM, source) == status
+        for headers in ([*SAM, SAM[0]], [*ADA, SAM[1]], [line.replace("-", "_") for line in SAM]):
+            assert await node.status("GET /api/v2/alerts", headers) == 401
+
+
+def test_a_sidecar_reloads_past_the_passwords_but_nobody_behind_a_proxy_on_its_address(
+    node: GuardedNode,
+) -> None:
+    @node.with_rules(TEAMS, {"basic_auth_users": {"ada": hashed("pw")}})
+    async def _() -> None:
+        assert await node.status("GET /-/ready", source="127.0.0.2") == 200
+        assert await node.status("POST /-/reload") == 200
+        assert await node.status("POST /-/reload", source="127.0.0.2") == 401
+        assert await node.status("POST /-/reload", ["X-Forwarded-For: 10.1.1.1"]) == 401
+        assert "sam lacks the permission reload" in (await node.ask("POST", "/-/reload", None, SAM)).text
+        assert "sam lacks the permission reload" in node.warnings()
+        metrics = (await node.ask("GET", "/metrics")).text
+        assert 'amfast_http_requests_refused_total{code="401",permission="reload"} 2' in metrics
+
+
+@pytest.mark.parametrize("more", [{}, {"comment": "long " * 4000}, NIGHTLY], ids=["plain", "large", "series"])
+def test_a_team_makes_changes_and_ends_only_its_own_silences(node: GuardedNode, more: dict[str, Any]) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        for matcher in (team("web"), team("db|web", isRegex=True), team("db", isEqual=False)):
+            assert (await node.silence(ADA, matcher, **more)).status == 403
+        own, others = [
+            json.loads((await node.silence(who, team(name), **more)).text)["silenceID"]
+            for who, name in ((ADA, "db"), (BOB, "web"))
+        ]
+        before = await node.silences()
+        assert (await node.silence(ADA, team("web"), id=own, **more)).status == 403
+        assert (await node.silence(ADA, team("db"), id=others, **more)).status == 403
+        assert await node.status(f"DELETE /api/v2/silence/{others}", ADA) == 403
+        if more is NIGHTLY:
+            joining = NIGHTLY | {"annotations": NIGHTLY["annotations"] | {ORIGIN: others}}
+            assert (await node.silence(ADA, team("db"), **joining)).status == 403
+            for change in ("skip", "finish"):
+                assert (await node.ask("POST", f"/api/v2/series/{change}", {"id": others}, ADA)).status == 403
+        assert await node.silences() == before
+        assert await node.status(f"DELETE /api/v2/silence/{own}", ADA) == 200
+        assert await node.status(f"DELETE /api/v2/silence/{others}", SAM) == 200
+
+
+def test_an_acknowledgement_is_narrowed_to_the_alerts_of_its_user(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        await node.fire(*({"alertname": "Down", "team": name} for name in ("db", "web", "net")))
+        target, both = "/api/v2/acknowledgements?filter=alertname=Down", person("cy", "db, web")
+        (made,) = json.loads((await node.ask("POST", target, {"createdBy": "eve"}, BOB)).text)
+        assert (made["alerts"], made["createdBy"]) == (1, "bob")
+        assert await node.status(f"DELETE {target}", ADA) == 403
+        assert (await node.ask("POST", f"{target}&filter=team=net", {}, ADA)).status == 403
+        (made,) = json.loads((await node.ask("POST", target, {}, both)).text)
+        assert made["alerts"] == 2
+        assert await node.status(f"DELETE /api/v2/silence/{made['silenceID']}", ADA) == 403
+        assert await node.status(f"DELETE /api/v2/silence/{made['silenceID']}", both) == 200
+
+
+@pytest.mark.parametrize(("who", "author"), [(person("Zoë", "sre"), "Zoë"), (person("karma"), "eve")])
+def test_the_user_is_the_author_unless_a_rule_lets_it_name_another(
+    node: GuardedNode, who: list[str], author: str
+) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        await node.silence(who, team("db"))
+        assert [silence["createdBy"] for silence in await node.silences()] == [author]
+
+
+@pytest.mark.parametrize("first", [TEAMS, {}], ids=["fewer rules", "first rules"])
+def test_a_reload_takes_a_permission_from_known_heads_and_open_streams(
+    node: GuardedNode, first: object
+) -> None:
+    @node.with_rules(first)
+    async def _() -> None:
+        losing, keeping = [
+            await node.connect(request_bytes("GET", "/api/v2/events", None, who)) for who in (SAM, ADA)
+        ]
+        await until(lambda: losing.read() and keeping.read(), "no stream begins")
+        for _ in range(3):
+            assert await node.status("GET /api/v2/alerts", SAM) == 200
+        node.write(TEAMS | {"rules": TEAMS["rules"][:3]})
+        assert (await node.reload(NOBODY)).status == 200
+        assert await node.status("GET /api/v2/alerts", SAM) == 403
+        await node.pass_s(6)
+        await until(losing.has_ended, "the stream goes on")
+        assert not keeping.has_ended()
+
+
+@pytest.mark.parametrize(
+    ("text", "error"),
+    [
+        ("", "is empty"),
+        ("access:", "needs rules"),
+        ("access: {rules: [{anybody: true, may: [read]}]}", "no rule grants send"),
+        ("access: {rules: [{may: [send]}]}", "needs either anybody"),
+        ("access: {rules: [{users: [], from: ['::1'], may: [send]}]}", "must not be empty"),
+        ("access: {rules: [{anybody: true, may: [silence], only: }]}", "must not be empty"),
+        ("access: {rules: [{anybody: true, may: [send, write]}]}", "'write' is none of"),
+        ("access: {rules: [{from: [10.0.0.5/8], may: [send]}]}", "neither an address"),
+        ("access: {proxy: {user_header: U}, rules: [{anybody: true, may: [send]}]}", "needs from or as"),
+        (
+            "access: {tokens: {a: {file: none}}, rules: [{anybody: true, may: [send]}]}",
+            "cannot read its file",
+        ),
+    ],
+)
+def test_a_broken_file_keeps_the_old_rules(node: GuardedNode, text: str, error: str) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        (node.folder / "amfast.yml").write_text(text)
+        assert error in (await node.reload(NOBODY)).text
+        assert await node.status("GET /api/v2/alerts") == 401
+        assert await node.status("GET /api/v2/alerts", SAM) == 200
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_a_token_is_replaced_without_a_reload_and_outlasts_an_empty_file(
+    node: GuardedNode, encoding: str
+) -> None:
+    async def takes(name: str) -> bool:
+        return await node.status("GET /api/v2/alerts", [bearer(name)]) == 200
+
+    @node.with_rules(
+        {"tokens": {"old": {"file": "old"}}, "rules": [{"users": ["old"], "may": ["read", "send"]}]}
+    )
+    async def _() -> None:
+        (node.folder / "old").write_text("")
+        await node.hurried(
+            until(lambda: "The tokens stay as they were" in node.warnings(), "nothing is logged")
+        )
+        assert await takes("old")
+        policy = node._app._web.control.policy
+        (node.folder / "old").write_text(f"{'new':x<20}\r\n{'next':x<20}\r\n", encoding)
+        await node.hurried(until(lambda: node._app._web.control.policy is not policy, "the file is not read"))
+        assert [await takes(name) for name in ("old", "new", "next")] == [False, True, True]
+
+
+@pytest.mark.parametrize("access", [TEAMS, {}], ids=["rules", "passwords"])
+def test_only_the_preflight_of_a_named_origin_needs_no_password(node: GuardedNode, access: object) -> None:
+    @node.with_rules(
+        access, {"basic_auth_users": {"ada": hashed("pw")}}, web_cors_origin=("https://karma.example",)
+    )
+    async def _() -> None:
+        asking = [
+            "Access-Control-Request-Method: POST",
+            "Access-Control-Request-Headers: authorization,content-type",
+        ]
+        named = ["Origin: https://karma.example", *asking]
+        answer = await node.ask("OPTIONS", "/api/v2/silences", None, named)
+        assert "authorization,content-type" in dict(answer.headers).values()
+        assert (
+            await node.status("OPTIONS /api/v2/silences", ["Origin: https://other.example", *asking]) == 401
+        )
+        assert await node.status("GET /api/v2/silences", named) == 401
+
+
+def test_a_certificate_that_nobody_has_verified_names_no_user(node: GuardedNode) -> None:
+    authority, stranger = Authority(node.folder), Authority(node.folder, "stranger")
+    certificate, key = map(str, authority.sign("server"))
+    tls = {"cert_file": certificate, "key_file": key, "client_auth_type": "RequireAnyClientCert"}
+
+    @node.with_rules({"rules": [{"users": ["sam"], "may": ["read", "send"]}]}, {"tls_server_config": tls})
+    async def _() -> None:
+        assert await node.status("GET /api/v2/alerts", ssl=trusting(authority, stranger.sign("sam"))) == 401
+
+
+@pytest.mark.parametrize("client_auth", [None, "", "VerifyClientCertIfGiven", "RequireAndVerifyClientCert"])
+def test_only_gossip_that_verifies_its_clients_counts_as_protected(
+    node: GuardedNode, client_auth: str | None
+) -> None:
+    authority = Authority(node.folder)
+    certificate, key = map(str, authority.sign("member"))
+    server = {"cert_file": certificate, "key_file": key}
+    if client_auth:
+        server |= {"client_auth_type": client_auth, "client_ca_file": str(authority.file)}
+    (node.folder / "tls.yml").write_text(json.dumps({"tls_server_config": server}))
+    tls = {} if client_auth is None else {"cluster_tls_config": str(node.folder / "tls.yml")}
+
+    @node.with_rules(TEAMS, cluster_listen_address=f"127.0.0.1:{free_port()}", **tls)
+    async def _() -> None:
+        is_open = client_auth != "RequireAndVerifyClientCert"
+        assert (
+            "gets around the access rules" in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text
+        ) == is_open
+        assert ("Alerts are not shared" in node.warnings()) == is_open
