@@ -65,13 +65,14 @@ class Health:
     ``limited_ns`` gives the time at which the limit per alertname has last dropped an alert.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - all but two by name
         self,
         in_force: InForce,
         peer: Peer | None,
         *,
         disks: Sequence[Measured],
         limited_ns: Callable[[], int],
+        access_warnings: Callable[[], Iterator[str]],
         peer_wait_s: Callable[[], float],
         sharing: Sharing | None,
         clock: Clock,
@@ -82,6 +83,7 @@ class Health:
         self._peer = peer
         self._disks = disks
         self._limited_ns = limited_ns
+        self._access_warnings = access_warnings
         self._peer_wait_s = peer_wait_s
         self._sharing = sharing
         self._clock = clock
@@ -142,7 +144,7 @@ class Health:
             not_sharing_with=tuple(self._not_sharing_with()),
             holes=_shortened(self._in_force.holes),
             warnings=_shortened(
-                [*self._dropping(), *self._open_gossip(), *self._untried(), *self._in_force.warnings]
+                [*self._dropping(), *self._of_access(), *self._untried(), *self._in_force.warnings]
             ),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
@@ -161,7 +163,8 @@ class Health:
         if self._clock.now_ns() - self._limited_ns() < _REPEATED_NS:
             yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
 
-    def _open_gossip(self) -> Iterator[str]:
+    def _of_access(self) -> Iterator[str]:
+        yield from self._access_warnings()
         if self._in_force.config.extra.access and self._peer is not None and not self._peer.is_protected:
             yield (
                 "whoever reaches the gossip port gets around the access rules; set --cluster.tls-config with "

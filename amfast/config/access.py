@@ -121,4 +121,7 @@ class Access(Block):
             place.refuse("a rule with groups needs proxy.groups_header", "rules")
         if self.rules and not any(Permission.SEND in rule.may for rule in self.rules):
             place.refuse("no rule grants send, so every alert would be refused", "rules")
+        named = {user for rule in self.rules for user in rule.users} | {self.proxy and self.proxy.user}
+        for user in sorted(dict(self.tokens).keys() - named):
+            place.warn(f"no rule names {user!r}, so its token grants nothing")
         return self

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import partial
@@ -54,6 +55,10 @@ def read_extra(data: bytes, name: str, walk: Walk, first: Config | None) -> Extr
     extra = read_block(Extra, place)
     if walk.problems:
         raise ConfigError("\n".join(lines_of(name, walk.problems)))
+    # Only the first document of a file is read, and rules that go unread would leave the node open.
+    if extra.access is None and (unread := re.search(rb"(?m)^access *:", data)):
+        line = len(data[: unread.end()].splitlines())
+        raise ConfigError(f"{name}:{line}: access stands in a second document; remove the --- before it")
     return ExtraFile(
         extra,
         notified=frozenset(walk.found.get(NOTIFIED, ())),

@@ -149,13 +149,7 @@ class App:
             self._peer, self._history, self._nflog, self._recording, self._web.asks_credentials, clock
         )
         self._server = self._web.server(self._answer, self._permission_of, rng)
-        self._shared = (
-            None
-            if self._peer is None or options.cluster_share_alerts is False
-            else SharedAlerts(
-                options, self._store, self._peer, self._web.asks_credentials, clock, rng, environment
-            )
-        )
+        self._shared = self._shared_alerts(environment)
         self._missed = MissedNews(self._nflog)
         saved = parts.saved_alerts(self._store, self._nflog, self.timers, self.sharing, self._missed, clock)
         self._folder = parts.data_folder(
@@ -171,6 +165,14 @@ class App:
         self._upkeep = Maintenance(clock, self._store, self._queries.mutes, self._config_file)
         self.on_call = OnCall(self._queries, self._store.incidents, self._peer, self._extra, clock)
         self._set_callbacks()
+
+    def _shared_alerts(self, environment: Environment) -> SharedAlerts | None:
+        options, peer, asks_credentials = self._options, self._peer, self._web.asks_credentials
+        if peer is None or options.cluster_share_alerts is False:
+            return None
+        return SharedAlerts(
+            options, self._store, peer, asks_credentials, self._clock, self._random, environment
+        )
 
     def _extra(self) -> Extra:
         return Extra() if self._coordinator is None else self._coordinator.config.extra
@@ -504,6 +506,7 @@ class App:
             self._peer,
             disks=[self._folder] if self._history is None else [self._folder, self._history],
             limited_ns=lambda: self._store.limited_ns,
+            access_warnings=self._web.control.warnings,
             peer_wait_s=self._cluster_wait_s,
             sharing=self.sharing,
             clock=self._clock,

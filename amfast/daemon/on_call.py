@@ -119,7 +119,7 @@ class OnCall:
             await self._refuse_heartbeats(alerts)
         not_notified = await self.heard.not_notified(alerts)
         made, earlier = await self._acknowledgements.make(
-            alerts, author, comment, self._allowed_ns(at_most_ns), user
+            alerts, author, comment, self._allowed_ns(at_most_ns), user, grants
         )
         await self._incident_ends.look()
         others = sorted({silence.created_by for silence in earlier} - {author})
@@ -141,7 +141,7 @@ class OnCall:
         self, wanted: AlertFilter, user: str = "", grants: Grants = ALL_GRANTS
     ) -> Sequence[TakenBack]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
-        return await self._acknowledgements.take_back(_within_scope(alerts, grants), user)
+        return await self._acknowledgements.take_back(_within_scope(alerts, grants), user, grants)
 
     async def _in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
         """The wanted alerts that are acknowledged and do not fire at the moment. No list has them."""

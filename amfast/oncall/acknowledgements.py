@@ -84,7 +84,7 @@ class Acknowledgements:
         """Of two people who acknowledge at the same moment, the second has to see what the first has made."""
 
     async def make(
-        self, alerts: Sequence[Labels], author: str, comment: str, at_most_ns: int, user: str = ""
+        self, alerts: Sequence[Labels], author: str, comment: str, at_most_ns: int, user: str, grants: Grants
     ) -> tuple[list[Silence], list[Silence]]:
         """Acknowledge alerts. Returns the new acknowledgements, and those they replace. Raises SilenceRefused."""
         if (len(author) + len(comment)) * len(alerts) > TEXT_CHARS_MAX:
@@ -93,7 +93,7 @@ class Acknowledgements:
                 "characters: shorten the comment"
             )
         async with self._changing:
-            earlier = await self._acknowledging(alerts)
+            earlier = [pair for pair in await self._acknowledging(alerts) if _may_divide(pair[0], grants)]
             now_ns = self._clock.now_ns()
             annotations = {ACKNOWLEDGED: format_ms(Time(now_ns))}
             wish = Silence("", (), now_ns, now_ns + at_most_ns, now_ns, author, comment, annotations)
@@ -102,13 +102,15 @@ class Acknowledgements:
                 self._silences.expire(silence.id, user, is_replaced=True)
         return made, [silence for silence, _ in earlier]
 
-    async def take_back(self, alerts: Sequence[Labels], user: str = "") -> list[TakenBack]:
+    async def take_back(self, alerts: Sequence[Labels], user: str, grants: Grants) -> list[TakenBack]:
         """End the acknowledgements of alerts, and return them. Their other alerts stay acknowledged.
 
         Raises SilenceRefused if a limit forbids the silences for those others.
         """
         async with self._changing:
             earlier = await self._acknowledging(alerts)
+            if not all(_may_divide(silence, grants) for silence, _ in earlier):
+                raise grants.refusal()
             try:
                 await self._store(earlier, [], user)
             except SilenceRefused as refusal:
@@ -262,6 +264,11 @@ class Acknowledgements:
                 )
             await self._clock.pause()
         return silences
+
+
+def _may_divide(silence: Silence, grants: Grants) -> bool:
+    """One of karma names no alerts. What goes on of it would no longer mute the later alerts of other teams."""
+    return silence.named_alerts is not None or grants.covers(silence)
 
 
 def _going_on(silence: Silence) -> Silence:

@@ -25,6 +25,8 @@ _TOKEN: Final = re.compile(r"[!-~]{16,}")
 _LOG_AGAIN_US: Final = 60_000_000
 _LOGGED_MAX: Final = 20
 """The log has at most this many refusals in a minute, as anybody can cause any number of them."""
+_REPEATED_US: Final = 300_000_000
+"""A sender that is still refused tries again within this time."""
 _SHOWN_CHARS: Final = 200
 
 
@@ -40,19 +42,19 @@ class AccessControl:
         """Those of senders begin at 0, so that a rule on their increase sees the first."""
         self._logged: set[tuple[object, ...]] = set()
         self._logged_until_us = 0
+        self._refused_sender = ""
+        self._warns_until_us = 0
 
     def prepare(self, extra: Extra) -> AccessPolicy | None:
         """Return the policy of a configuration, without putting it in force. Raises ConfigError."""
-        if self.policy is not None and extra == Extra():
-            # A file is empty for a moment while it is written, which must not open the node to everybody.
-            raise ConfigError(
-                "the file of --config.extra is empty; to be without its access rules takes a restart"
-            )
+        if self.policy is not None and extra.access is None:
+            # A file is incomplete for a moment while it is written, which must not open the node to everybody.
+            raise ConfigError("the file of --config.extra has no access; to be without rules takes a restart")
         return None if extra.access is None else _read_policy(extra.access)
 
     async def read_tokens(self, run: RunInThread) -> None:
         """Take changed tokens. While a file is wrong the old ones stay, so that no sender is locked out."""
-        if (policy := self.policy) is None or not policy.access.tokens:
+        if (policy := self.policy) is None:
             return
         try:
             fresh = await run(lambda: _read_policy(policy.access))
@@ -86,6 +88,11 @@ class AccessControl:
         self._refusals[labels] = self._refusals.get(labels, 0) + 1
         if (now_us := self._clock.monotonic_us()) >= self._logged_until_us:
             self._logged, self._logged_until_us = set(), now_us + _LOG_AGAIN_US
+        if permission is Permission.SEND and request.body:
+            self._refused_sender = (
+                f"alerts from {request.client.address or 'a local process'} are refused: {why}"
+            )
+            self._warns_until_us = now_us + _REPEATED_US
         case = request.client.address, why
         if case not in self._logged and len(self._logged) < _LOGGED_MAX:
             self._logged.add(case)
@@ -93,6 +100,13 @@ class AccessControl:
             attrs = {"from": request.client.address, "request": asked, "reason": why}
             self._log.warning("A request is refused", extra={"attrs": attrs})
         return RequestRefused(status, status, why).response()
+
+    def warnings(self) -> Iterator[str]:
+        """Yield what the health has to say. A refusal does not fail it, as anybody can cause one."""
+        if self._clock.monotonic_us() < self._warns_until_us:
+            yield self._refused_sender
+        if self._complaint:
+            yield f"the tokens stay as they were: {self._complaint}"
 
     def metrics(self) -> Iterator[Family]:
         yield Family(

@@ -254,7 +254,9 @@ def test_a_reload_takes_a_permission_from_known_heads_and_open_streams(
 @pytest.mark.parametrize(
     ("text", "error"),
     [
-        ("", "is empty"),
+        ("", "takes a restart"),
+        ("silences: {max_duration: 1h}", "takes a restart"),
+        ("silences: {}\n---\naccess: {}", "amfast.yml:3: access stands in a second"),
         ("access:", "needs rules"),
         ("access: {rules: [{anybody: true, may: [read]}]}", "no rule grants send"),
         ("access: {rules: [{may: [send]}]}", "needs either anybody"),
@@ -348,3 +350,26 @@ def test_only_gossip_that_verifies_its_clients_counts_as_protected(
             "gets around the access rules" in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text
         ) == is_open
         assert ("Alerts are not shared" in node.warnings()) == is_open
+
+
+def test_the_health_warns_of_refused_senders_and_of_a_token_that_no_rule_names(node: GuardedNode) -> None:
+    rules = [{"users": ["promethues"], "may": ["send"]}, {"anybody": True, "may": ["read"]}]
+
+    @node.with_rules({"tokens": {"prometheus": {"file": "prometheus"}}, "rules": rules})
+    async def _() -> None:
+        assert "no rule names 'prometheus'" in node.warnings()
+        assert (await node.ask("POST", "/api/v2/alerts", [], [bearer("prometheus")])).status == 403
+        assert "alerts from 127.0.0.1 are refused" in (await node.ask("GET", "/api/v2/cluster")).text
+        await node.pass_s(301)
+        assert "are refused" not in (await node.ask("GET", "/api/v2/cluster")).text
+
+
+def test_a_team_leaves_an_acknowledgement_of_karma_for_all_teams_as_it_is(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        await node.fire({"alertname": "Down", "team": "db"})
+        await node.silence(SAM, team(".+", isRegex=True), comment="ACK! on it")
+        (broad,), target = await node.silences(), "/api/v2/acknowledgements?filter=alertname=Down"
+        assert await node.status(f"DELETE {target}", ADA) == 403
+        assert (await node.ask("POST", target, {}, ADA)).status == 200
+        assert broad in await node.silences()
