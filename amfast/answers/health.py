@@ -13,9 +13,10 @@ from typing import Any, Final
 from amfast import __version__
 from amfast.answers.health_findings import conclude
 from amfast.answers.in_force import InForce
+from amfast.answers.member_settings import with_settings
 from amfast.answers.missing_files import MissingFiles
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import NOTHING, Form, Question, Unanswered
+from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
 from amfast.model.cluster_health import (
     SHARING_IS_OFF,
     AbsentPeer,
@@ -105,7 +106,7 @@ class Health:
         members = await asyncio.gather(
             *(self._ask(peer, name, address, at) for at, (name, address) in enumerate(peer.members()))
         )
-        return conclude(peer.name, asked_ns, members)
+        return with_settings(conclude(peer.name, asked_ns, members), peer.roster)
 
     async def _ask(self, peer: Peer, name: str, address: str, position: int) -> MemberHealth:
         if name == peer.name:
@@ -266,7 +267,7 @@ _REPORT: Final = Question(
     3.0,
     NOTHING,
     Form(lambda report: json.dumps(astuple(report)).encode(), decode_report),
-    is_private=True,
+    Topic.HEALTH,
 )
 
 

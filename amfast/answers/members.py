@@ -9,7 +9,17 @@ from typing import Final
 
 from amfast.cluster.address import format_address
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import BYTES, OTHER_PROGRAM, Answered, Asked, Form, Question, Unanswered
+from amfast.cluster.questions import (
+    BYTES,
+    OTHER_PROGRAM,
+    Answered,
+    Asked,
+    Form,
+    Question,
+    Refusal,
+    Topic,
+    Unanswered,
+)
 from amfast.cluster.requests import RequestError, understands_requests
 from amfast.cluster.roster import LiveMember
 from amfast.events import NodeChanged, Recording
@@ -31,11 +41,11 @@ _OTHER_PROGRAM: Final = f"{OTHER_PROGRAM}, of which only notifications are known
 
 def private(kind: str, request: Form[Asked], answer: Form[Answered]) -> Question[Asked, Answered]:
     """A question whose answer is part of one of the API."""
-    return Question(kind, TIMEOUT_S, request, answer, is_private=True)
+    return Question(kind, TIMEOUT_S, request, answer, Topic.RECORDS)
 
 
 class ClusterMembers:
-    """See :class:`amfast.model.members.Members`. A node that has to withhold private answers asks for none either."""
+    """See :class:`amfast.model.members.Members`. A node that must not trust the gossip asks nothing over it."""
 
     def __init__(self, peer: Peer, clock: Clock, recording: Recording) -> None:
         self._peer = peer
@@ -62,7 +72,7 @@ class ClusterMembers:
         for node, member in self._by_shown_name().items():
             if not understands_requests(member):
                 unasked.append(Unasked(node, _OTHER_PROGRAM))
-            elif self._peer.questions.must_withhold():
+            elif self._peer.questions.refusal(Topic.RECORDS, member) == Refusal.EXPOSED:
                 unasked.append(Unasked(node, f"the web server of this node {_PRIVATE}"))
             else:
                 askable.append(node)

@@ -408,6 +408,13 @@ class Options:
         "has no TLS that verifies clients. Nodes that all have this flag share in any case. "
         "Alertmanager does not have this flag.",
     )
+    cluster_answer_peers: bool = flag(
+        "cluster.answer-peers",
+        "switch",
+        "true",
+        "Answer the members of the same installation when they ask for this node's history, explanations, attempts "
+        "to notify and heartbeats. Health and shared alerts do not depend on it. Alertmanager does not have this flag.",
+    )
     enable_feature: str = flag(
         "enable-feature",
         "string",

@@ -1,6 +1,6 @@
 """The typed form in which members ask each other. A kind of request is declared once, as a :class:`Question`.
 
-UPTIME = Question("uptime", 3.0, NOTHING, as_json(float))
+UPTIME = Question("uptime", 3.0, NOTHING, as_json(float), Topic.HEALTH)
 questions.serve(UPTIME, tell_uptime)
 for name, answer in (await questions.ask_all(UPTIME, None)).items():
 if isinstance(answer, Unanswered): ...
@@ -13,6 +13,7 @@ import json
 import struct
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
+from enum import Enum, StrEnum, auto
 from functools import partial
 from typing import Any, Final, Generic, NamedTuple, TypeVar
 
@@ -25,11 +26,31 @@ Asked = TypeVar("Asked")
 Answered = TypeVar("Answered")
 
 OTHER_PROGRAM: Final = "it is Alertmanager or an older amfast"
-_PRIVATE: Final = (
-    "its web server asks for passwords or certificates, and gossip has no TLS that verifies clients, "
-    "so it reports only with --cluster.tls-config"
-)
 _UNREADABLE: Final = (*NONSENSE, struct.error)
+
+
+class Topic(Enum):
+    """What an answer gives away. ``daemon/member_rights.py`` decides who may ask about which."""
+
+    ALERTS = auto()
+    RECORDS = auto()
+    """The history, explanations, and the attempts to notify."""
+    HEARTBEATS = auto()
+    HEALTH = auto()
+    """The state of the node, and digests of its settings."""
+    INCIDENTS = auto()
+
+
+class Refusal(StrEnum):
+    """Why a member may not ask. The one who asks shows these texts and knows them, so they are part of the protocol."""
+
+    EXPOSED = (
+        "its web server asks for passwords or certificates, and gossip has no TLS that verifies clients, "
+        "so it reports only with --cluster.tls-config"
+    )
+    SWITCHED_OFF = "it runs with --no-cluster.answer-peers"
+    STRANGER = "its configuration differs, so it takes this node for one of another installation"
+    UNKNOWN = "it cannot tell whether this node is of its installation until this node is upgraded"
 
 
 @dataclass(frozen=True)
@@ -57,8 +78,7 @@ class Question(Generic[Asked, Answered]):
     timeout_s: float
     request: Form[Asked]
     answer: Form[Answered]
-    is_private: bool = False
-    """Whether the answer has what a web server with passwords withholds, and anybody at the gossip port could read."""
+    topic: Topic
 
 
 class Unanswered(NamedTuple):
@@ -68,16 +88,20 @@ class Unanswered(NamedTuple):
     is_silent: bool = False
     """Whether it could not be reached in time. Otherwise it cannot or may not answer."""
 
+    @property
+    def is_withheld(self) -> bool:
+        """Whether the member has an answer, which this node may not get."""
+        return self.reason in tuple(Refusal)
+
 
 class Questions:
-    """Asks the other members, and answers them. ``must_withhold`` says whether private answers are refused now."""
+    """Asks the other members, and answers them."""
 
-    def __init__(
-        self, requests: Requests, roster: Roster, must_withhold: Callable[[], bool] = lambda: False
-    ) -> None:
+    def __init__(self, requests: Requests, roster: Roster) -> None:
         self._requests = requests
         self._roster = roster
-        self.must_withhold = must_withhold
+        self.refusal: Callable[[Topic, LiveMember], str] = lambda _topic, _member: "it is starting"
+        """Says why a member gets no answer, or gives an empty text. It is set once the node has a configuration."""
 
     def serve(
         self, question: Question[Asked, Answered], answer: Callable[[Asked], Awaitable[Answered]]
@@ -118,11 +142,11 @@ class Questions:
         self,
         question: Question[Asked, Answered],
         answer: Callable[[Asked], Awaitable[Answered]],
-        _asker: LiveMember,
+        asker: LiveMember,
         data: bytes,
     ) -> bytes:
-        if question.is_private and self.must_withhold():
-            raise RequestError(_PRIVATE)
+        if refusal := self.refusal(question.topic, asker):
+            raise RequestError(refusal)
         try:
             request = question.request.read(data)
         except _UNREADABLE:

@@ -14,6 +14,10 @@ META_BYTES_MAX: Final = 512
 
 STARTED: Final = "started"
 """Every member sets this field to the time of its start, so that a restart under the same name is a change."""
+INSTALLATION: Final = "installation"
+"""This field has the member's configurations (``sharing/policy.py``). Earlier releases do not announce it."""
+ACCESS: Final = "access"
+"""A member with access rules announces their digest in this field."""
 
 _MARK: Final = "amfast"
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 from amfast import __version__
 from amfast._ext.codec.pb import EntryFields
@@ -32,7 +32,6 @@ class Answers:
         history: History | None,
         nflog: NotificationLog,
         recording: Recording,
-        asks_credentials: Callable[[], bool],
         clock: Clock,
     ) -> None:
         self._history = history
@@ -41,7 +40,6 @@ class Answers:
         self._clock = clock
         self.members = None
         if peer is not None:
-            peer.questions.must_withhold = lambda: not peer.is_protected and asks_credentials()
             self.members = ClusterMembers(peer, clock, recording)
             self.members.serve(
                 private(KIND, BYTES, BYTES), _switched_off if history is None else history.serve

@@ -38,6 +38,7 @@ from amfast.daemon.config_file import ConfigFile, matcher_mode
 from amfast.daemon.coordinator import Coordinator, Parts
 from amfast.daemon.environment import MACHINE, Environment, Http
 from amfast.daemon.external_url import external_url, route_prefix
+from amfast.daemon.installation import Installation
 from amfast.daemon.integration_changes import IntegrationChanges
 from amfast.daemon.loop_clock import local_offset_s
 from amfast.daemon.maintenance import Maintenance
@@ -45,7 +46,6 @@ from amfast.daemon.on_call import OnCall
 from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
 from amfast.daemon.retest import Retests
-from amfast.daemon.shared_alerts import SharedAlerts
 from amfast.daemon.web_access import WebAccess
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
@@ -145,11 +145,9 @@ class App:
         self._explain_thread = SearchThread(clock)
         self._tasks = Tasks(clock)
         self._web = WebAccess(options, clock, environment.run, self._tasks)
-        self._answers = Answers(
-            self._peer, self._history, self._nflog, self._recording, self._web.asks_credentials, clock
-        )
+        self._answers = Answers(self._peer, self._history, self._nflog, self._recording, clock)
         self._server = self._web.server(self._answer, self._permission_of, rng)
-        self._shared = self._shared_alerts(environment)
+        self._installation = self._build_installation(environment)
         self._missed = MissedNews(self._nflog)
         saved = parts.saved_alerts(self._store, self._nflog, self.timers, self.sharing, self._missed, clock)
         self._folder = parts.data_folder(
@@ -166,11 +164,11 @@ class App:
         self.on_call = OnCall(self._queries, self._store.incidents, self._peer, self._extra, clock)
         self._set_callbacks()
 
-    def _shared_alerts(self, environment: Environment) -> SharedAlerts | None:
+    def _build_installation(self, environment: Environment) -> Installation | None:
         options, peer, asks_credentials = self._options, self._peer, self._web.asks_credentials
-        if peer is None or options.cluster_share_alerts is False:
+        if peer is None:
             return None
-        return SharedAlerts(
+        return Installation(
             options, self._store, peer, asks_credentials, self._clock, self._random, environment
         )
 
@@ -181,8 +179,8 @@ class App:
         """Connect the parts that have to call ones that were built after them."""
         self._store.report_freed(self._forget_alerts)
         self._silences.check = self._check_silence
-        if self._shared is not None:
-            self._shared.sharing.watch_clock = self._upkeep.watch_clock
+        if self.sharing is not None:
+            self.sharing.watch_clock = self._upkeep.watch_clock
         self._slices.on_work = partial(self._tasks.keep, self._slices.run)
         read_all = partial(self._silences.large.read_all, self._environment.run)
         self._silences.large.on_unread = partial(self._tasks.keep, read_all)
@@ -213,8 +211,8 @@ class App:
         self._missed.begin()
         if self._peer is not None:
             self._replicate(self._peer)
-            if self._shared is not None:
-                self._shared.prepare(config)
+            if self._installation is not None:
+                self._installation.prepare(config)
             await self._peer.join()
             if self._recorder is not None:
                 self._recorder.position = self._peer.position
@@ -236,8 +234,8 @@ class App:
         self.health.serve()
         self._tasks.keep(self.health.missing_files.watch)
         self._slices.do(self._answers.begin(self._coordinator))
-        if self._shared is not None:
-            self._shared.begin(self._tasks, self._coordinator, self._folder, joined_us)
+        if self._installation is not None:
+            self._installation.begin(self._tasks, self._coordinator, self._folder, joined_us)
         await self.on_call.begin(self._tasks, self._settled)
         await self._serve()
         self._is_up = True
@@ -368,7 +366,7 @@ class App:
     @property
     def sharing(self) -> Sharing | None:
         """The sharing of alerts; None if it or clustering is switched off."""
-        return None if self._shared is None else self._shared.sharing
+        return None if self._installation is None else self._installation.sharing
 
     async def explain(
         self, matchers: Sequence[Matcher], limit: int, *, at_ns: int | None = None, with_history: bool = True
@@ -597,8 +595,8 @@ class App:
             )
 
     def _settled(self) -> Callable[[], Awaitable[None]] | None:
-        if self._shared is not None:
-            return self._shared.sharing.settled()
+        if self.sharing is not None:
+            return self.sharing.settled()
         return None if self._peer is None or self._peer.is_settled else self._peer.wait_settled
 
     def _cluster_wait_s(self) -> float:

@@ -8,8 +8,8 @@ from collections.abc import Generator, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
-from amfast.answers.members import ClusterMembers, private
-from amfast.cluster.questions import BYTES
+from amfast.answers.members import TIMEOUT_S, ClusterMembers
+from amfast.cluster.questions import BYTES, Question, Topic
 from amfast.config.integration_digests import name_digest, settings_digest
 from amfast.config.types import IntegrationConfig
 from amfast.daemon.coordinator import Coordinator
@@ -26,8 +26,8 @@ FILE: Final = "integrations"
 _LINE: Final = rb"[0-9a-f]{8} \d{1,9} [0-9a-f]{4} \d{1,19}"
 """A line has a digest of the receiver and the kind, the index, a digest of the settings, and their time or 0."""
 
-_QUESTION: Final = private("integrations", BYTES, BYTES)
-"""A node without the file asks its members for their lines."""
+_QUESTION: Final = Question("integrations", TIMEOUT_S, BYTES, BYTES, Topic.HEALTH)
+"""A node without the file asks its members for their lines, which matter most when its configuration is new to them."""
 
 
 class IntegrationChanges:

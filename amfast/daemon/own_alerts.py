@@ -9,7 +9,7 @@ from typing import Final
 
 from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import NOTHING, Form, Question, Unanswered
+from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.matching.matcher import Matcher, MatchType
@@ -116,7 +116,10 @@ class Watchers:
         unanswered = {name: answer for name, answer in answers.items() if isinstance(answer, Unanswered)}
         return Answers(
             [answer for answer in answers.values() if not isinstance(answer, Unanswered)],
-            list(unanswered),
+            [
+                f"{name} ({answer.reason})" if answer.is_withheld else name
+                for name, answer in unanswered.items()
+            ],
             may_answer_later=any(answer.is_silent for answer in unanswered.values()),
         )
 
@@ -140,5 +143,9 @@ def _is_age(value: object) -> bool:
 
 
 _SIGHTINGS: Final[Question[None, Mapping[str, Sighting]]] = Question(
-    KIND, 3.0, NOTHING, Form(lambda sightings: json.dumps(sightings).encode(), decode_sightings)
+    KIND,
+    3.0,
+    NOTHING,
+    Form(lambda sightings: json.dumps(sightings).encode(), decode_sightings),
+    Topic.HEARTBEATS,
 )

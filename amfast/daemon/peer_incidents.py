@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import Form, Question, Unanswered
+from amfast.cluster.questions import Form, Question, Topic, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
 from amfast.oncall.incident_ends import PeersView
 from amfast.runtime.clock import Clock
@@ -62,8 +62,11 @@ _ALL: Final[Question[int, _Slice]] = Question(
     TIMEOUT_S,
     Form(_START.pack, lambda data: _START.unpack(data)[0]),
     Form(lambda part: _HEAD.pack(part.following, part.written_ns) + part.records, _slice_in),
+    Topic.INCIDENTS,
 )
-_QUIET: Final = Question("incidents.quiet", TIMEOUT_S, _numbers(_FINGERPRINT), _numbers(_NUMBER))
+_QUIET: Final = Question(
+    "incidents.quiet", TIMEOUT_S, _numbers(_FINGERPRINT), _numbers(_NUMBER), Topic.INCIDENTS
+)
 
 
 class PeerIncidents:

@@ -1,4 +1,4 @@
-"""Decides with which members this node shares alerts.
+"""Decides which members are of this node's installation, and so with which it shares alerts.
 
 An alert pages the people of the node that holds it. So by default only members with the same configuration share, and
 a node that has met another installation by accident keeps its alerts to itself.
@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
+
+from amfast.cluster.roster import INSTALLATION
 
 FIELD: Final = "alerts"
 """A member that shares announces in this field the version of the protocol, its mode, and its configurations."""
@@ -38,7 +40,7 @@ class Policy:
 
     @property
     def field(self) -> str:
-        """The value of :data:`FIELD` for this node."""
+        """The value of :data:`FIELD` and of ``INSTALLATION`` for this node."""
         return " ".join([_VERSION, _ANY if self._is_forced else _SAME, *self.configurations])
 
     def recall(self, configurations: Sequence[str], now_us: int) -> None:
@@ -50,7 +52,7 @@ class Policy:
         if self._in_force and in_force != self._in_force:
             self._replaced_us[self._in_force] = now_us
         self._in_force = in_force
-        lists = [fields.get(FIELD, "").split()[2:] for fields in others]
+        lists = [configurations_in(fields) for fields in others]
         used, mine = {theirs[0] for theirs in lists if theirs}, set(self.configurations)
         for (
             theirs
@@ -66,11 +68,24 @@ class Policy:
 
     def objection(self, fields: Mapping[str, str]) -> str:
         """Return why alerts are not shared with the member that announces ``fields``, or an empty text if they are."""
-        version, mode, *configurations = [*fields.get(FIELD, "").split(), "", ""]
+        version = fields.get(FIELD, "").partition(" ")[0]
         if not version:
             return "it does not share alerts"
         if version != _VERSION:
             return "it has another version of the protocol"
-        if (self._is_forced and mode == _ANY) or not set(self.configurations).isdisjoint(configurations):
-            return ""
-        return "its configuration differs"
+        return "" if self.is_same_installation(fields) else "its configuration differs"
+
+    def is_same_installation(self, fields: Mapping[str, str]) -> bool:
+        """Return whether the member that announces ``fields`` belongs with this node, whether or not they share."""
+        are_both_forced = self._is_forced and _words(fields)[1:2] == [_ANY]
+        return are_both_forced or not set(self.configurations).isdisjoint(configurations_in(fields))
+
+
+def configurations_in(fields: Mapping[str, str]) -> list[str]:
+    """Return the hashes of a member's configurations, beginning with that in force. Alertmanager names none."""
+    return _words(fields)[2:]
+
+
+def _words(fields: Mapping[str, str]) -> list[str]:
+    """An earlier release names its configurations only while it shares alerts."""
+    return fields.get(INSTALLATION, fields.get(FIELD, "")).split()

@@ -17,7 +17,6 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.cluster.roster import STARTED, LiveMember
 from amfast.model.alert import LEASE_NS
-from amfast.model.cluster_health import SHARING_IS_OFF
 from amfast.model.metric import Family, single
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock, Timer
@@ -26,7 +25,7 @@ from amfast.runtime.tasks import Tasks
 from amfast.sharing.conflicts import judge
 from amfast.sharing.link import Counts, Link, LinkContext
 from amfast.sharing.messages import ANNOUNCE, FETCH, KIND, PULL, RENEW, Position, head_of
-from amfast.sharing.policy import FIELD, Policy
+from amfast.sharing.policy import FIELD
 from amfast.sharing.source import Source
 
 CHECK_S: Final = 15.0
@@ -64,7 +63,7 @@ class Sharing:
         self,
         store: AlertStore,
         peer: Peer,
-        policy: Policy,
+        objection: Callable[[LiveMember], str],
         *,
         clock: Clock,
         log: logging.Logger,
@@ -73,7 +72,8 @@ class Sharing:
     ) -> None:
         self._store = store
         self._peer = peer
-        self._policy = policy
+        self._objection = objection
+        """Says why alerts are not shared with a member, or gives an empty text."""
         self._clock = clock
         self._log = log
         self._timeout_s = timeout_s
@@ -113,11 +113,10 @@ class Sharing:
 
     # Start and stop
 
-    def offer(self, *, is_on: bool) -> None:
-        """Announce the present policy to the members, or that this node does not share."""
-        field = self._policy.field if is_on else ""
+    def offer(self, field: str) -> None:
+        """Announce the present policy to the members, or with an empty text that this node does not share."""
         if field != self._peer.roster.fields.get(FIELD, ""):
-            self._is_offered = is_on
+            self._is_offered = bool(field)
             self._peer.roster.announce(**{FIELD: field})
             for member in self._peer.roster.others():
                 self._review_member(member.name)
@@ -249,9 +248,6 @@ class Sharing:
 
     def _links(self) -> list[Link]:
         return [running.link for running in self._running.values()]
-
-    def _objection(self, member: LiveMember) -> str:
-        return self._policy.objection(member.fields) if self._is_offered else SHARING_IS_OFF
 
     def _review_member(self, name: str) -> None:
         """Begin or end the link to a member, after it or the policy has changed."""

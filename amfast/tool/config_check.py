@@ -26,6 +26,14 @@ from amfast.tool.call import Call
 from amfast.tool.formats import printable
 
 _STDIN: Final = "/dev/stdin"
+_AROUND_THE_RULES: Final = """\
+In a cluster, these get around the access rules. 'amfast-tool cluster' says whether yours has them:
+ - gossip without TLS that verifies clients: set --cluster.tls-config with client_auth_type: \
+RequireAndVerifyClientCert and client_ca_file. One self-signed file for all nodes is enough
+ - a member that is Alertmanager, also after going back to it: replace it, or guard it with --web.config.file or a proxy
+ - a member with other rules or none: give all members the same amfast.yml
+"""
+"""This is no warning, because the files do not show whether it applies, and ``--strict`` could then never pass."""
 
 
 def run(
@@ -60,6 +68,8 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
         call.write(f"  FAILED: {fault}\n" if fault else "  SUCCESS\n")
     if lost := "".join(f" - {line}\n" for line in losses(config)):
         call.write(f"Alertmanager does not read '{extra}'. Going back to it would lose:\n{lost}")
+    if config.extra.access is not None:
+        call.write(_AROUND_THE_RULES)
     call.write("\n")
     warnings = [*config.warnings, *_missing_packages(config)]
     if templates is not None:

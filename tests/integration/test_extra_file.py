@@ -140,6 +140,18 @@ Alertmanager does not read 'more/amfast.yml'. Going back to it would lose:
     assert (status, "FAILED: alertmanager.yml:1:1: route: unknown key" in out) == (1, True)
 
 
+def test_check_config_says_what_gets_around_access_rules_and_passes_with_strict(
+    tmp_path: Path, capsysbinary: Capture
+) -> None:
+    first, extra = tmp_path / "alertmanager.yml", tmp_path / "amfast.yml"
+    first.write_text(FIRST)
+    extra.write_text("access: {rules: [{anybody: true, may: [send]}]}")
+    status, out, _ = tool(capsysbinary, "check-config", "--strict", str(first), f"--config.extra={extra}")
+    assert status == 0
+    for words in ("Going back to it", "set --cluster.tls-config", "a member that is Alertmanager"):
+        assert words in out
+
+
 @pytest.mark.parametrize("flags", [(), ("--dry-run",)])
 def test_receivers_test_tries_the_robots_and_shows_no_secret(
     folder: Path, capsysbinary: Capture, flags: tuple[str]

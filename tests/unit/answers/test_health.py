@@ -226,7 +226,7 @@ def test_a_malformed_report_is_one_clear_error(data):
 
 def test_each_member_reports_from_whom_it_gets_no_alerts(monkeypatch):
     with Nodes(CONFIG, 3) as nodes:
-        monkeypatch.setattr(nodes.nodes[2].app._shared, "_would_expose", lambda: True)
+        monkeypatch.setattr(nodes.nodes[2].app._installation._rights, "may_offer_alerts", lambda: False)
         reload(nodes, 2, CONFIG)
         nodes.pass_s(20)
         members = nodes.get("cluster")["members"]
@@ -238,7 +238,7 @@ def test_each_member_reports_from_whom_it_gets_no_alerts(monkeypatch):
 def test_members_that_all_keep_their_alerts_to_themselves_are_well(monkeypatch):
     with Nodes(CONFIG, 2) as nodes:
         for node in nodes.nodes:
-            monkeypatch.setattr(node.app._shared, "_would_expose", lambda: True)
+            monkeypatch.setattr(node.app._installation._rights, "may_offer_alerts", lambda: False)
         nodes.reload()
         nodes.pass_s(20)
         assert found(nodes) == ("ok", [])

@@ -266,7 +266,7 @@ def test_a_step_of_a_clock_does_not_prolong_an_alert_without_an_end(step_s):
         nodes.until(40.2)  # The node looks at its clock again more than a second later.
         nodes.nodes[0].wall.wrong_ns += step_s * NS
         for node in nodes.nodes:
-            for one in node.app._shared.sharing._links():
+            for one in node.app.sharing._links():
                 one._must_scan = True
                 one.check()
         nodes.until(345)

@@ -1,20 +1,26 @@
-"""Connects the sharing of alerts to the flags, the configuration, the web server's settings and the data folder."""
+"""Tells the members to which installation this node belongs, and connects sharing and their rights to that."""
 
 from __future__ import annotations
 
 import asyncio
+import hashlib
 import random
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Final
 
 from amfast.alerts.store import AlertStore
 from amfast.cli.flags import Options
 from amfast.cluster.peer import Peer
+from amfast.cluster.questions import Topic
+from amfast.cluster.roster import ACCESS, INSTALLATION
+from amfast.config.access import Access
 from amfast.config.types import Config
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.environment import Environment
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
+from amfast.daemon.member_rights import MemberRights
 from amfast.daemon.parts import logger
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
@@ -25,13 +31,13 @@ from amfast.storage.folder import DataFolder
 from amfast.storage.lines_file import LinesFile
 
 FILE: Final = "configurations"
-"""This file has the hashes of the configurations under which the node has lately shared alerts."""
+"""This file has the hashes of the configurations that the node has lately had in its cluster."""
 _HASH: Final = rb"[0-9a-f]{12}"
 _US: Final = 1_000_000
 
 
-class SharedAlerts:
-    """Keeps the node's offer to share in step with its configuration. ``sharing`` does the rest."""
+class Installation:
+    """Keeps what the node announces in step with its configuration. ``sharing`` is None if that is switched off."""
 
     def __init__(
         self,
@@ -45,7 +51,6 @@ class SharedAlerts:
     ) -> None:
         self._options = options
         self._peer = peer
-        self._asks_credentials = asks_credentials
         self._clock = clock
         self._log = logger("sharing")
         self._policy = Policy(is_forced=bool(options.cluster_share_alerts))
@@ -53,20 +58,24 @@ class SharedAlerts:
             Path(options.storage_path) / FILE, _HASH, environment.disk or MACHINE, environment.run, self._log
         )
         self._is_exposing = False
-        self.sharing = Sharing(
-            store,
-            peer,
-            self._policy,
-            clock=clock,
-            log=self._log,
-            epoch=rng.getrandbits(62) + 1,
-            timeout_s=options.cluster_tcp_timeout_s,
-        )
+        self._rights = MemberRights(options, peer, self._policy, asks_credentials)
+        self.sharing: Sharing | None = None
+        if options.cluster_share_alerts is not False:
+            self.sharing = Sharing(
+                store,
+                peer,
+                partial(self._rights.refusal, Topic.ALERTS),
+                clock=clock,
+                log=self._log,
+                epoch=rng.getrandbits(62) + 1,
+                timeout_s=options.cluster_tcp_timeout_s,
+            )
 
     def prepare(self, config: Config) -> None:
-        """Make the offer before the node joins, so that the members learn of both together."""
+        """Announce the configuration before the node joins, so that the members learn of both together."""
         self._policy.recall(self._file.read(), self._clock.monotonic_us())
         self._update(config)
+        self._peer.questions.refusal = self._rights.refusal
 
     def begin(self, tasks: Tasks, coordinator: Coordinator, folder: DataFolder, joined_us: int) -> None:
         """Begin to share, and to follow the configuration in force."""
@@ -79,12 +88,14 @@ class SharedAlerts:
         async def save() -> None:
             while True:
                 is_changed.clear()
-                if folder.is_ours() and "" in self.sharing.peers().values():
+                others = (member.fields for member in self._peer.roster.others())
+                if folder.is_ours() and any(map(self._policy.is_same_installation, others)):
                     await self._file.save(self._policy.configurations)
                 await is_changed.wait()
 
-        left_s = self._options.cluster_settle_timeout_s - (self._clock.monotonic_us() - joined_us) / _US
-        self.sharing.begin(left_s)
+        if self.sharing is not None:
+            left_s = self._options.cluster_settle_timeout_s - (self._clock.monotonic_us() - joined_us) / _US
+            self.sharing.begin(left_s)
         tasks.every(WATCH_INTERVAL_S, update)
         # The file is written when the first member is met: without it, a restart can look like another installation.
         self._peer.roster.watch(lambda _: is_changed.set())
@@ -93,17 +104,24 @@ class SharedAlerts:
     def _update(self, config: Config) -> None:
         others = (member.fields for member in self._peer.roster.others())
         self._policy.update(f"{config.hash:012x}", others, self._clock.monotonic_us())
-        is_exposing = self._would_expose()
+        self._peer.roster.announce(**{INSTALLATION: self._policy.field, ACCESS: _digest(config.extra.access)})
+        if self.sharing is not None:
+            self._offer(self.sharing)
+
+    def _offer(self, sharing: Sharing) -> None:
+        is_exposing = not self._rights.may_offer_alerts()
         if is_exposing and not self._is_exposing:
             self._log.warning(
                 "Alerts are not shared, because the web server asks for passwords or certificates and gossip has no "
-                "TLS that verifies clients; to share them, set --cluster.tls-config or --cluster.share-alerts"
+                "TLS that verifies clients (client_auth_type: RequireAndVerifyClientCert with client_ca_file); "
+                "to share them, set --cluster.tls-config or --cluster.share-alerts"
             )
         self._is_exposing = is_exposing
-        self.sharing.offer(is_on=not is_exposing)
+        sharing.offer("" if is_exposing else self._policy.field)
 
-    def _would_expose(self) -> bool:
-        """Return whether the port of the gossip would be a way around the web server's authentication."""
-        if self._peer.is_protected or self._options.cluster_share_alerts:
-            return False
-        return self._asks_credentials()
+
+def _digest(access: Access | None) -> str:
+    """Only the rules count, because the files of tokens and the address of a proxy may differ from node to node."""
+    if access is None:
+        return ""
+    return hashlib.sha256(ascii(sorted(map(repr, access.rules))).encode()).hexdigest()[:12]

@@ -1,0 +1,59 @@
+"""Decides what a member may ask this node (docs/high-availability.md, What a member may ask)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from amfast.cli.flags import Options
+from amfast.cluster.peer import Peer
+from amfast.cluster.questions import Refusal, Topic
+from amfast.cluster.roster import INSTALLATION, LiveMember
+from amfast.model.cluster_health import SHARING_IS_OFF
+from amfast.sharing.policy import FIELD, Policy, configurations_in
+
+
+class MemberRights:
+    """Every request of a member passes :meth:`refusal`."""
+
+    def __init__(
+        self, options: Options, peer: Peer, policy: Policy, asks_credentials: Callable[[], bool]
+    ) -> None:
+        self._options = options
+        self._peer = peer
+        self._policy = policy
+        self._asks_credentials = asks_credentials
+
+    def refusal(self, topic: Topic, member: LiveMember) -> str:
+        """Return why a member gets no answer about a topic now, or an empty text if it gets one."""
+        match topic:
+            case Topic.INCIDENTS:
+                # Escalations depend on them, and every member has such fingerprints from the notification log.
+                return ""
+            case Topic.HEALTH:
+                return self._exposure()
+            case Topic.RECORDS:
+                return self._exposure() or self._distrust(member)
+            case Topic.HEARTBEATS:
+                # Every member has their times in the notification log. An earlier release does not read them there,
+                # and would raise a false alarm if it got no answer.
+                return self._distrust(member) if INSTALLATION in member.fields else ""
+            case Topic.ALERTS:
+                is_offered = FIELD in self._peer.roster.fields
+                return self._policy.objection(member.fields) if is_offered else SHARING_IS_OFF
+
+    def may_offer_alerts(self) -> bool:
+        """Return whether this node may announce that it shares alerts."""
+        is_wanted = self._options.cluster_share_alerts
+        return not self._exposure() if is_wanted is None else is_wanted
+
+    def _exposure(self) -> str:
+        """Refuse if the port of the gossip would be a way around the web server's authentication."""
+        return Refusal.EXPOSED if not self._peer.is_protected and self._asks_credentials() else ""
+
+    def _distrust(self, member: LiveMember) -> str:
+        """Refuse unless the answers are switched on and the member is of this installation."""
+        if not self._options.cluster_answer_peers:
+            return Refusal.SWITCHED_OFF
+        if self._policy.is_same_installation(member.fields):
+            return ""
+        return Refusal.STRANGER if configurations_in(member.fields) else Refusal.UNKNOWN

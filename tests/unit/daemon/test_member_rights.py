@@ -1,0 +1,149 @@
+"""Whole nodes on virtual time answer only the members that may ask, and say who gets around the access rules."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from amfast.cluster.questions import Refusal
+from amfast.cluster.requests import RefusedError
+from amfast.sim.contract.node import Node
+from tests.support.nodes import Nodes
+from tests.unit.answers.test_health import health, problems, reload
+from tests.unit.oncall import test_heartbeats as heartbeats
+
+CONFIG = """
+route: {receiver: page, group_wait: 1s}
+receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
+"""
+CHANGE = "# another configuration\n"
+RULES = "access: {rules: [{anybody: true, may: [send, read]}]}"
+PRIVATE = {"alertname": "Down", "customer": "for-members-only"}
+
+
+@pytest.fixture
+def flags(monkeypatch):
+    """More options for the nodes that start from now on. Sharing is off unless a test changes that."""
+    more, usual = {"cluster_share_alerts": False}, Node.options
+    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), **more))
+    return more
+
+
+def estrange(nodes):
+    """Put a node of another installation in the place of the second."""
+    nodes.config += CHANGE
+    nodes.replace(1)
+    nodes.pass_s(20)
+
+
+def hide_fields(nodes, *names):
+    """Have the second node announce no more than an earlier release does."""
+    roster = nodes.nodes[1].app.peer.roster
+    announce = roster.announce
+    roster.announce = lambda **fields: announce(**fields | dict.fromkeys(names, ""))
+    nodes.pass_s(5)
+
+
+def seen_by_second(nodes):
+    """Return whether the second node shows an alert of the first, and why its answers are not whole."""
+    nodes.post(PRIVATE, only=0)
+    nodes.pass_s(5)
+    history, explained, receivers = (
+        nodes.get(target, 1)
+        for target in ("history", "explain?filter=alertname=Down", "receivers?integrations=true")
+    )
+    parts = history["cluster"], explained["cluster"], receivers[0]
+    reasons = [member["reason"] for part in parts for member in part.get("unasked", ())]
+    return PRIVATE["customer"] in json.dumps([history, explained]), reasons
+
+
+def ask_for_heartbeats(nodes):
+    return nodes._within(1, nodes.nodes[1].app.peer.requests.ask("node0", "heartbeats", b"", 3), 0.01)
+
+
+def warnings(nodes, node=0):
+    return "\n".join(warning.text for warning in health(nodes, node).warnings)
+
+
+@pytest.mark.parametrize("shares", [None, False])
+def test_another_installation_is_refused_with_the_reason_and_health_reports_it(flags, tmp_path, shares):
+    flags["cluster_share_alerts"] = shares
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        estrange(nodes)
+        assert seen_by_second(nodes) == (False, [Refusal.STRANGER] * 3)
+        with pytest.raises(RefusedError, match="another installation"):
+            ask_for_heartbeats(nodes)
+        assert (problems(nodes), len(nodes.notified)) == (["configuration"], 1)
+
+
+def test_nodes_that_are_told_to_share_are_one_installation(flags, tmp_path):
+    flags["cluster_share_alerts"] = True
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        estrange(nodes)
+        assert seen_by_second(nodes) == (True, [])
+
+
+@pytest.mark.usefixtures("flags")
+@pytest.mark.parametrize("is_restart", [False, True])
+def test_a_rolling_change_interrupts_no_answers_although_sharing_is_off(tmp_path, is_restart):
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        nodes.config += CHANGE
+        nodes.restart(1) if is_restart else reload(nodes, 1, nodes.config)
+        assert seen_by_second(nodes) == (True, [])
+
+
+def test_the_flag_switches_the_answers_off_and_leaves_the_health(flags, tmp_path):
+    flags["cluster_answer_peers"] = False
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        assert seen_by_second(nodes) == (False, [Refusal.SWITCHED_OFF] * 3)
+        with pytest.raises(RefusedError, match="answer-peers"):
+            ask_for_heartbeats(nodes)
+        assert (health(nodes).verdict, len(nodes.notified)) == ("ok", 1)
+
+
+@pytest.mark.parametrize(("shares", "seen"), [(None, (True, [])), (False, (False, [Refusal.UNKNOWN] * 3))])
+def test_an_earlier_release_is_known_by_its_sharing_and_always_gets_heartbeats(flags, tmp_path, shares, seen):
+    flags["cluster_share_alerts"] = shares
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        hide_fields(nodes, "installation")
+        assert (seen_by_second(nodes), ask_for_heartbeats(nodes)) == (seen, b"{}")
+
+
+@pytest.mark.parametrize("refusal", [Refusal.STRANGER, Refusal.SWITCHED_OFF], ids=["stranger", "flag"])
+def test_a_refusal_neither_raises_a_heartbeat_alarm_nor_prevents_one(flags, refusal):
+    flags["cluster_answer_peers"] = refusal is Refusal.STRANGER
+    with Nodes(heartbeats.CONFIG, 2, extra=heartbeats.EXTRA) as nodes:
+        estrange(nodes)
+        heartbeats.beat(nodes, 500, only=0)
+        assert heartbeats.states(nodes) == []
+        nodes.pass_s(400)
+        assert heartbeats.states(nodes) == ["firing"]
+        assert f"node0 ({refusal})" in heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
+
+
+def test_health_reports_another_configuration_of_a_member_that_may_not_report():
+    with Nodes(CONFIG, 2, extra=RULES) as nodes:
+        assert (health(nodes).verdict, ask_for_heartbeats(nodes)) == ("unknown", b"{}")
+        estrange(nodes)
+        assert problems(nodes) == ["configuration"]
+
+
+def test_health_names_a_member_without_rules_or_with_other_ones():
+    with Nodes(CONFIG, 2) as nodes:
+        assert warnings(nodes) == ""
+        for index, rules, said in (
+            (0, RULES, "node1 has no access rules"),
+            (1, RULES.replace("read", "silence"), "the access rules differ"),
+            (1, RULES, "whoever reaches the gossip port"),
+        ):
+            nodes.extra = rules
+            reload(nodes, index, CONFIG)
+            nodes.pass_s(5)
+            assert [said in warnings(nodes, node) for node in (0, 1)] == [True, True]
+        assert len(health(nodes).warnings) == 1
+
+
+def test_health_says_that_alertmanager_gets_around_the_rules():
+    with Nodes(CONFIG, 2, extra=RULES) as nodes:
+        hide_fields(nodes, *nodes.nodes[1].app.peer.roster.fields)
+        assert "node1 is Alertmanager or an older amfast, so its clients get around" in warnings(nodes)
