@@ -1,5 +1,10 @@
 # A cluster in containers: three nodes, Prometheus, and a receiver that prints (`docker compose logs sink`).
 # The image `amfast` is that of packaging/Containerfile.
+# First make the key that keeps strangers out of the gossip. The nodes run as another user, so its folder guards it:
+#   mkdir -m 700 private
+#   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 36500 -subj /CN=amfast \
+#     -addext subjectAltName=DNS:amfast -keyout private/gossip.pem -out private/gossip.pem
+#   chmod 644 private/gossip.pem
 x-node: &node
   image: amfast
   restart: unless-stopped
@@ -9,7 +14,13 @@ x-node: &node
   - --cluster.peer=node1:9094
   - --cluster.peer=node2:9094
   - --cluster.peer=node3:9094
+  - --cluster.tls-config=/run/secrets/tls.yml
   volumes: [./alertmanager.yml:/etc/alertmanager/alertmanager.yml:ro]
+  secrets: [gossip.pem, tls.yml]
+
+secrets:
+  gossip.pem: {file: ./private/gossip.pem}
+  tls.yml: {file: ./tls.yml}
 
 services:
   node1:

@@ -1,4 +1,5 @@
 # Values for the chart kube-prometheus-stack, to be given after your own. docs/kubernetes.md has the steps.
+# kube-prometheus-stack-tls.yml protects the gossip.
 alertmanager:
   alertmanagerSpec:
     image: {registry: registry.example.org, repository: amfast, tag: 0.2.0}

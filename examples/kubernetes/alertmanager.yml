@@ -1,5 +1,7 @@
 # Three nodes that are one Alertmanager: `kubectl apply --filename alertmanager.yml`. The image is that of
 # packaging/Containerfile. Prometheus sends to all nodes, which it finds as the A records of `alertmanager`, port 9093.
+# The pods wait for a Secret with the two files of "Gossip over TLS" in docs/high-availability.md:
+#   kubectl create secret generic gossip --from-file=gossip.pem --from-file=tls.yml
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -26,7 +28,6 @@ spec:
   ports:
   - {name: web, port: 9093}
   - {name: gossip, port: 9094}
-  - {name: gossip-udp, port: 9094, protocol: UDP}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -76,10 +77,10 @@ spec:
         - --cluster.peer=alertmanager-0.alertmanager:9094
         - --cluster.peer=alertmanager-1.alertmanager:9094
         - --cluster.peer=alertmanager-2.alertmanager:9094
+        - --cluster.tls-config=/etc/gossip/tls.yml
         ports:
         - {name: web, containerPort: 9093}
         - {name: gossip, containerPort: 9094}
-        - {name: gossip-udp, containerPort: 9094, protocol: UDP}
         readinessProbe:
           httpGet: {path: /-/ready, port: web}
         livenessProbe:
@@ -94,10 +95,13 @@ spec:
           capabilities: {drop: [ALL]}
         volumeMounts:
         - {name: config, mountPath: /etc/alertmanager}
+        - {name: gossip, mountPath: /etc/gossip}
         - {name: data, mountPath: /alertmanager}
       volumes:
       - name: config
         configMap: {name: alertmanager}
+      - name: gossip
+        secret: {secretName: gossip}
   volumeClaimTemplates:
   - metadata:
       name: data

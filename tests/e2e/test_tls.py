@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import shutil
 from typing import TYPE_CHECKING
 
 import pytest
+import yaml
 
 from tests.support.certificates import Authority, tls_file
+from tests.support.gossip_key import block_with, make_shared_files, type_in
+from tests.support.manual import ROOT
 
 from .api import alert, matcher, silence
 from .node import Node
@@ -143,3 +147,47 @@ def test_who_has_no_right_certificate_stays_out_and_gets_in_when_it_has(
     stranger.start()
     for node in (inside, stranger):
         node.wait_members(2)
+
+
+def test_the_shared_key_of_a_running_cluster_is_changed_as_the_manual_tells(
+    programs: Programs, sink: Sink, tmp_path: Path
+) -> None:
+    desk = make_shared_files(tmp_path / "desk")
+
+    def node_with_files(name: str, kind: str) -> Node:
+        alertmanager_command(kind)
+        folder = shutil.copytree(desk, tmp_path / f"keys-{name}")
+        flags = [f"--cluster.tls-config={folder}/tls.yml", "--cluster.tcp-timeout=2s"]
+        return Node(programs, name, kind, config_text(sink.url()), flags=flags)
+
+    nodes = [node_with_files(f"node-{number}", kind) for number, kind in enumerate(KINDS)]
+    left_behind = node_with_files("left-behind", "amfast")
+    start(nodes)
+    type_in(desk, block_with("-keyout new.pem"))
+    steps = block_with("cat old.pem new.pem").splitlines()
+    for step in steps:
+        type_in(desk, step)
+        for node in nodes:
+            shutil.copy(desk / "gossip.pem", tmp_path / f"keys-{node.name}")
+            if node.kind == "go" or step == steps[-1]:
+                node.terminate()
+                node.start()
+                node.wait_members(len(nodes))
+            # A large silence travels on new connections, which have to pass with the present files.
+            silence_id = node.api.add_silence(BIG)
+            for other in nodes:
+                other.wait_silence(silence_id, "active")
+    for node in nodes:
+        assert "TLS connection refused" not in node.program.log_tail
+    left_behind.start([node.gossip_address for node in nodes])
+    eventually(lambda: "TLS connection refused" in left_behind.program.log_tail, "the old key stays out")
+    left_behind.wait_members(1)
+
+
+def test_the_compose_example_has_the_files_of_the_manual(tmp_path: Path) -> None:
+    folder = shutil.copytree(ROOT / "examples/compose", tmp_path / "compose", ignore=lambda *_: ["private"])
+    text = (folder / "compose.yml").read_text()
+    type_in(folder, "\n".join(line[1:] for line in text.splitlines() if line.startswith("#   ")))
+    secrets = {name: folder / secret["file"] for name, secret in yaml.safe_load(text)["secrets"].items()}
+    assert secrets["tls.yml"].read_text() == block_with("# tls.yml")
+    assert secrets["gossip.pem"].read_text().count("-----BEGIN") == 2

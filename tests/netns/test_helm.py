@@ -14,6 +14,7 @@ import yaml
 
 from tests.e2e.polling import eventually
 from tests.e2e.programs import alertmanager_command
+from tests.support.gossip_key import make_shared_files
 from tests.support.waiting import PATIENCE_S
 from tests.support.web import Answer, parse_answer, read_all, request_bytes
 
@@ -107,6 +108,18 @@ def test_pods_form_a_cluster_pass_their_probes_and_reload_amfast_yml(pods: Pods)
     pods.path(0, extra).write_text(pod["files"][extra].partition("For example: ")[2].splitlines()[0])
     assert pods.ask(0, "POST", "/-/reload").status == 200
     assert "fallback: chat" in json.loads(pods.ask(0, "GET", "/api/v2/status").body)["config"]["extra"]
+
+
+def test_pods_with_the_shared_key_gossip_over_tls(network: Network, programs: Programs) -> None:
+    pods = Pods("alertmanager", network, programs)
+    pods.recorded = pods.recorded["tls"]
+    values = yaml.safe_load((ROOT / "examples" / "helm" / "alertmanager-tls.yml").read_text())
+    assert pods.recorded["values"] == values, "run tests/conformance/helm/make.py"
+    secret = make_shared_files(programs.folder / "secret")
+    for number in range(3):
+        shutil.copytree(secret, pods.path(number, values["extraSecretMounts"][0]["mountPath"]))
+    pods.start_all("amfast")
+    assert b"alertmanager_tls_transport" in pods.ask(0, "GET", "/metrics").body
 
 
 def test_a_silence_survives_the_way_to_amfast_and_back_without_volumes(pods: Pods) -> None:

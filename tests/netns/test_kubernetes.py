@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import yaml
 
 from tests.e2e.programs import alertmanager_command
+from tests.support.gossip_key import make_shared_files
 from tests.support.web import parse_answer, request_bytes
 
 if TYPE_CHECKING:
@@ -48,11 +49,13 @@ def test_three_pods_find_one_another_by_name_and_are_ready(
     pods = {f"alertmanager-{number}": network.hosts[number] for number in range(replicas)}
     names = "".join(f"{host.ip} {name} {name}.alertmanager\n" for name, host in pods.items())
     (tmp_path / "hosts").write_text(f"127.0.0.1 localhost\n{names}")
+    secret = make_shared_files(tmp_path / "gossip")
     for name, host in pods.items():
         replaced = {
             "$(POD_IP)": host.ip,
             "$(POD_NAME)": name,
             "/etc/alertmanager": str(tmp_path),
+            "/etc/gossip": str(secret),
             "=/alertmanager": f"={tmp_path}/{name}",
         }
         args = container["args"]

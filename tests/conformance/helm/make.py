@@ -95,6 +95,12 @@ def main(charts: Path) -> None:
             "go": pod(chart, f"--set={replicas}=3"),
             "amfast": pod(chart, f"--values={values}"),
         }
+        if pod is community_pod:  # Under the operator, it is not Helm that makes the arguments for TLS.
+            tls = values.with_stem(f"{name}-tls")
+            recorded["tls"] = {
+                "values": yaml.safe_load(tls.read_text()),
+                "amfast": pod(chart, f"--values={values}", f"--values={tls}"),
+            }
         (ROOT / "tests" / "vectors" / "helm" / f"{name}.json").write_text(
             json.dumps(recorded, indent=1) + "\n"
         )
