@@ -11,6 +11,7 @@ from .programs import Programs, real_program
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+    from pathlib import Path
 
     from .node import Node
 
@@ -24,6 +25,9 @@ http {{
   access_log off;
   client_body_temp_path {folder}; proxy_temp_path {folder}; fastcgi_temp_path {folder};
   uwsgi_temp_path {folder}; scgi_temp_path {folder};
+{site}}}
+"""
+_BALANCING = """\
   upstream nodes {{ {servers} }}
   server {{
     listen {address};
@@ -33,8 +37,16 @@ http {{
       proxy_next_upstream error timeout non_idempotent;
     }}
   }}
-}}
 """
+
+
+def start_nginx(programs: Programs, folder: Path, site: str) -> None:
+    """Start an nginx that has `site` in its block `http`, and all its files in `folder`."""
+    nginx = real_program("nginx", "nginx-light")
+    folder.mkdir(exist_ok=True)
+    settings = folder / "nginx.conf"
+    settings.write_text(_SETTINGS.format(folder=folder, site=site))
+    programs.start(folder.name, [nginx, "-c", str(settings)], folder)
 
 
 class Balancer:
@@ -45,17 +57,13 @@ class Balancer:
     """
 
     def __init__(self, programs: Programs, nodes: Sequence[Node], *, is_sticky: bool = False) -> None:
-        nginx = real_program("nginx", "nginx-light")
         port = free_port()
         self.address = f"127.0.0.1:{port}"
         self.api = Api(f"http://{self.address}")
-        folder = programs.folder / f"nginx-{port}"
-        folder.mkdir()
         servers = " ".join(
             f"server {node.address} max_fails=0{' backup' if is_sticky and number else ''};"
             for number, node in enumerate(nodes)
         )
-        settings = folder / "nginx.conf"
-        settings.write_text(_SETTINGS.format(folder=folder, servers=servers, address=self.address))
-        programs.start(folder.name, [nginx, "-c", str(settings)])
+        site = _BALANCING.format(servers=servers, address=self.address)
+        start_nginx(programs, programs.folder / f"nginx-{port}", site)
         eventually(self.api.is_healthy, "nginx passes requests on")

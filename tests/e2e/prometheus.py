@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from .api import call
 from .polling import eventually
@@ -13,7 +13,7 @@ from .ports import free_port
 from .programs import Programs, real_program
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
 _RESEND_S = 2
 _RULES = """\
@@ -68,18 +68,26 @@ class Target:
 
 
 def start_prometheus(
-    programs: Programs, target: Target, alertmanagers: Sequence[str], resend_s: int = _RESEND_S
+    programs: Programs,
+    target: Target,
+    alertmanagers: Sequence[str],
+    resend_s: int = _RESEND_S,
+    settings: Mapping[str, Any] | None = None,
 ) -> None:
-    """Start it and wait until it scrapes the target and knows every address to send to."""
+    """Start it and wait until it scrapes the target and knows every address to send to.
+
+    `settings` replace keys of its configuration. Files that they name are in the folder `prometheus` of `programs`.
+    """
     program = real_program("prometheus", "prometheus")
     folder = programs.folder / "prometheus"
-    folder.mkdir()
+    folder.mkdir(exist_ok=True)
     (folder / "rules.yml").write_text(_RULES)
     config = {
         "global": {"scrape_interval": "1s", "scrape_timeout": "1s", "evaluation_interval": "1s"},
         "rule_files": ["rules.yml"],
         "scrape_configs": [{"job_name": "demo", "static_configs": [{"targets": [target.address]}]}],
         "alerting": {"alertmanagers": [{"static_configs": [{"targets": alertmanagers}]}]},
+        **(settings or {}),
     }
     (folder / "prometheus.yml").write_text(json.dumps(config))  # JSON is YAML
     address = f"127.0.0.1:{free_port()}"
