@@ -38,21 +38,22 @@ def read_bytes(path: str | Path, what: str) -> bytes:
         raise ConfigError(f"cannot read {what} {path}: {error.strerror or error}") from None
 
 
-def read_start(path: str | Path, bytes_max: int) -> bytes:
+def read_start(path: str | Path, bytes_max: int, *, may_wait: bool = False) -> bytes:
     """The first bytes of a file, without waiting, as a pipe may be empty.
 
-    The node can use this while it works. Raises OSError.
+    The node can use this while it works. A command ``may_wait``, for a password manager behind a pipe.
+    Raises OSError.
     """
-    descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+    descriptor = os.open(path, os.O_RDONLY if may_wait else os.O_RDONLY | os.O_NONBLOCK)
     with open(descriptor, "rb") as file:  # noqa: PTH123 - a descriptor has no path
         return file.read(bytes_max) or b""
 
 
-def read_secret(path: str | Path) -> str:
+def read_secret(path: str | Path, *, may_wait: bool = False) -> str:
     """The text in a secret's file, without the byte order mark, blanks and line ends that editors put around it.
 
     The file may be UTF-16, as Windows PowerShell writes it. Raises OSError and UnicodeDecodeError.
     """
-    data = read_start(path, _SECRET_BYTES_MAX)
+    data = read_start(path, _SECRET_BYTES_MAX, may_wait=may_wait)
     is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     return data.decode("utf-16" if is_wide else "utf-8").removeprefix("\ufeff").strip()

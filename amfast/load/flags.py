@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import argparse
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
 from amfast import __version__
+from amfast.config.client_token import client_token
 from amfast.load.plan import Plan
 from amfast.load.shape import LABELS_MIN
 from amfast.load.target import parse_target
@@ -65,8 +66,11 @@ def parse(args: Sequence[str]) -> Settings:
     duration_s: float | None = chosen.duration
     if duration_s is None and chosen.rounds is None:
         duration_s = _DURATION_DEFAULT_S
+    token = client_token(chosen.token_file)
     plan = Plan(
-        targets=tuple(parse_target(text) for text in chosen.target or ["127.0.0.1:9093"]),
+        targets=tuple(
+            replace(parse_target(text), token=token) for text in chosen.target or ["127.0.0.1:9093"]
+        ),
         alerts=chosen.alerts,
         labels=chosen.labels,
         annotations=chosen.annotations,
@@ -191,6 +195,13 @@ def _flags() -> list[_Row]:
         ),
         ("silences", _whole(0, _BIG), 0, "N", "silences with regular expressions to set before (default 0)"),
         ("timeout", _seconds(0.1), 10.0, "TIME", "for an answer (default 10s)"),
+        (
+            "token-file",
+            str,
+            "",
+            "FILE",
+            "has a bearer token for all servers (default: the token in AMFAST_TOKEN)",
+        ),
         ("seed", _whole(0, 1 << 62), 1, "N", "for the texts of the alerts (default 1)"),
     ]
 

@@ -98,7 +98,8 @@ class Pairs:
     async def _one(self, what: str, label: str) -> Measured:
         async with _server(what, self._versus.cores) as (target, pid):
             await asyncio.sleep(self._versus.settle_s)
-            self._running = run = self._make(replace(self._plan, targets=(target,)), label)
+            signed_in = replace(target, token=self._plan.targets[0].token)
+            self._running = run = self._make(replace(self._plan, targets=(signed_in,)), label)
             if self._stopped:
                 run.stop()
             return await measured(run.go, pid, self._versus.settle_s)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
 
 from amfast import __version__
@@ -23,6 +23,7 @@ class Target:
     host: str
     port: int
     prefix: str = ""
+    token: str = field(default="", repr=False)
 
     def __str__(self) -> str:
         host = f"[{self.host}]" if ":" in self.host else self.host
@@ -39,7 +40,10 @@ class Target:
 
     def _head(self, method: str, path: str) -> bytes:
         host = str(self).removesuffix(self.prefix)
-        return (f"{method} {self.prefix}{path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: {_AGENT}\r\n").encode()
+        head = f"{method} {self.prefix}{path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: {_AGENT}\r\n"
+        if self.token:
+            head += f"Authorization: Bearer {self.token}\r\n"
+        return head.encode()
 
 
 POST_TAIL: Final = b"\r\nContent-Type: application/json\r\n\r\n"

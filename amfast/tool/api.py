@@ -80,6 +80,26 @@ class Direct:
         return HTTPSConnection(host_of(url), timeout=timeout_s, context=context), ""
 
 
+class WithToken:
+    """Wraps a transport, and signs in by a bearer token unless that has credentials of its own."""
+
+    def __init__(self, way: Transport, token: str) -> None:
+        self._way = way
+        self._token = token
+        self.follows = way.follows
+
+    def headers(self, url: SplitResult, *, is_foreign: bool) -> Iterable[tuple[str, str]]:
+        """See :class:`Transport`."""
+        headers = list(self._way.headers(url, is_foreign=is_foreign))
+        if is_foreign or any(name.lower() == "authorization" for name, _ in headers):
+            return headers
+        return [*headers, ("Authorization", f"Bearer {self._token}")]
+
+    def connect(self, url: SplitResult, timeout_s: float) -> tuple[HTTPConnection, str]:
+        """See :class:`Transport`."""
+        return self._way.connect(url, timeout_s)
+
+
 class WithoutCredentials:
     """Wraps a transport, and treats every host as one that the user has not named."""
 
@@ -205,7 +225,7 @@ class Api:
                 raise AmfastError(f"cannot talk to {_where(self._url)}{self._url.path}: {advice}")
             message = message or f"{method} {path.partition('?')[0]}: {answer.status} {answer.reason}"
             if answer.status == HTTPStatus.UNAUTHORIZED:
-                message += "; give a valid name and password in the URL, or with --http.config.file"
+                message += "; give a valid name and password in the URL, or with --http.config.file, or a --token-file"
             raise ApiError(answer.status, printable(message))
         return answer
 

@@ -10,9 +10,10 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final
 
 from amfast.cli.declare import flag
+from amfast.config.client_token import client_token
 from amfast.model.errors import AmfastError
 from amfast.model.version import KNOWN_VERSIONS, REFERENCE_VERSION
-from amfast.tool.api import Api, Direct, Transport, WithoutCredentials
+from amfast.tool.api import Api, Direct, Transport, WithoutCredentials, WithToken
 from amfast.tool.formats import printable
 
 if TYPE_CHECKING:
@@ -40,6 +41,9 @@ class Common:
     timeout_s: float = flag("timeout", "duration", "30s", "How long the node may take to answer.")
     http_config_file: str = flag(
         "http.config.file", "file", None, "File with an http_config: how to talk to the node."
+    )
+    token_file: str = flag(
+        "token-file", "string", None, "File with a bearer token; otherwise AMFAST_TOKEN may have one."
     )
     version_check: bool = flag(
         "version-check", "switch", "true", "Warn when the node is of another version of Alertmanager."
@@ -109,7 +113,16 @@ class Call:
             url, self.common.timeout_s, WithoutCredentials(way) if is_foreign else way, note=self._note
         )
 
+    @cached_property
+    def token(self) -> str:
+        """The bearer token, or nothing. Raises AmfastError."""
+        return client_token(self.common.token_file)
+
     def _way(self, url: str) -> Transport:
+        way = self._way_without_token(url)
+        return WithToken(way, self.token) if self.token else way
+
+    def _way_without_token(self, url: str) -> Transport:
         common = self.common
         if not common.http_config_file and not any(os.environ.get(name) for name in _PROXIES):
             return Direct()

@@ -25,8 +25,8 @@ def post(api: Api, silence: Mapping[str, Any]) -> str:
 
 
 def author(call: Call) -> str:
-    """The user whom the password or client certificate names, or else the user of this machine. Raises AmfastError."""
-    if call.common.http_config_file or "@" in call.common.alertmanager_url:
+    """The user whom the credentials name, or else the user of this machine. Raises AmfastError."""
+    if call.token or call.common.http_config_file or "@" in call.common.alertmanager_url:
         with suppress(ApiError), formats.expected():
             if user := call.api.status.get("user"):
                 return str(user)
