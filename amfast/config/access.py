@@ -44,7 +44,7 @@ def _refuse_empty(place: Place, values: dict[str, tuple[object, ...]]) -> None:
 class AccessToken(Block):
     """A bearer token, with which a program signs in."""
 
-    file: str = key(FILE, "", "File with the token. Each further line is valid too.", required=True)
+    file: str = key(FILE, "", "File with the token.", required=True)
 
 
 @dataclass(frozen=True, slots=True)

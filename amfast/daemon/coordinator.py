@@ -248,14 +248,14 @@ class Coordinator:
                     sending.note_if_hanging(is_down=False)
             await self._parts.clock.pause()
 
-    async def reload(self) -> None:
+    async def reload(self, user: str = "") -> None:
         """Read the configuration again and put it in force. Raises AmfastError; then the old one stays.
 
-        The reload goes on to its end if the caller is cancelled.
+        The reload goes on to its end if the caller is cancelled. The history names the ``user``.
         """
-        await self._tasks.finish(self._reload())
+        await self._tasks.finish(self._reload(user))
 
-    async def _reload(self) -> None:
+    async def _reload(self, user: str) -> None:
         async with self._lock:
             if self._is_halted:
                 raise AmfastError("the node is about to end")
@@ -264,30 +264,30 @@ class Coordinator:
                 before, config = self._in_force, await self._parts.run(self._parts.load_config)
                 await self.apply(config)
                 self._keep_reload(
-                    {"changed": before is None or config.hash_of_both != before.config.hash_of_both}
+                    user, {"changed": before is None or config.hash_of_both != before.config.hash_of_both}
                 )
                 succeeded = True
             except AmfastError as error:
-                self._log_failure(str(error))
+                self._log_failure(user, str(error))
                 raise
             except Exception as error:
                 text = f"{type(error).__name__}: {error}"
                 # Nobody knows what such a text quotes, and many may read the history.
                 self._log_failure(
-                    f"unexpectedly, {text}", f"unexpectedly, {type(error).__name__}; see the log"
+                    user, f"unexpectedly, {text}", f"unexpectedly, {type(error).__name__}; see the log"
                 )
                 raise AmfastError(text) from error
             finally:
                 self._succeeded = succeeded
 
-    def _log_failure(self, why: str, for_history: str = "") -> None:
+    def _log_failure(self, user: str, why: str, for_history: str = "") -> None:
         attrs = {"err": why.partition("\n")[0]}
         self._parts.log.error("Reloading failed, the configuration stays as it was", extra={"attrs": attrs})
-        self._keep_reload({"changed": False, "error": for_history or attrs["err"], IS_SAFE: True})
+        self._keep_reload(user, {"changed": False, "error": for_history or attrs["err"], IS_SAFE: True})
 
-    def _keep_reload(self, members: Mapping[str, object]) -> None:
+    def _keep_reload(self, user: str, members: Mapping[str, object]) -> None:
         if (keep := self._parts.context.recording.keep) is not None:
-            keep(NodeChanged("reloaded", members))
+            keep(NodeChanged("reloaded", {**members, "user": user} if user else members))
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns of its next flush."""

@@ -110,8 +110,8 @@ class OnCall:
         is_confirmed: bool = False,
         grants: Grants = ALL_GRANTS,
     ) -> Sequence[Made]:
-        alerts, left_out = await self._seen_by_people(wanted, also)
-        alerts = _within_scope(alerts, grants)
+        selected, left_out = await self._seen_by_people(wanted, also)
+        alerts = _within_scope(selected, grants)
         if not alerts and any(left_out.values()):
             counts = ", ".join(f"{count} {state}" for state, count in left_out.items() if count)
             raise OnlyMuted(f"no such alert is active ({counts}), so there is nothing to acknowledge")
@@ -123,7 +123,9 @@ class OnCall:
         )
         await self._incident_ends.look()
         others = sorted({silence.created_by for silence in earlier} - {author})
-        return [Made(silence, left_out, not_notified, others) for silence in made]
+        return [
+            Made(silence, left_out, not_notified, others, len(selected) - len(alerts)) for silence in made
+        ]
 
     def is_acknowledgement(self, silence_id: str) -> bool:
         silences = self._queries.mutes.silences

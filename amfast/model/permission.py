@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
@@ -52,6 +53,12 @@ class Grants:
 
     def covers_alert(self, labels: Labels) -> bool:
         return any(scope.items() <= labels.items() for scope in self.scopes)
+
+    def by_scope(self, alerts: Sequence[Labels]) -> Iterator[list[Labels]]:
+        """Divide alerts among the scopes, so that the silences for each part are within one of them."""
+        for scope in self.scopes if self.is_scoped else ALL_GRANTS.scopes:
+            yield [labels for labels in alerts if scope.items() <= labels.items()]
+            alerts = [labels for labels in alerts if not scope.items() <= labels.items()]
 
     def covers(self, silence: Silence) -> bool:
         """Whether each set of matchers asks for the labels of a scope by equality. Further matchers only narrow it."""

@@ -63,6 +63,8 @@ class Made(NamedTuple):
     not_notified: NotNotified
     replaces: Sequence[str]
     """The other people whose acknowledgements the whole request has replaced."""
+    not_allowed: int
+    """How many alerts the whole request has left out because they are beyond the scopes of its user."""
 
 
 class TakenBack(NamedTuple):
@@ -97,7 +99,10 @@ class Acknowledgements:
             now_ns = self._clock.now_ns()
             annotations = {ACKNOWLEDGED: format_ms(Time(now_ns))}
             wish = Silence("", (), now_ns, now_ns + at_most_ns, now_ns, author, comment, annotations)
-            made = await self._store(earlier, await self._covering(wish, alerts, ()), user)
+            wishes = []
+            for alerts_of_scope in grants.by_scope(alerts):
+                wishes += await self._covering(wish, alerts_of_scope, ())
+            made = await self._store(earlier, wishes, user)
             for silence, _ in earlier:
                 self._silences.expire(silence.id, user, is_replaced=True)
         return made, [silence for silence, _ in earlier]
@@ -126,10 +131,10 @@ class Acknowledgements:
     ) -> None:
         """End an acknowledgement with all that is left of it. ``labels_of`` finds an alert by its fingerprint."""
         async with self._changing:
-            parts = filter(None, (*self._rests_of(silence_id), self._silences.get(silence_id)))
+            parts = filter(None, self._rests_of(silence_id) or [self._silences.get(silence_id)])
             ending = [(part, list(filter(None, map(labels_of, part.named_alerts or ())))) for part in parts]
             for part, alerts in ending if grants.is_scoped else ():
-                # Somebody in two teams acknowledges with an expression, but the silence names only their alerts.
+                # An acknowledgement for two teams has an expression, and somebody who is in both may end it.
                 are_all_known = bool(alerts) and len(alerts) == len(part.named_alerts or ())
                 if not (are_all_known and all(map(grants.covers_alert, alerts))):
                     grants.check(part)

@@ -14,7 +14,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 from amfast.model.labels import Labels, make_labels
-from amfast.model.permission import Grants
+from amfast.model.permission import Grants, OutOfScopeError
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import (
     DAY,
@@ -97,6 +97,24 @@ class SeriesEdits:
         """Raise OutOfScopeError unless a client may change a series. Raises SilenceNotFound."""
         if grants.is_scoped:
             self._check_windows(self._advanced(series_id), grants)
+
+    def detached(self, posted: Silence, grants: Grants) -> Silence:
+        """Return a new silence without its ties to a series, unless that is one which the client may change.
+
+        People copy the window of another team as a pattern. The copy must neither join that series nor take its id.
+        """
+        if posted.id or not posted.origin:
+            return posted
+        try:
+            self.check_scope(posted.origin, grants)
+        except (OutOfScopeError, SilenceNotFound):
+            kept = {
+                name: text
+                for name, text in posted.annotations.items()
+                if name not in (ORIGIN, SERIES, WINDOW)
+            }
+            return replace(posted, annotations=make_labels(kept))
+        return posted
 
     def check_reach(self, posted: Silence, grants: Grants) -> None:
         """Raise OutOfScopeError unless a client may change every series that a posted silence could join or edit."""

@@ -117,6 +117,8 @@ def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     for state, count in answer.get("leftOut", {}).items():
         if count:
             yield f"Left out {_alerts(count)} that {'is' if count == 1 else 'are'} {state}, and may page after that."
+    if count := answer.get("notAllowed"):
+        yield f"Left out {_alerts(count)} that you may not silence. Repeats and escalation go on for these."
     if others := answer.get("replaces"):
         yield (
             f"This replaces the acknowledgement of {', '.join(others)}, "

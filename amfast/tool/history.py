@@ -350,9 +350,10 @@ def _failed(entry: Mapping[str, Any]) -> str:
 
 
 def _reloaded(entry: Mapping[str, Any]) -> str:
+    by_whom = f", by {entry['user']}" if "user" in entry else ""
     if "error" in entry:
-        return f"FAILED     to reload, the configuration stays as it was: {entry['error']}"
-    return f"reloaded   {'another' if entry['changed'] else 'the same'} configuration"
+        return f"FAILED     to reload{by_whom}, the configuration stays as it was: {entry['error']}"
+    return f"reloaded   {'another' if entry['changed'] else 'the same'} configuration{by_whom}"
 
 
 def _damaged(entry: Mapping[str, Any]) -> str:

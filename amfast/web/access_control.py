@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import codecs
 import logging
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from amfast.config.access import Access
 from amfast.config.extra import Extra
-from amfast.config.files import read_start
+from amfast.config.files import read_secret
 from amfast.model.errors import ConfigError
 from amfast.model.metric import Family
 from amfast.model.permission import Permission
@@ -20,7 +19,6 @@ from amfast.web.access_policy import AccessPolicy, token_digest
 from amfast.web.errors import RequestRefused
 from amfast.web.message import Request, Response
 
-_TOKEN_FILE_BYTES_MAX: Final = 64 << 10
 _TOKEN: Final = re.compile(r"[!-~]{16,}")
 _LOG_AGAIN_US: Final = 60_000_000
 _LOGGED_MAX: Final = 20
@@ -37,7 +35,7 @@ class AccessControl:
         self.policy: AccessPolicy | None = None
         self._clock = clock
         self._log = log
-        self._complaint = ""
+        self._complaints: list[str] = []
         self._refusals: dict[tuple[str, ...], int] = {("401", "send"): 0, ("403", "send"): 0}
         """Those of senders begin at 0, so that a rule on their increase sees the first."""
         self._logged: set[tuple[object, ...]] = set()
@@ -50,20 +48,22 @@ class AccessControl:
         if self.policy is not None and extra.access is None:
             # A file is incomplete for a moment while it is written, which must not open the node to everybody.
             raise ConfigError("the file of --config.extra has no access; to be without rules takes a restart")
-        return None if extra.access is None else _read_policy(extra.access)
+        if extra.access is None:
+            return None
+        policy, complaints = _read_policy(extra.access, {})
+        if complaints:
+            raise ConfigError("\n".join(complaints))
+        return policy
 
     async def read_tokens(self, run: RunInThread) -> None:
-        """Take changed tokens. While a file is wrong the old ones stay, so that no sender is locked out."""
+        """Take the tokens that have changed in their files."""
         if (policy := self.policy) is None:
             return
-        try:
-            fresh = await run(lambda: _read_policy(policy.access))
-        except ConfigError as error:
-            if str(error) != self._complaint:
-                self._log.error("The tokens stay as they were", extra={"attrs": {"err": str(error)}})
-            self._complaint = str(error)
-            return
-        self._complaint = ""
+        fresh, complaints = await run(lambda: _read_policy(policy.access, policy.users_by_token))
+        for complaint in complaints:
+            if complaint not in self._complaints:
+                self._log.error("A token stays as it was", extra={"attrs": {"err": complaint}})
+        self._complaints = complaints
         if self.policy is policy and fresh != policy:
             self.policy = fresh
 
@@ -71,6 +71,13 @@ class AccessControl:
         """Answer a request whose client lacks a permission."""
         if request.user is not None:
             why = f"{request.user[:_SHOWN_CHARS]} lacks the permission {permission} (access.rules in amfast.yml)"
+            policy = self.policy
+            if (
+                policy is not None
+                and policy.has_token(request.user)
+                and policy.token_user(request) != request.user
+            ):
+                why += "; behind the proxy, rules with the name of a token hold only for the token"
             return self.forbid(request, permission, why)
         why = f"nobody is signed in, and this needs the permission {permission}"
         if request.header(b"authorization"):
@@ -105,8 +112,8 @@ class AccessControl:
         """Yield what the health has to say. A refusal does not fail it, as anybody can cause one."""
         if self._clock.monotonic_us() < self._warns_until_us:
             yield self._refused_sender
-        if self._complaint:
-            yield f"the tokens stay as they were: {self._complaint}"
+        for complaint in self._complaints:
+            yield f"a token stays valid until it is replaced or its entry removed, and a start fails: {complaint}"
 
     def metrics(self) -> Iterator[Family]:
         yield Family(
@@ -118,30 +125,36 @@ class AccessControl:
         )
 
 
-def _read_policy(access: Access) -> AccessPolicy:
-    """Raises ConfigError."""
-    users_by_token: dict[bytes, str] = {}
+def _read_policy(access: Access, known: Mapping[bytes, str]) -> tuple[AccessPolicy, list[str]]:
+    """Return the policy with the tokens in their files, and what is wrong with any of these.
+
+    A user whose file is wrong keeps the token that is ``known``, so that no sender is locked out.
+    """
+    users_by_token, complaints = dict(known), []
+    old_digests = {user: digest for digest, user in known.items()}
     for user, source in access.tokens:
-        for token in _tokens_in(source.file, f"access.tokens.{user}"):
-            if (other := users_by_token.setdefault(token_digest(token), user)) != user:
-                raise ConfigError(f"access.tokens: {other} and {user} have the same token")
-    return AccessPolicy(access, users_by_token)
+        try:
+            digest = token_digest(_token_in(source.file))
+        except ConfigError as error:
+            complaints.append(f"access.tokens.{user}: {error}")
+            continue
+        if (owner := users_by_token.setdefault(digest, user)) != user:
+            complaints.append(f"access.tokens.{user}: {owner} has the same token")
+        elif old_digests.get(user, digest) != digest:
+            del users_by_token[old_digests[user]]
+    return AccessPolicy(access, users_by_token), complaints
 
 
-def _tokens_in(path: str, config_key: str) -> list[str]:
+def _token_in(path: str) -> str:
     """Raises ConfigError, which does not name the file, as somebody may have written the token in its place."""
     try:
-        content = read_start(path, _TOKEN_FILE_BYTES_MAX)
-    except (OSError, ValueError) as error:
+        token = read_secret(path)
+    except OSError as error:
+        raise ConfigError(f"cannot read its file: {error.strerror}") from None
+    except ValueError:
+        token = ""
+    if not _TOKEN.fullmatch(token):
         raise ConfigError(
-            f"{config_key}: cannot read its file: {getattr(error, 'strerror', error)}"
-        ) from None
-    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    lines = content.decode("utf-16" if is_utf16 else "utf-8-sig", "replace").splitlines()
-    tokens = [line.strip() for line in lines if line.strip()]
-    if not tokens or not all(map(_TOKEN.fullmatch, tokens)):
-        raise ConfigError(
-            f"{config_key}: each line of its file must be a token of at least 16 ASCII characters without blanks; "
-            "openssl rand -hex 24 makes one"
+            "its file must have one token of at least 16 ASCII characters without blanks, as from openssl rand -hex 24"
         )
-    return tokens
+    return token

@@ -38,11 +38,12 @@ class AccessPolicy:
 
     def grants_of(self, request: Request, password_user: str | None) -> Grants:
         """Return what a request may do. ``password_user`` is the user whose password it has, if any."""
-        user = password_user or self._token_user(request)
+        user = password_user or self.token_user(request)
         if user is None and request.client.is_verified:
             user = request.client.certified_name
         address, proxy = request.client.address, self.access.proxy
         groups: frozenset[str] = frozenset()
+        name_in_rules = user
         is_forwarded = any(map(request.header, _FORWARDING_HEADERS))
         if (
             proxy is not None
@@ -50,16 +51,20 @@ class AccessPolicy:
             and (names := _values(request, proxy.user_header))
         ):
             user, groups = _person(names, _values(request, proxy.groups_header), proxy.groups_separator)
+            # At some providers people choose their own names, which could be that of a program.
+            name_in_rules = None if user == proxy.user or self.has_token(user) else user
             is_forwarded = True
         # What a rule grants to the loopback must not go to everybody behind a proxy on the same host.
         own_address = "" if is_forwarded else address
-        rules = [rule for rule in self.access.rules if _holds(rule, user, groups, own_address)]
+        rules = [rule for rule in self.access.rules if _holds(rule, name_in_rules, groups, own_address)]
         permissions = frozenset(Permission(word) for rule in rules for word in rule.may)
-        return Grants(
-            user, permissions, tuple(dict(rule.only) for rule in rules if Permission.SILENCE in rule.may)
-        )
+        scopes = dict.fromkeys(tuple(sorted(rule.only)) for rule in rules if Permission.SILENCE in rule.may)
+        return Grants(user, permissions, tuple(map(dict, scopes)))
 
-    def _token_user(self, request: Request) -> str | None:
+    def has_token(self, user: str | None) -> bool:
+        return user in self.users_by_token.values()
+
+    def token_user(self, request: Request) -> str | None:
         scheme, _, token = (request.header(b"authorization") or "").partition(" ")
         return self.users_by_token.get(token_digest(token.strip())) if scheme.lower() == "bearer" else None
 

@@ -144,6 +144,7 @@ def _made(made: Made) -> dict[str, object]:
         "endsAt": format_ms(Time(made.silence.ends_at_ns)),
         "alerts": len(made.silence.named_alerts or ()),
         "leftOut": made.left_out,
+        **({"notAllowed": made.not_allowed} if made.not_allowed else {}),
         "notNotified": {"alerts": len(alerts), "examples": alerts[:_EXAMPLES], "receivers": receivers},
         "replaces": made.replaces,
         "alsoCovers": _COVERS_NO_OTHERS,

@@ -121,7 +121,7 @@ class SilencesApi:
             if (author := grants.author(silence.created_by)) != silence.created_by:
                 silence = replace(silence, created_by=author)
             if grants.is_scoped:
-                self._check_scope(silence, grants)
+                silence = self._within_scope(silence, grants)
             silence_id = (self._series or self._store).set(silence, user)
             return self._once_kept(Response(200, b'{"silenceID":%b}\n' % json_text(silence_id), JSON_HEADERS))
         except SilenceRefused as error:
@@ -129,8 +129,8 @@ class SilencesApi:
         except SilenceNotFound:
             return json_response(404, "silence not found")
 
-    def _check_scope(self, posted: Silence, grants: Grants) -> None:
-        """Check a silence and all that it could change. Raises OutOfScopeError and SilenceNotFound."""
+    def _within_scope(self, posted: Silence, grants: Grants) -> Silence:
+        """Check all that a silence could change, and return what to store. Raises OutOfScopeError, SilenceNotFound."""
         grants.check(posted)
         if posted.id:
             # An import may otherwise bring its own id, which could be that of another team's next window.
@@ -138,7 +138,9 @@ class SilencesApi:
                 raise SilenceNotFound(posted.id)
             grants.check(old)
         if self._series is not None:
+            posted = self._series.detached(posted, grants)
             self._series.check_reach(posted, grants)
+        return posted
 
     def get_one(self, request: Request) -> Response:
         """Show one silence. Raises RequestRefused."""

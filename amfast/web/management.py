@@ -18,10 +18,10 @@ def health(request: Request) -> Response:
     )
 
 
-async def reload(reload: Callable[[], Awaitable[None]], _request: Request) -> Response:
+async def reload(reload: Callable[[str], Awaitable[None]], request: Request) -> Response:
     """Reload the configuration."""
     try:
-        await reload()
+        await reload(request.user or "")
     except AmfastError as error:
         return text_error(500, f"failed to reload config: {error}")
     return Response(200)

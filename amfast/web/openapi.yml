@@ -447,6 +447,30 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/Status'}}}
         <<: *reading
 
+  /api/v2/user:
+    get:
+      operationId: getUser
+      summary: Say who is signed in, and what the access rules grant them.
+      tags: [amfast]
+      responses:
+        '200':
+          description: The user.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hasRules, may, only]
+                properties:
+                  name: {type: string, description: It is missing if nobody is signed in.}
+                  hasRules: {type: boolean, description: Whether the configuration has access.}
+                  may:
+                    type: array
+                    items: {type: string, enum: [health, metrics, send, read, silence, reload, name_author]}
+                  only:
+                    type: array
+                    description: The user may silence only alerts with all labels of one item. Empty if nothing narrows that.
+                    items: {type: object, additionalProperties: {type: string}}
+        <<: *reading
   /api/v2/status/digests:
     get:
       operationId: getDigests
@@ -804,6 +828,9 @@ components:
           description: How many alerts the whole request has left out, by what mutes them.
           required: [silenced, inhibited, muted]
           properties: {silenced: *integer, inhibited: *integer, muted: *integer}
+        notAllowed:
+          type: integer
+          description: How many alerts the whole request has left out because the user may not silence them, if any.
         notNotified:
           type: object
           description: >-

@@ -390,7 +390,8 @@ class Ports:
     reader: AlertReader
     silences: SilenceStore
     status: StatusReader
-    reload: Callable[[], Awaitable[None]]
+    reload: Callable[[str], Awaitable[None]]
+    """It takes the user whom the history names."""
     explain: Explain
     health: Callable[[], Awaitable[ClusterHealth]]
     history: HistoryReader | None = None

@@ -23,6 +23,7 @@ from amfast.web.api_on_call import OnCallApi
 from amfast.web.api_series import SeriesApi
 from amfast.web.api_silences import SilencesApi
 from amfast.web.api_status import StatusApi, retest_receiver, version_1_gone
+from amfast.web.api_user import get_user
 from amfast.web.large_queries import LargeQueries
 from amfast.web.metrics import MetricsPage
 from amfast.web.openapi import get_document
@@ -95,6 +96,7 @@ class RouteTable:
         events = EventsApi(ports.reader, ports.silences, ports.status, self.clock)
         yield WebRoute("GET", "/api/v2/status", status.get, READ, is_lenient=True)
         yield WebRoute("GET", "/api/v2/status/digests", status.get_digests, READ)
+        yield WebRoute("GET", "/api/v2/user", get_user, READ)
         yield WebRoute("GET", "/api/v2/routes", status.get_routes, READ, filters_alerts=False)
         yield WebRoute("GET", "/api/v2/receivers", status.get_receivers, READ, is_lenient=True)
         yield WebRoute("GET", "/api/v2/events", events.get, READ, slots=Slots.STREAM)

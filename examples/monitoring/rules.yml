@@ -11,6 +11,13 @@ groups:
       description: >-
         What has changed since is only in memory: a restart would lose silences and notify again. The log names the file and
         the error. The node writes everything as soon as the disk takes it.
+  - alert: AmfastSenderRefused
+    expr: sum by (job, instance) (increase(amfast_http_requests_refused_total{job="alertmanager", permission="send"}[5m])) > 0
+    for: 10m
+    labels: {severity: critical}
+    annotations:
+      summary: '{{ $labels.instance }} keeps refusing the alerts of a sender'
+      description: Nobody is told of them. The log has the address of the sender, which lacks a token or the permission send.
   - alert: AmfastIntegrationFailing  # group it by service_hash: see README.md
     expr: max by (job, service_hash, receiver, integration, index) (amfast_integration_failing_seconds{job="alertmanager"}) > 120
     labels: {severity: critical}

@@ -188,3 +188,14 @@ tests:
     - {labels: '{alertname="AlertmanagerRefusesAlerts"}', value: 1}
     - {labels: '{alertname="AlertmanagerDropsAlerts"}', value: 1}
     - {labels: '{alertname="AlertmanagerRestarts"}', value: 1}
+
+- name: a sender is refused for good, and another only once
+  interval: 1m
+  input_series:
+  - {series: 'amfast_http_requests_refused_total{job="alertmanager", instance="a", code="401", permission="send"}', values: '0+1x20'}
+  - {series: 'amfast_http_requests_refused_total{job="alertmanager", instance="b", code="401", permission="send"}', values: '0 1x19'}
+  promql_expr_test:
+  - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+    eval_time: 15m
+    exp_samples:
+    - {labels: '{alertname="AmfastSenderRefused", instance="a"}', value: 1}

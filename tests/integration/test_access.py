@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
+import sys
 from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
 from pathlib import Path
+from subprocess import PIPE, STDOUT
 from typing import Any
 
 import pytest
@@ -115,7 +119,7 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCapt
 def test_every_route_needs_its_permission_and_no_other(node: GuardedNode, way: str) -> None:
     names = [*map(str, Permission)]
     access = {
-        "tokens": {name: {"file": name} for name in (*names, "nginx")},
+        "tokens": {name: {"file": name} for name in (names if way == "token" else ["nginx"])},
         "proxy": PROXY if way == "proxy by address" else {"as": "nginx", "user_header": "X-Forwarded-User"},
         "rules": [{"users": [name], "may": [name]} for name in names],
     }
@@ -197,8 +201,6 @@ def test_a_team_makes_changes_and_ends_only_its_own_silences(node: GuardedNode, 
         assert (await node.silence(ADA, team("db"), id=others, **more)).status == 403
         assert await node.status(f"DELETE /api/v2/silence/{others}", ADA) == 403
         if more is NIGHTLY:
-            joining = NIGHTLY | {"annotations": NIGHTLY["annotations"] | {ORIGIN: others}}
-            assert (await node.silence(ADA, team("db"), **joining)).status == 403
             for change in ("skip", "finish"):
                 assert (await node.ask("POST", f"/api/v2/series/{change}", {"id": others}, ADA)).status == 403
         assert await node.silences() == before
@@ -212,11 +214,11 @@ def test_an_acknowledgement_is_narrowed_to_the_alerts_of_its_user(node: GuardedN
         await node.fire(*({"alertname": "Down", "team": name} for name in ("db", "web", "net")))
         target, both = "/api/v2/acknowledgements?filter=alertname=Down", person("cy", "db, web")
         (made,) = json.loads((await node.ask("POST", target, {"createdBy": "eve"}, BOB)).text)
-        assert (made["alerts"], made["createdBy"]) == (1, "bob")
+        assert (made["alerts"], made["createdBy"], made["notAllowed"]) == (1, "bob", 2)
         assert await node.status(f"DELETE {target}", ADA) == 403
         assert (await node.ask("POST", f"{target}&filter=team=net", {}, ADA)).status == 403
-        (made,) = json.loads((await node.ask("POST", target, {}, both)).text)
-        assert made["alerts"] == 2
+        (made,) = json.loads((await node.ask("POST", f"{target}&filter=team!=net", {}, SAM)).text)
+        assert (made["alerts"], "notAllowed" in made) == (2, False)
         assert await node.status(f"DELETE /api/v2/silence/{made['silenceID']}", ADA) == 403
         assert await node.status(f"DELETE /api/v2/silence/{made['silenceID']}", both) == 200
 
@@ -292,14 +294,12 @@ def test_a_token_is_replaced_without_a_reload_and_outlasts_an_empty_file(
     )
     async def _() -> None:
         (node.folder / "old").write_text("")
-        await node.hurried(
-            until(lambda: "The tokens stay as they were" in node.warnings(), "nothing is logged")
-        )
+        await node.hurried(until(lambda: "A token stays as it was" in node.warnings(), "nothing is logged"))
         assert await takes("old")
         policy = node._app._web.control.policy
-        (node.folder / "old").write_text(f"{'new':x<20}\r\n{'next':x<20}\r\n", encoding)
+        (node.folder / "old").write_text(f"{'new':x<20}\r\n", encoding)
         await node.hurried(until(lambda: node._app._web.control.policy is not policy, "the file is not read"))
-        assert [await takes(name) for name in ("old", "new", "next")] == [False, True, True]
+        assert [await takes(name) for name in ("old", "new")] == [False, True]
 
 
 @pytest.mark.parametrize("access", [TEAMS, {}], ids=["rules", "passwords"])
@@ -373,3 +373,142 @@ def test_a_team_leaves_an_acknowledgement_of_karma_for_all_teams_as_it_is(node: 
         assert await node.status(f"DELETE {target}", ADA) == 403
         assert (await node.ask("POST", target, {}, ADA)).status == 200
         assert broad in await node.silences()
+
+
+def test_somebody_in_two_teams_can_prolong_what_they_have_acknowledged(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        await node.fire(*({"alertname": "Down", "team": name} for name in ("db", "web")))
+        both = person("cy", "db, web")
+        await node.ask("POST", "/api/v2/acknowledgements?filter=alertname=Down", {}, both)
+        longer = [silence | {"endsAt": "2080-01-01T00:00:00Z"} for silence in await node.silences()]
+        assert [(await node.ask("POST", "/api/v2/silences", edit, both)).status for edit in longer] == [
+            200,
+            200,
+        ]
+
+
+def test_a_team_ends_its_rest_of_an_acknowledgement_by_the_first_id(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        await node.fire(*({"alertname": "Down", "team": name} for name in ("db", "web")))
+        target = "/api/v2/acknowledgements?filter=alertname=Down"
+        (first,) = json.loads((await node.ask("POST", target, {}, SAM)).text)
+        assert await node.status(f"DELETE {target}", ADA) == 200
+        assert await node.status(f"DELETE /api/v2/silence/{first['silenceID']}", ADA) == 403
+        assert await node.status(f"DELETE /api/v2/silence/{first['silenceID']}", BOB) == 200
+        assert await node.silences() == []
+
+
+@pytest.mark.parametrize("is_here", [True, False], ids=["stored", "yet to be imported"])
+def test_the_copy_of_a_series_of_another_team_is_a_series_of_its_own(
+    node: GuardedNode, is_here: bool
+) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        other_id = "01234567-89ab-4def-8123-456789abcdef"
+        if is_here:
+            other_id = json.loads((await node.silence(BOB, team("web"), **NIGHTLY)).text)["silenceID"]
+        before = await node.silences()
+        copy = NIGHTLY | {"annotations": NIGHTLY["annotations"] | {ORIGIN: other_id}}
+        assert (await node.silence(ADA, team("db"), **copy)).status == 200
+        assert [silence for silence in await node.silences() if other_id in json.dumps(silence)] == before
+
+
+TWO_TOKENS = TEAMS | {
+    "tokens": {"bot": {"file": "bot"}, "prometheus": {"file": "prometheus"}},
+    "rules": [
+        {"users": ["bot", "prometheus"], "may": ["read", "send", "silence", "reload"]},
+        *TEAMS["rules"][2:],
+    ],
+}
+
+
+@pytest.mark.parametrize("content", ["", "short", f"{'a':x<20}\n{'b':x<20}", f"{'new':x<20}"])
+def test_the_wrong_file_of_one_token_does_not_keep_another_from_being_replaced(
+    node: GuardedNode, content: str
+) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        (node.folder / "bot").write_text(f"{'new':x<20}")
+        (node.folder / "prometheus").write_text(content)
+        await node.hurried(until(lambda: "A token stays as it was" in node.warnings(), "nothing is logged"))
+        statuses = [
+            await node.status("GET /api/v2/alerts", [bearer(name)]) for name in ("bot", "new", "prometheus")
+        ]
+        assert statuses == [401, 200, 200]
+        assert "access.tokens.prometheus" in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text
+
+
+def test_a_person_with_the_name_of_a_token_gets_only_what_their_groups_may(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        assert await node.status("GET /api/v2/alerts", person("bot", "db")) == 200
+        answer = await node.ask("POST", "/-/reload", None, person("bot", "db"))
+        assert answer.status == 403
+        assert "hold only for the token" in answer.text
+
+
+@pytest.mark.parametrize(
+    ("access", "who", "shown"),
+    [
+        ({}, [], {"hasRules": False, "may": list(Permission), "only": []}),
+        (
+            TWO_TOKENS,
+            person("cy", "db,sre"),
+            {"name": "cy", "hasRules": True, "may": ["read", "silence"], "only": []},
+        ),
+        (
+            TWO_TOKENS,
+            ADA,
+            {"name": "ada", "hasRules": True, "may": ["read", "silence"], "only": [{"team": "db"}]},
+        ),
+    ],
+)
+def test_a_client_can_ask_who_it_is_and_what_it_may(
+    node: GuardedNode, access: object, who: list[str], shown: object
+) -> None:
+    @node.with_rules(access)
+    async def _() -> None:
+        assert json.loads((await node.ask("GET", "/api/v2/user", None, who)).text) == shown
+
+
+async def run_program(module: str, *words: str, token: str = "") -> tuple[int | None, str]:
+    process = await asyncio.create_subprocess_exec(
+        sys.executable,
+        "-m",
+        module,
+        *words,
+        env=os.environ | {"AMFAST_TOKEN": token},
+        stdout=PIPE,
+        stderr=STDOUT,
+    )
+    output, _ = await process.communicate()
+    return process.returncode, output.decode()
+
+
+def test_the_tool_takes_a_token_and_the_history_says_who_has_reloaded(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS, history_size=16 << 20)
+    async def _() -> None:
+        assert await node.status("POST /-/reload", [bearer("bot")]) == 200
+        (node.folder / "amfast.yml").write_text("")
+        assert await node.status("POST /-/reload", [bearer("prometheus")]) == 500
+        tool = partial(run_program, "amfast.tool", f"--alertmanager.url=http://127.0.0.1:{node.port}")
+        assert "--token-file" in (await tool("silence"))[1]
+        assert (await tool("silence", token=f"{'bot':x<20}"))[0] == 0
+        _, history = await tool("history", f"--token-file={node.folder / 'bot'}", token="the file counts")
+        assert "the same configuration, by bot" in history
+        assert "to reload, by prometheus" in history
+        status, error = await tool("silence", f"--token-file={'bot':x<20}")
+        assert (status, "botx" in error, "cannot read the file" in error) == (1, False, True)
+
+
+def test_the_load_generator_takes_a_token_and_keeps_it_out_of_its_report(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        flags = f"--target=127.0.0.1:{node.port} --alerts=5 --rounds=1 --pollers=1 --report={node.folder}"
+        status, output = await run_program(
+            "amfast.load", *flags.split(), f"--token-file={node.folder / 'bot'}"
+        )
+        assert status == 0, output
+        assert "botx" not in output + (node.folder / "report.json").read_text()

@@ -129,7 +129,7 @@ class StandIns:
     def resolve_timeout_ns(self) -> int:
         return 300 * NS
 
-    async def reload(self) -> None:
+    async def reload(self, _user: str) -> None:
         self.reloads_begun += 1
         await asyncio.sleep(self.reload_waits_s)
         if self.reload_error is not None:

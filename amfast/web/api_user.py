@@ -1,0 +1,22 @@
+"""``/api/v2/user``, by which the web UI offers only what its user may do (docs/access.md)."""
+
+from __future__ import annotations
+
+from amfast.model.permission import Permission
+from amfast.web.json_out import json_response
+from amfast.web.message import Request, Response
+
+
+def get_user(request: Request) -> Response:
+    """Say who is signed in, and what the rules grant them."""
+    grants = request.grants
+    name = {"name": request.user} if request.user else {}
+    return json_response(
+        200,
+        {
+            **name,
+            "hasRules": request.granted is not None,
+            "may": [permission.value for permission in Permission if permission in grants.permissions],
+            "only": list(grants.scopes) if grants.is_scoped else [],
+        },
+    )
