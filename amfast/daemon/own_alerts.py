@@ -121,6 +121,7 @@ class Watchers:
                 for name, answer in unanswered.items()
             ],
             may_answer_later=any(answer.is_silent for answer in unanswered.values()),
+            is_any_withheld=any(answer.is_withheld for answer in unanswered.values()),
         )
 
 

@@ -131,7 +131,8 @@ class Acknowledgements:
     ) -> None:
         """End an acknowledgement with all that is left of it. ``labels_of`` finds an alert by its fingerprint."""
         async with self._changing:
-            parts = filter(None, self._rests_of(silence_id) or [self._silences.get(silence_id)])
+            first = self._silences.get(silence_id)
+            parts = self._rests_of(silence_id) or ([] if first is None else [first])
             ending = [(part, list(filter(None, map(labels_of, part.named_alerts or ())))) for part in parts]
             for part, alerts in ending if grants.is_scoped else ():
                 # An acknowledgement for two teams has an expression, and somebody who is in both may end it.

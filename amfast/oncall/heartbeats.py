@@ -30,6 +30,8 @@ PATIENCE_US: Final = 30_000_000
 """The alert waits this long for a live member that does not answer. A dead one has left the cluster by then."""
 _LATE_REPEAT_US: Final = 30_000_000
 """A repeat may be this late before a ``within`` that is shorter than the sender's interval takes effect."""
+_LOG_BEHIND_US: Final = 120_000_000
+"""A member's report may be this much later than the log says: a minute of lag, and a minute between two clocks."""
 _IN_TRANSIT_US: Final = 10_000_000
 """A job that reports the present time as its end is heard within this time."""
 
@@ -52,6 +54,8 @@ class Answers(NamedTuple):
     unasked: Sequence[str] = ()
     """The names of the members that have not answered, or cannot."""
     may_answer_later: bool = False
+    is_any_withheld: bool = False
+    """Whether some member may not answer this node, so that its reports are known only from the log."""
 
     def of(self, name: str) -> list[Sighting]:
         """Return what the members that watch a heartbeat know of it."""
@@ -199,7 +203,9 @@ class Heartbeats:
         is_first_awaited = (
             watch.report.known_us == NEVER_US and now_us < watch.report.awaited_since_us + watch.within_us
         )
-        if is_first_awaited or self.are_assumed_alive:
+        logged_due_us = watch.report.known_us + max(watch.within_us, self._repeated_us + _LATE_REPEAT_US)
+        may_live_elsewhere = answers.is_any_withheld and now_us < logged_due_us + _LOG_BEHIND_US
+        if is_first_awaited or may_live_elsewhere or self.are_assumed_alive:
             return False
         # Reports may have been lost while no node listened, so the sender gets the time to repeat.
         has_gap = watch.report.known_us < watch.listening_since_us

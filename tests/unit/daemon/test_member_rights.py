@@ -121,6 +121,16 @@ def test_a_refusal_neither_raises_a_heartbeat_alarm_nor_prevents_one(flags, refu
         assert f"node0 ({refusal})" in heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
 
 
+@pytest.mark.parametrize(("within", "gaps_s"), [("10s", [60, 120, 120]), ("5m", [25, 295])])
+def test_a_refusal_raises_no_alarm_where_the_log_alone_would(flags, within, gaps_s):
+    flags["cluster_answer_peers"] = False
+    with Nodes(heartbeats.CONFIG, 2, extra=heartbeats.EXTRA.replace("5m", within)) as nodes:
+        for gap_s in gaps_s:
+            nodes.post(heartbeats.WATCHDOG, ends_in_s=240, only=0)
+            nodes.pass_s(gap_s)
+            assert heartbeats.missing(nodes, 1) == []
+
+
 def test_health_reports_another_configuration_of_a_member_that_may_not_report():
     with Nodes(CONFIG, 2, extra=RULES) as nodes:
         assert (health(nodes).verdict, ask_for_heartbeats(nodes)) == ("unknown", b"{}")
