@@ -8,6 +8,7 @@ import { alertCount } from "./labels.js";
 import { recall, remember } from "./memory.js";
 import { notice, noticeFailure } from "./notices.js";
 import { formatTime } from "./times.js";
+import * as user from "./user.js";
 
 /** @typedef {import("./api.js").Group} Group */
 /** @typedef {import("./api.js").Wanted} Wanted */
@@ -17,9 +18,6 @@ const AUTHOR = "defaultCreator";
 /** A button takes no second tap for this long, in which the node reports the change. */
 const BUSY_MS = 1_500;
 const NOT_CONFIRMED = 409;
-
-/** The user who is signed in, or an empty text, once the node has said it. @type {string | undefined} */
-let user;
 
 /**
  * Do what a button is for, once, and say if it fails.
@@ -41,8 +39,8 @@ export async function act(button, action) {
  * @param {Wanted} wanted
  */
 export async function acknowledge(group, wanted) {
-  user ??= String((await api.status()).user ?? "");
-  const author = user || recall(AUTHOR) || (await askName());
+  await user.firstAnswer;
+  const author = user.author() || recall(AUTHOR) || (await askName());
   if (!author) {
     return false;
   }
@@ -120,9 +118,10 @@ function askName() {
  *
  * @param {import("./api.js").Acknowledged} answer
  */
-function remarks({ leftOut = {}, notNotified = { alerts: 0, receivers: [] }, replaces = [] }) {
+function remarks({ leftOut = {}, notAllowed = 0, notNotified = { alerts: 0, receivers: [] }, replaces = [] }) {
   const muted = Object.values(leftOut).reduce((sum, number) => sum + number, 0);
   return [
+    notAllowed > 0 ? ` Left out as not yours to acknowledge: ${alertCount(notAllowed)}.` : "",
     muted > 0 ? ` Left out as muted: ${alertCount(muted)}.` : "",
     notNotified.alerts > 0 ? ` Nobody was notified of ${alertCount(notNotified.alerts)}.` : "",
     notNotified.receivers.length > 0 ? ` Not notified so far: ${notNotified.receivers.join(", ")}.` : "",

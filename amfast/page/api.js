@@ -2,7 +2,7 @@
  * All requests of the page to the node. Addresses are relative, so they work with a path prefix and behind a proxy.
  */
 
-import { noteAnswer, noteFailure, ROOT } from "./live.js";
+import { noteAnswer, noteFailure, noteRefusal, ROOT } from "./live.js";
 import { matchersFor, writeMatcher } from "./matchers.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
@@ -91,7 +91,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {boolean} [fromLog]
  * @property {string} [member] that was lost or has joined
  * @property {boolean} [changed]
- * @property {string} [user] who changed a silence
+ * @property {string} [user] who changed a silence, or reloaded
  * @property {boolean} [automatic] whether the node changed the silence by itself
  * @property {{ id: string, state: string, createdBy: string, endsAt: string, matchers: string[], acknowledgedAt?: string }} [silence]
  * @property {{ silence?: string, createdBy?: string, comment?: string, acknowledgedAt?: string, labels?: Texts, timeIntervals?: string[] }} [by]
@@ -137,7 +137,8 @@ const [UNAUTHORIZED, FORBIDDEN] = [401, 403];
 const PAUSE_MS = 1_000;
 const TIMEOUT_MS = 30_000;
 const LONG = 500;
-const LOGIN = "The login has run out.";
+const LOGIN = "The login has run out. You have to sign in again.";
+const REFUSED = "Access is refused. You may have to sign in again.";
 
 /**
  * The node's answer. If there is none to a request that reads, the page counts as out of date, whatever the caller does.
@@ -157,6 +158,9 @@ async function ask(path, options = {}) {
   } catch (error) {
     if (error instanceof Unreached && options.method) {
       error.message += error.needsLogin ? " Nothing was changed." : " The change may not have been made.";
+      if (error.needsLogin) {
+        noteRefusal();
+      }
     } else if (error instanceof Unreached) {
       noteFailure(error);
     }
@@ -202,7 +206,7 @@ function contentOf(answer, text, method) {
   }
   const reason = reasonIn(text);
   if (status === FORBIDDEN) {
-    throw new Unreached(`Access is refused${reason ? `: ${reason}` : "."}`, true);
+    throw new Unreached(reason ? `Access is refused: ${reason.replace(/\.$/, "")}.` : REFUSED, true);
   }
   if (status >= 500 && (!isJson(answer) || status === 502 || status === 504)) {
     const cause = status === 500 ? "The node or a proxy has failed" : "A proxy cannot reach the node";
@@ -415,6 +419,7 @@ export function changeWindow(action, id) {
  * @property {string} endsAt
  * @property {number} alerts
  * @property {Record<string, number>} [leftOut]
+ * @property {number} [notAllowed] how many alerts were left out because the rules give them to other people
  * @property {{ alerts: number, receivers: string[] }} [notNotified]
  * @property {string[]} [replaces] the other people whose acknowledgements it has replaced
  */
@@ -443,6 +448,18 @@ export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
  */
 export function unacknowledge(id, { matchers, words }, by) {
   return ask(`acknowledgements?${query({ matchers, words }, { id, by })}`, { method: "DELETE" });
+}
+
+/** @typedef {{ name?: string, hasRules: boolean, may: string[], only: Texts[] }} User */
+
+/** @returns {Promise<User>} */
+export function user() {
+  return ask("user");
+}
+
+/** Have the browser ask for a password. It does so only after a refusal, and an empty silence changes nothing. */
+export async function askForPassword() {
+  await setSilence({}).catch(() => {});
 }
 
 /** @returns {Promise<any>} */

@@ -1,11 +1,12 @@
 /**
- * What stands above every view: which installation this is, whether the page is up to date, and whether alerting works.
+ * What stands above every view: the installation, the user, whether the page is up to date, and whether alerting works.
  */
 
 import * as api from "./api.js";
 import { h, show } from "./dom.js";
 import { listen, ROOT, watch } from "./live.js";
 import { formatTime } from "./times.js";
+import * as user from "./user.js";
 
 /** @typedef {import("./api.js").Health} Health */
 
@@ -34,8 +35,25 @@ export function showCount(count) {
 /** Begin to keep the frame and the views up to date. */
 export function start() {
   part("installation").textContent = ROOT.replace(/^\w+:\/\/|\/$/g, "");
-  watch((what) => (what === "cluster" || what === "all") && checkHealth());
+  watch((what) => (what === "cluster" || what === "all") && Promise.all([checkHealth(), user.learn()]));
   listen(showFreshness);
+}
+
+export function showUser() {
+  const words = user.name() ? `Signed in as ${user.name()}` : "Not signed in";
+  const content =
+    user.name() || user.may("silence") ? words : h("button", { id: "sign-in", onclick: signIn }, "Sign in");
+  part("user").replaceChildren(...(user.hasRules() ? [content] : []));
+  part("user").title = words;
+}
+
+/** Where anybody may read, nothing else makes the browser ask for a password. */
+async function signIn() {
+  const [{ notice }] = await Promise.all([import("./notices.js"), api.askForPassword()]);
+  await user.learn();
+  if (!user.name()) {
+    notice("You are not signed in. If you use single sign-on, open this page at the address of its proxy.");
+  }
 }
 
 /** @param {import("./live.js").Freshness} freshness */
@@ -47,6 +65,7 @@ function showFreshness({ state, sinceMs, failure }) {
     document.body.classList.toggle("stale", state === "stale");
     showTitle();
   }
+  part("user").hidden = Boolean(failure?.needsLogin);
   const cause = failure instanceof api.Failed ? failure.message : "The answer of the node cannot be shown.";
   show(
     part("outdated"),

@@ -24,6 +24,7 @@ import { matchersFor } from "./matchers.js";
 import { narrowing } from "./narrowing.js";
 import { badge } from "./severity.js";
 import { formatTime, utc } from "./times.js";
+import * as user from "./user.js";
 
 /** @typedef {import("./api.js").Alert} Alert */
 /** @typedef {import("./api.js").OpenGroup} OpenGroup */
@@ -196,7 +197,7 @@ export function alertList(id, first) {
       aimSilence();
       found.append(
         `${alertCount(total)} of ${withCommas(sumOf(group.alerts))}. `,
-        total > 0 && narrow.wanted().matchers.length > 0 ? silence : "",
+        part && user.allowedBySummary(part).silence && narrow.wanted().matchers.length > 0 ? silence : "",
       );
     }
     if (total > alerts.length) {
@@ -254,7 +255,8 @@ function itemsOf(group, alerts, isNarrow, stateOf) {
     const some = alerts.filter(({ labels }) => (labels.alertname ?? "") === name);
     const common = commonOf(some);
     const href = newSilenceAddress(matchersFor({ ...group.labels, alertname: name }), { from: group.id });
-    const actions = !isNarrow && some.length > 1 ? [h("a", { class: "button", href }, "Silence these")] : [];
+    const hasOwn = some.some(({ labels }) => user.maySilence(matchersFor(labels)));
+    const actions = hasOwn && !isNarrow && some.length > 1 ? [h("a", { class: "button", href }, "Silence these")] : [];
     return [
       heading({ name, severity: some[0].labels.severity ?? "", count: some.length, common, ofGroup, actions }),
       ...some.map((alert) => item(alert, common, stateOf(alert))),
@@ -323,6 +325,7 @@ function heading({ name, severity, count, common, ofGroup, actions }) {
 function item(alert, common, state, isAlone = false) {
   const own = besides(alert.labels, common.labels);
   const annotations = besides(alert.annotations, common.annotations);
+  const matchers = matchersFor(alert.labels);
   const start = new Date(alert.startsAt);
   const source = webAddress(alert.generatorURL);
   return {
@@ -340,8 +343,7 @@ function item(alert, common, state, isAlone = false) {
           h("time", { datetime: alert.startsAt, title: utc(start) }, `since ${formatTime(start)}`),
           state !== "active" && ` · ${state}`,
           source && [" · ", link(source, "Graph")],
-          " · ",
-          h("a", { href: newSilenceAddress(matchersFor(alert.labels)) }, "Silence this one"),
+          user.maySilence(matchers) && [" · ", h("a", { href: newSilenceAddress(matchers) }, "Silence this one")],
         ),
         isAlone && h("span", { class: "actions" }, linksIn(annotations)),
       ),

@@ -7,6 +7,7 @@ import { h } from "./dom.js";
 import { alertCount, breakable, label, MEANINGS, nameOf, PLACES, sumOf, summaryOf, withCommas } from "./labels.js";
 import { badge, kindOf } from "./severity.js";
 import { ago, formatTime } from "./times.js";
+import * as user from "./user.js";
 
 /** @typedef {import("./address.js").Address} Address */
 /** @typedef {import("./api.js").Group} Group */
@@ -100,12 +101,16 @@ export function row({ group, address, wanted, since, receiver, escalation, hasRo
   const { active, acknowledged } = group.alerts;
   const mood = active > 0 ? "" : acknowledged ? " taken" : " quiet";
   const href = groupAddress(group.id, wanted);
+  const allowed = user.allowedBySummary(group);
   return h(
     "li",
     {},
     h(
       "div",
-      { class: `row ${kindOf(group.severity)}${mood}`, "data-silence": groupSilenceAddress(group, wanted) },
+      {
+        class: `row ${kindOf(group.severity)}${mood}`,
+        "data-silence": allowed.silence && groupSilenceAddress(group, wanted),
+      },
       badge(group.severity),
       h("a", { class: "open", href }, h("strong", {}, breakable(nameOf(group.commonLabels, group.oldest.labels)))),
       h("span", { class: "summary" }, summary),
@@ -113,8 +118,8 @@ export function row({ group, address, wanted, since, receiver, escalation, hasRo
       hasRoom && h("a", { class: "hours", href, tabindex: -1, "aria-hidden": "true", "data-group": group.id }),
       h("span", { class: "count" }, counts(group)),
       h("time", { datetime: group.startsAt }, since),
-      active > 0 && acknowledgeButton(group, wanted, "Acknowledge"),
-      notes(group, wanted, escalation),
+      active > 0 && allowed.acknowledge && acknowledgeButton(group, wanted, "Acknowledge"),
+      notes(group, wanted, allowed, escalation),
     ),
   );
 }
@@ -166,15 +171,16 @@ function counts({ alerts }) {
  *
  * @param {Group} group
  * @param {Wanted} wanted
+ * @param {import("./user.js").Allowed} allowed
  * @param {Escalation} [escalation]
  */
-export function notes(group, wanted, escalation) {
+export function notes(group, wanted, allowed, escalation) {
   const { alerts, acknowledgement: taken, receiver, undelivered = [] } = group;
   const at = (/** @type {string} */ time) => formatTime(new Date(time));
   const held = alerts.active === 0 && !taken && STATES.find((state) => alerts[state]);
   const authors = taken ? (taken.authors ?? [taken.createdBy]) : [];
   const isShared = authors.length > 1;
-  const back = isShared ? "Take back all" : "Take back";
+  const back = isShared ? `Take back ${allowed.isAll ? "all" : "yours"}` : "Take back";
   const lines = [
     ...undelivered.map(({ integration, reason }) =>
       h(
@@ -193,7 +199,7 @@ export function notes(group, wanted, escalation) {
         isShared ? ". The first ends at " : ` since ${at(taken.since)}. Notifies again at `,
         at(taken.endsAt),
         escalation ? `, and escalates to ${escalation.receiver} within ${escalation.minAge} of that. ` : ". ",
-        h("button", { class: "back", onclick: acting("takeBack", group, wanted) }, back),
+        allowed.takeBack && h("button", { class: "back", onclick: acting("takeBack", group, wanted) }, back),
       ),
     escalation?.at &&
       alerts.active > 0 &&

@@ -10,6 +10,7 @@ import { MEANINGS, withCommas } from "./labels.js";
 import { literal, writeMatcher } from "./matchers.js";
 import { readSearch } from "./search.js";
 import { afterNumber, kindOf } from "./severity.js";
+import * as user from "./user.js";
 
 /** @typedef {import("./address.js").Address} Address */
 /** @typedef {import("./api.js").State} State */
@@ -117,7 +118,7 @@ export function search(address, look) {
       choose: (matcher) => add({ matchers: [matcher], words: readSearch(field.value).words }),
     }),
     chips(address),
-    matchers.length > 0 && !address.unread && silence,
+    matchers.length > 0 && !address.unread && user.scopesFor(matchers).length > 0 && silence,
   );
 }
 

@@ -17,7 +17,7 @@ const CHECK_MS = 1_000;
 const ASK_MS = 5_000;
 /** How often to ask in any case, because changed annotations cause no event. */
 const ALWAYS_MS = 600_000;
-/** How often to ask about the cluster, because failing receivers and reloads cause no event. */
+/** How often to ask about the cluster and the user, because failing receivers and reloads cause no event. */
 const CLUSTER_MS = 15_000;
 /** How often the durations on the page change, and how often a hidden page asks for what its title says. */
 const MINUTE_MS = 60_000;
@@ -61,6 +61,11 @@ export function noteAnswer() {
 export function noteFailure(error) {
   failure = error instanceof Error ? error : new Error("Something went wrong.");
   judge();
+}
+
+/** Note that a change was refused. The login or the rules may have changed, which no event reports. */
+export function noteRefusal() {
+  refresh("cluster");
 }
 
 /**

@@ -10,6 +10,7 @@ import { noteFailure, watch } from "./live.js";
 import { recall, remember } from "./memory.js";
 import { isUtc } from "./times.js";
 import * as alerts from "./views/alerts.js";
+import * as user from "./user.js";
 
 /** @typedef {import("./address.js").Address} Address */
 /**
@@ -18,6 +19,7 @@ import * as alerts from "./views/alerts.js";
  * @property {(what: string) => unknown} [refresh] called when the node says that something has changed
  * @property {(event: KeyboardEvent) => void} [press] called for keys that no field takes
  * @property {() => void} [showTimes] called when the user has changed the time zone; without it, the view opens again
+ * @property {() => void} [showRules] called when the user may do more or less; without it, the view opens again
  */
 /** @typedef {{ open: (place: HTMLElement, address: Address) => Promise<View> }} Module */
 
@@ -42,6 +44,12 @@ const NAVIGATION = /** @type {Record<string, string>} */ ({
   plan: "silences",
   settings: "status",
 });
+
+/** The document preloads the user, so the answer is mostly there. If it is late, the alerts are shown without it. */
+const USER_WAIT_MS = 100;
+const userOrTimeout = Promise.race([user.firstAnswer, new Promise((resolve) => setTimeout(resolve, USER_WAIT_MS))]);
+/** The rules for which the view was made. */
+let shownRules = "";
 
 const place = /** @type {HTMLElement} */ (document.getElementById("view"));
 /** @type {View | undefined} */
@@ -71,11 +79,13 @@ async function openView() {
   place.ariaBusy = "true";
   try {
     shown = undefined;
-    const opened = load ? await (await loaded(load)).open(content, address) : missing(content);
+    const [module] = await Promise.all([load && loaded(load), userOrTimeout]);
+    const rules = user.rulesAsText();
+    const opened = module ? await module.open(content, address) : missing(content);
     if (current !== turn) {
       return; // the user has opened another view meanwhile
     }
-    shown = opened;
+    [shown, shownRules] = [opened, rules];
   } catch (error) {
     if (!(error instanceof api.Failed) || error.status >= 500) {
       noteFailure(error);
@@ -181,6 +191,14 @@ addEventListener("hashchange", ({ oldURL }) => {
   route();
 });
 addEventListener("keydown", press);
+user.follow(async () => {
+  frame.showUser();
+  await opening;
+  if (shownRules !== user.rulesAsText()) {
+    shownRules = user.rulesAsText();
+    shown?.showRules ? shown.showRules() : route();
+  }
+});
 watch(async (what) => {
   await opening; // What a view gets while it opens may be older than the change.
   const view = shown;

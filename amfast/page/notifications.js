@@ -303,11 +303,11 @@ export function words(entry) {
  * @returns {Child[]}
  */
 function wordsAround({ event, silence, error, changed, member, user, automatic }) {
+  const by = user ? ` by ${user}` : "";
   if (silence) {
     const isTaken = Boolean(silence.acknowledgedAt);
     const name = `the ${isTaken ? "acknowledgement" : "silence"} of ${silence.createdBy || "somebody"}`;
     const link = h("a", { href: `#/silences/${silence.id}` }, name);
-    const by = user ? ` by ${user}` : "";
     if (silence.state !== "expired") {
       const who = automatic ? " by the node, as the next window of its series" : user !== silence.createdBy && by;
       return [link, " was set until ", time(silence.endsAt), who];
@@ -319,7 +319,10 @@ function wordsAround({ event, silence, error, changed, member, user, automatic }
   const texts = new Map([
     ["started", "the node started"],
     ["stopped", "the node stopped"],
-    ["reloaded", error ? `a reload failed: ${error}` : `${changed ? "another" : "the same"} configuration was loaded`],
+    [
+      "reloaded",
+      error ? `a reload${by} failed: ${error}` : `${changed ? "another" : "the same"} configuration was loaded${by}`,
+    ],
     ["lost", `the member ${member} was lost`],
     ["joined", `the member ${member} joined`],
     ["damaged", "the history was damaged, and entries may be missing"],

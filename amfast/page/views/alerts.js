@@ -11,6 +11,7 @@ import { menus, only, search, statesOf, totalsOf } from "../list_filters.js";
 import { together } from "../live.js";
 import { matchersFor, writeMatcher } from "../matchers.js";
 import { readSearch } from "../search.js";
+import * as user from "../user.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../api.js").State} State */
@@ -302,10 +303,13 @@ function press(event, place, address) {
   const focused = document.activeElement?.closest(".row");
   const at = links.findIndex((link) => focused?.contains(link));
   const to = { j: at + 1, k: Math.max(at - 1, 0) }[event.key];
+  const aimed =
+    event.key === "s" ? (focused ?? place.querySelector(".row:hover") ?? place.querySelector(".row")) : focused;
   if (to !== undefined) {
     links[Math.min(to, links.length - 1)]?.focus();
+  } else if (["a", "s"].includes(event.key) && aimed && !aimed.hasAttribute("data-silence")) {
+    user.noticeLimits();
   } else if (event.key === "s") {
-    const aimed = focused ?? place.querySelector(".row:hover") ?? place.querySelector(".row");
     aimed?.querySelector("a")?.focus();
     location.hash = aimed?.getAttribute("data-silence") ?? location.hash;
   } else if (event.key === "a") {

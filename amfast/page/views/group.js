@@ -22,6 +22,7 @@ import {
 import { together } from "../live.js";
 import { badge } from "../severity.js";
 import { formatTime, short, utc } from "../times.js";
+import * as user from "../user.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../api.js").OpenGroup} OpenGroup */
@@ -162,7 +163,9 @@ export async function open(place, address) {
 
   /** @param {KeyboardEvent} event */
   function press(event) {
-    if (event.key === "s" && facts) {
+    if (facts && { a: !facts.allowed.acknowledge, s: !facts.allowed.silence }[event.key]) {
+      user.noticeLimits();
+    } else if (event.key === "s" && facts) {
       location.hash = groupSilenceAddress(facts.group);
     } else if (event.key === "a") {
       event.preventDefault(); // The field for the name must not get the letter.
@@ -180,9 +183,10 @@ export async function open(place, address) {
  * @param {OpenGroup} group
  */
 async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
-  const [silences, inhibitors] = await Promise.all([
+  const [silences, inhibitors, allowed] = await Promise.all([
     Promise.all(Object.keys(silencedBy).map(api.silence)),
     Promise.all(Object.keys(inhibitedBy).slice(0, INHIBITORS).map(inhibitor)),
+    user.allowedByAlerts(group),
   ]);
   const { commonLabels, commonAnnotations, oldest } = group;
   /** The worst alert stands for the group where its alerts differ. */
@@ -195,7 +199,7 @@ async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
     .filter(({ annotations, comment }) => annotations?.amfast_acknowledged || comment.startsWith("ACK!"))
     .map(({ id = "" }) => id);
   const others = silences.filter(({ id = "" }) => !acknowledgements.includes(id));
-  return { group, worst, silences: others, acknowledgements, silencedBy, inhibitors, inhibitedBy };
+  return { group, worst, silences: others, acknowledgements, silencedBy, inhibitors, inhibitedBy, allowed };
 }
 
 /**
@@ -203,7 +207,7 @@ async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
  * @param {Address} address
  */
 function about(facts, address) {
-  const { group, worst } = facts;
+  const { group, worst, allowed } = facts;
   const { active } = group.alerts;
   const { commonLabels: labels, commonAnnotations: annotations } = group;
   const count = sumOf(group.alerts);
@@ -213,18 +217,17 @@ function about(facts, address) {
     ([, value]) => value && value !== summary && !webAddress(value.trim()),
   );
   const source = webAddress(worst.generatorURL);
-  const actions = h(
+  const which = (/** @type {number} */ alerts) =>
+    !allowed.isAll ? " yours" : count > 1 ? ` ${alertCount(alerts)}` : "";
+  const buttons = h(
     "p",
     { class: "actions" },
-    active > 0 && acknowledgeButton(group, {}, count > 1 ? `Acknowledge ${alertCount(active)}` : "Acknowledge"),
-    h(
-      "a",
-      { class: "button", href: groupSilenceAddress(group) },
-      count > 1 ? `Silence ${alertCount(count)}…` : "Silence…",
-    ),
+    active > 0 && allowed.acknowledge && acknowledgeButton(group, {}, `Acknowledge${which(active)}`),
+    allowed.silence && h("a", { class: "button", href: groupSilenceAddress(group) }, `Silence${which(count)}…`),
     linksIn({ ...worst.annotations, ...annotations }),
     source && link(source, "Graph", { class: "button" }),
   );
+  const actions = [!allowed.isAll && h("p", { class: "limits" }, user.limits()), buttons.hasChildNodes() && buttons];
   return h(
     "div",
     {},
@@ -253,7 +256,7 @@ function about(facts, address) {
       ` (${short(Date.now() - oldest.getTime())}) · receiver ${group.receiver.name}`,
     ),
     !address.acknowledge && actions,
-    (group.acknowledgement || group.undelivered) && notes(group, {}),
+    (group.acknowledgement || group.undelivered) && notes(group, {}, allowed),
     mutes(facts),
     labelList(labels, ["alertname", "severity"], (matcher) => alertsAddress({ matchers: [matcher] })),
   );

@@ -7,6 +7,7 @@ import { midnight, writer } from "../days.js";
 import { draw, h, show } from "../dom.js";
 import { fromSilence, writeMatcher } from "../matchers.js";
 import { seriesId } from "../repetition.js";
+import * as user from "../user.js";
 
 /** @typedef {{ id: string, from: number, to: number, comment: string, matchers: string[], repeats: boolean }} Window */
 /** @typedef {{ from: number, to: number, windows: Window[], more: number, now: number }} Day */
@@ -36,7 +37,7 @@ export async function open(place, address) {
     h(
       "p",
       { class: "actions" },
-      h("a", { class: "button main", href: "#/silences/plan" }, "Plan a silence"),
+      user.may("silence") && h("a", { class: "button main", href: "#/silences/plan" }, "Plan a silence"),
       step(week - 1, "Week before"),
       step(week + 1, "Week after"),
     ),

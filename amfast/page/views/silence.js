@@ -12,6 +12,7 @@ import { fromSilence, writeMatcher } from "../matchers.js";
 import { repeatsOf, seriesId } from "../repetition.js";
 import { formatTime, utc, writeDuration } from "../times.js";
 import { actions, leftOf, listedOnce } from "./silences.js";
+import * as user from "../user.js";
 
 /** @typedef {import("../address.js").Address} Address */
 
@@ -72,7 +73,7 @@ export async function open(place, address) {
               ),
             ),
           ),
-          actions(silence, next),
+          actions(silence, next) || h("p", { class: "limits" }, user.limits("change only silences")),
         ),
     );
     const matchers = silence.matchers.map(fromSilence);

@@ -11,6 +11,8 @@ import { recall, remember } from "../memory.js";
 import { messageFor } from "../messages.js";
 import { save } from "../saving.js";
 import { silenceTimes } from "../silence_times.js";
+import * as user from "../user.js";
+import { scopeChoice, withOwnScope } from "../scope_choice.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../matchers.js").Matcher} Matcher */
@@ -28,13 +30,13 @@ const OF_WINDOW = {
  * @param {Address} address
  */
 export async function open(place, address) {
-  const [known, { user }] = await Promise.all([
-    address.view === "edit" ? api.silence(address.id) : undefined,
-    api.status(),
-  ]);
+  const [known] = await Promise.all([address.view === "edit" ? api.silence(address.id) : undefined, user.firstAnswer]);
   /** The silence that is changed. One that has ended is only the pattern of another. */
   const old = known?.status?.state === "expired" ? undefined : known;
   let matchers = known ? known.matchers.map(fromSilence) : address.matchers;
+  if (!old) {
+    matchers = await withOwnScope(matchers);
+  }
 
   const chips = h("p", { class: "chips" });
   const field = h("input", {
@@ -55,36 +57,44 @@ export async function open(place, address) {
     pattern: ".*\\S.*", // blanks are no name
     title: "So that others know whom to ask",
     autocomplete: "name",
-    value: old?.createdBy || user || recall(AUTHOR) || known?.createdBy,
   });
+  const naming = h("p", {}, h("label", {}, "Your name ", author));
+  const limits = h("p", { class: "limits" });
+  const scopes = scopeChoice(
+    () => matchers,
+    (chosen) => {
+      matchers = chosen;
+      showMatchers();
+    },
+  );
   const why = address.comment || (isPlanned ? "Maintenance" : "I am on it");
   const comment = h("textarea", { rows: 2 }, known?.comment ?? why);
   const send = h("button", { type: "submit", class: "main" }, old ? "Save" : "Silence");
   const problem = h("p", { class: "problem", role: "alert", hidden: true });
 
-  place.append(
-    h("h1", {}, old ? "Edit silence" : "Silence"),
+  const form = h(
+    "form",
+    { class: "silence", onsubmit: submit },
+    address.unused.length > 0 && consent(address.unused),
+    old?.annotations?.amfast_repeat && h("p", { class: "facts" }, OF_WINDOW[old.status?.state ?? ""]),
+    chips,
+    scopes.element,
+    message.element, // above the field, because suggestions cover what is below
     h(
-      "form",
-      { class: "silence", onsubmit: submit },
-      address.unused.length > 0 && consent(address.unused),
-      old?.annotations?.amfast_repeat && h("p", { class: "facts" }, OF_WINDOW[old.status?.state ?? ""]),
-      chips,
-      message.element, // above the field, because suggestions cover what is below
-      h(
-        "p",
-        { class: "adding" },
-        completing(field, { choose: take, among: () => (covers.isEmpty() ? [] : matchers) }),
-        h("button", { type: "button", onclick: add }, "Add"),
-      ),
-      covers.element,
-      when.element,
-      h("p", {}, h("label", {}, "Your name ", author)),
-      h("p", {}, h("label", {}, "Why ", comment)),
-      problem,
-      h("p", {}, send),
+      "p",
+      { class: "adding" },
+      completing(field, { choose: take, among: () => (covers.isEmpty() ? [] : matchers) }),
+      h("button", { type: "button", onclick: add }, "Add"),
     ),
+    covers.element,
+    when.element,
+    naming,
+    h("p", {}, h("label", {}, "Why ", comment)),
+    problem,
+    h("p", {}, send),
   );
+  place.append(h("h1", {}, old ? "Edit silence" : "Silence"), limits, form);
+  showRules();
 
   field.addEventListener("keydown", (event) => {
     if (event.key === "Enter" && field.value) {
@@ -100,7 +110,17 @@ export async function open(place, address) {
     const { advice } = readMatchers(field.value);
     message.show(`This part of the link cannot be read: ${address.unread}\n${advice} Correct or delete it below.`);
   }
-  return { title: "Silence", refresh, showTimes: when.showTimes };
+  return { title: "Silence", refresh, showTimes: when.showTimes, showRules };
+
+  /** What was typed stays, also while the form is hidden. */
+  function showRules() {
+    const isAllowed = old ? user.mayChange(old) : user.may("silence");
+    [form.hidden, limits.hidden] = [!isAllowed, isAllowed];
+    limits.textContent = isAllowed ? "" : user.limits("change only silences");
+    naming.hidden = author.disabled = !user.may("name_author");
+    author.defaultValue = old?.createdBy || user.name() || recall(AUTHOR) || known?.createdBy || "";
+    scopes.update();
+  }
 
   /** @param {string} what */
   function refresh(what) {
@@ -143,6 +163,7 @@ export async function open(place, address) {
 
   function showMatchers() {
     message.clear();
+    scopes.update();
     chips.replaceChildren(
       ...matchers.map((matcher) =>
         h(
@@ -169,6 +190,10 @@ export async function open(place, address) {
     event.preventDefault();
     problem.hidden = true;
     const all = allMatchers();
+    if (all && !user.maySilence(all)) {
+      message.refuse(`This silence needs ${user.writeScopes()}.`);
+      return;
+    }
     const times = all && when.take();
     if (!all || !times) {
       return;
@@ -180,10 +205,11 @@ export async function open(place, address) {
     const here = location.hash;
     send.disabled = true;
     try {
-      const fields = { matchers: all.map(toSilence), createdBy: author.value, comment: comment.value };
+      const createdBy = author.disabled ? user.author() : author.value;
+      const fields = { matchers: all.map(toSilence), createdBy, comment: comment.value };
       const id = await save(fields, times, known);
       // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
-      if (author.value !== known?.createdBy) {
+      if (!author.disabled && author.value !== known?.createdBy) {
         remember(AUTHOR, author.value);
       }
       if (location.hash === here) {

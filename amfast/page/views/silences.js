@@ -11,6 +11,7 @@ import { notice, noticeFailure } from "../notices.js";
 import { repeatsOf, seriesId } from "../repetition.js";
 import { readSearch } from "../search.js";
 import { formatTime, short, writeDuration } from "../times.js";
+import * as user from "../user.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../api.js").Silence} Silence */
@@ -72,7 +73,7 @@ export async function open(place, address) {
       { class: "search", role: "search", onsubmit: (/** @type {Event} */ event) => event.preventDefault() },
       field,
       h("label", {}, mine, " Mine"),
-      h("a", { class: "button main", href: "#/silences/new" }, "New"),
+      user.may("silence") && h("a", { class: "button main", href: "#/silences/new" }, "New"),
       h("a", { class: "button", href: "#/plan" }, "Plan"),
     ),
     tabs,
@@ -81,7 +82,7 @@ export async function open(place, address) {
     list,
     more,
   );
-  const [{ user }] = await Promise.all([api.status(), refresh()]);
+  await refresh();
   return {
     title: "Silences",
     refresh: (/** @type {string} */ what) => (what === "minute" ? paint() : what !== "cluster" && refresh(what)),
@@ -130,7 +131,7 @@ export async function open(place, address) {
     const found = all.filter(
       (one) =>
         (words.every((word) => textOf(one).includes(word)) || described[one.id ?? ""]) &&
-        (!mine.checked || [user, recall("defaultCreator")].includes(one.createdBy)),
+        (!mine.checked || isMine(one)),
     );
     tabs.replaceChildren(
       ...STATES.map((one) => {
@@ -185,6 +186,12 @@ export async function listedOnce() {
 }
 
 /** @param {Silence} silence */
+function isMine({ createdBy }) {
+  const names = user.hasRules() && user.author() ? [user.author()] : [user.name(), recall("defaultCreator")];
+  return createdBy !== "" && names.includes(createdBy);
+}
+
+/** @param {Silence} silence */
 function textOf(silence) {
   const { createdBy, comment, matchers, id } = silence;
   const written = matchers.map((matcher) => writeMatcher(fromSilence(matcher)));
@@ -227,12 +234,15 @@ function item({ silence, left, count, next }) {
 }
 
 /**
- * Buttons for a silence. Each action can be undone.
+ * Buttons for a silence, if the user may change it. Each action can be undone.
  *
  * @param {Silence} silence
  * @param {string} [next] the id of the window that follows it in its series
  */
 export function actions(silence, next) {
+  if (!user.mayChange(silence)) {
+    return undefined;
+  }
   const id = silence.id ?? "";
   const edit = (/** @type {string} */ which, /** @type {string} */ text) =>
     h("a", { class: "button", href: `#/silences/${which}/edit` }, text);

@@ -1,0 +1,164 @@
+/**
+ * Knows who is signed in and what the rules allow them, so that the page offers nothing that the node would refuse.
+ * Only the node enforces the rules. Until it has told them, everything is offered.
+ */
+
+import * as api from "./api.js";
+import { sumOf } from "./labels.js";
+import { fromSilence, matchersFor, writeMatcher } from "./matchers.js";
+
+/** @typedef {import("./matchers.js").Matcher} Matcher */
+/** @typedef {{ silence: boolean, acknowledge: boolean, takeBack: boolean, isAll: boolean }} Allowed with a group */
+
+const NOT_FOUND = 404;
+
+/** @type {import("./api.js").User | undefined} */
+let current;
+let [asked, answered] = [0, 0];
+let onChange = () => {};
+
+/** This ends with the node's first answer. If there is none, the header says why. */
+export const firstAnswer = learn();
+
+/** Ask the node. Without an answer, as from an earlier version behind a balancer, what is known stays. */
+export async function learn() {
+  const turn = ++asked;
+  const answer = await api
+    .user()
+    .catch((error) => (error.status === NOT_FOUND && !current ? userInStatus() : undefined))
+    .catch(() => undefined);
+  if (answer && turn > answered) {
+    const before = rulesAsText();
+    [current, answered] = [answer, turn];
+    if (rulesAsText() !== before) {
+      onChange();
+    }
+  }
+}
+
+async function userInStatus() {
+  return { name: (await api.status()).user, hasRules: false, may: [], only: [] };
+}
+
+/** A text that differs whenever the page has to offer something else. */
+export function rulesAsText() {
+  return hasRules() ? JSON.stringify(current) : "";
+}
+
+/** @param {() => void} listener called when the rules or their user have changed */
+export function follow(listener) {
+  onChange = listener;
+}
+
+export function hasRules() {
+  return Boolean(current?.hasRules);
+}
+
+/** The name is empty if nobody is signed in. */
+export function name() {
+  return current?.name ?? "";
+}
+
+/** @param {"silence" | "name_author"} permission */
+export function may(permission) {
+  return !current?.hasRules || current.may.includes(permission);
+}
+
+/** The author of the user's changes, or an empty text if they have to give a name. */
+export function author() {
+  return name() || (may("name_author") ? "" : "anonymous");
+}
+
+/** The user may silence what has all matchers of one of these. An empty one stands for everything. */
+export function scopes() {
+  return may("silence") ? (current?.only.length ? current.only : [{}]).map(matchersFor) : [];
+}
+
+/**
+ * @param {Matcher[]} matchers
+ * @param {Matcher[]} scope
+ */
+export function hasScope(matchers, scope) {
+  return scope.every((needed) => matchers.map(writeMatcher).includes(writeMatcher(needed)));
+}
+
+/** @param {Matcher[]} matchers of a silence, or for the labels of an alert */
+export function maySilence(matchers) {
+  return scopes().some((scope) => hasScope(matchers, scope));
+}
+
+/** @param {import("./api.js").Silence} silence */
+export function mayChange({ matchers }) {
+  return maySilence(matchers.map(fromSilence));
+}
+
+/**
+ * The scopes that these matchers do not rule out. Only the node can judge a regular expression.
+ *
+ * @param {Matcher[]} matchers
+ */
+export function scopesFor(matchers) {
+  return scopes().filter((scope) => !matchers.some((matcher) => rulesOut(matcher, scope)));
+}
+
+/**
+ * @param {Matcher} matcher
+ * @param {Matcher[]} scope
+ */
+export function rulesOut({ name, op, value }, scope) {
+  return scope.some((needed) => needed.name === name && op === (needed.value === value ? "!=" : "="));
+}
+
+/**
+ * What to offer for a group, as far as its summary tells. Where its alerts differ, some may be the user's.
+ *
+ * @param {import("./api.js").Group} group
+ * @returns {Allowed}
+ */
+export function allowedBySummary({ labels, commonLabels, alerts }) {
+  const common = matchersFor({ ...labels, ...commonLabels });
+  const isAll = maySilence(common);
+  const isAny = isAll || (sumOf(alerts) > 1 && scopesFor(common).length > 0);
+  return { silence: isAny, acknowledge: isAny, takeBack: isAny, isAll };
+}
+
+/**
+ * What to offer for a group. Where its summary does not tell, the node is asked for the alerts of each scope.
+ *
+ * @param {import("./api.js").Group} group
+ * @returns {Promise<Allowed>}
+ */
+export async function allowedByAlerts(group) {
+  const allowed = allowedBySummary(group);
+  if (allowed.isAll || !allowed.silence) {
+    return allowed;
+  }
+  const parts = await Promise.all(scopes().map((matchers) => api.group(group.id, 1, { matchers })));
+  return {
+    silence: parts.some(Boolean),
+    acknowledge: parts.some((part) => part?.alerts.active),
+    takeBack: parts.some((part) => part?.acknowledgement),
+    isAll: false,
+  };
+}
+
+/** @param {Matcher[][]} [named] */
+export function writeScopes(named = scopes()) {
+  return named.map((scope) => scope.map(writeMatcher).join(" and ")).join(" or ");
+}
+
+/** A sentence that says why a button is missing. */
+export function limits(action = "acknowledge and silence only alerts") {
+  if (may("silence")) {
+    return `You may ${action} with ${writeScopes()}.`;
+  }
+  return name() ? "You may read, but not acknowledge or silence." : "Sign in to acknowledge or silence.";
+}
+
+/** Say why a key does nothing. The first view must not wait for the module of the notices. */
+export function noticeLimits() {
+  import("./notices.js").then(
+    ({ notice }) => notice(limits()),
+    () => {}, // The header says that the node does not answer.
+  );
+}
