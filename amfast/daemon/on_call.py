@@ -305,4 +305,4 @@ def _within_scope(alerts: Sequence[Labels], grants: Grants) -> Sequence[Labels]:
         return alerts
     if own := list(filter(grants.covers_alert, alerts)):
         return own
-    raise grants.refusal()
+    raise grants.refusal("none of these alerts has those labels")

@@ -70,14 +70,13 @@ class Grants:
     def check(self, silence: Silence) -> None:
         """Raise OutOfScopeError unless the client may make, change or end a silence."""
         if not self.covers(silence):
-            raise self.refusal()
+            raise self.refusal(
+                "a silence needs exactly these matchers among its own, before and after a change"
+            )
 
-    def refusal(self) -> OutOfScopeError:
+    def refusal(self, why: str) -> OutOfScopeError:
         scopes = " or ".join(map(format_labels, self.scopes))
-        return OutOfScopeError(
-            f"{self.user or _ANONYMOUS} may silence only {scopes}: a silence needs exactly these matchers among its "
-            "own, before and after a change"
-        )
+        return OutOfScopeError(f"{self.user or _ANONYMOUS} may silence only {scopes}: {why}")
 
 
 ALL_GRANTS: Final = Grants(None, frozenset(Permission), ({},))

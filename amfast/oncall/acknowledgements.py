@@ -115,7 +115,7 @@ class Acknowledgements:
         async with self._changing:
             earlier = await self._acknowledging(alerts)
             if not all(_may_divide(silence, grants) for silence, _ in earlier):
-                raise grants.refusal()
+                raise grants.refusal("this acknowledgement also mutes the alerts of others")
             try:
                 await self._store(earlier, [], user)
             except SilenceRefused as refusal:
