@@ -8,7 +8,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import astuple
 from itertools import count
-from typing import Any, Final
+from typing import Any, Final, Protocol
 
 from amfast import __version__
 from amfast.answers.health_findings import conclude
@@ -49,7 +49,7 @@ _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 7
+_APPENDED_FIELDS: Final = 8
 """These are the fields from the holes on, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
@@ -58,6 +58,14 @@ _FILES: Final = {
     "amfast_history_failing": "history",
 }
 """These gauges show a failing disk. Reading them keeps this report and the metrics from disagreeing."""
+
+
+class AccessTroubles(Protocol):
+    """What the guard of the web server has to report, in sentences."""
+
+    def locked_out_senders(self) -> Sequence[str]: ...
+
+    def warnings(self) -> Iterator[str]: ...
 
 
 class Health:
@@ -73,7 +81,7 @@ class Health:
         *,
         disks: Sequence[Measured],
         limited_ns: Callable[[], int],
-        access_warnings: Callable[[], Iterator[str]],
+        access: AccessTroubles,
         peer_wait_s: Callable[[], float],
         sharing: Sharing | None,
         clock: Clock,
@@ -84,7 +92,7 @@ class Health:
         self._peer = peer
         self._disks = disks
         self._limited_ns = limited_ns
-        self._access_warnings = access_warnings
+        self._access = access
         self._peer_wait_s = peer_wait_s
         self._sharing = sharing
         self._clock = clock
@@ -152,6 +160,7 @@ class Health:
             flaws=_shortened(list(self._flaws())),
             templates=(self._in_force.templates_digest or "none",),
             missing_files=_shortened(missing_files),
+            locked_out_senders=_shortened(self._access.locked_out_senders()),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:
@@ -165,11 +174,11 @@ class Health:
             yield "--alerts.per-alertname-limit drops alerts, of which nobody is notified"
 
     def _of_access(self) -> Iterator[str]:
-        yield from self._access_warnings()
+        yield from self._access.warnings()
         if self._in_force.config.extra.access and self._peer is not None and not self._peer.is_protected:
             yield (
-                "whoever reaches the gossip port gets around the access rules; set --cluster.tls-config with "
-                "client_auth_type: RequireAndVerifyClientCert and client_ca_file"
+                "whoever reaches the gossip port gets around the access rules, so by default no alerts are shared; "
+                "set --cluster.tls-config with client_auth_type: RequireAndVerifyClientCert and client_ca_file"
             )
 
     def _untried(self) -> Iterator[str]:

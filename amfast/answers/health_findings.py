@@ -41,6 +41,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_outages(reports, now_ns),
         *_sharing(reports),
         *_backlog(reports),
+        *_shared("sender", {member: report.locked_out_senders for member, report in reports.items()}),
         *_shared("safetyNet", {member: report.holes for member, report in reports.items()}),
         *_shared("file", {member: report.missing_files for member, report in reports.items()}),
     ]

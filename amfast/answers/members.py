@@ -34,7 +34,7 @@ UNSIGNED_MAX: Final = 100
 _NOTICED_NS: Final = 60 * NS
 """A member that has gone may have written an entry of the log up to this long after this node last saw it."""
 _PRIVATE: Final = (
-    "asks for passwords or certificates, and gossip has no TLS that verifies clients (--cluster.tls-config)"
+    "has a sign-in or access rules, and gossip has no TLS that verifies clients (--cluster.tls-config)"
 )
 _OTHER_PROGRAM: Final = f"{OTHER_PROGRAM}, of which only notifications are known"
 

@@ -404,7 +404,7 @@ class Options:
         "switch",
         "auto",
         "Share the alerts that this node receives with the amfast members of the cluster. By default it shares with "
-        "those that have the same configuration, unless the web server asks for passwords or certificates and gossip "
+        "those that have the same configuration, unless the web server has a sign-in or access rules and gossip "
         "has no TLS that verifies clients. Nodes that all have this flag share in any case. "
         "Alertmanager does not have this flag.",
     )

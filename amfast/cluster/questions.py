@@ -45,8 +45,8 @@ class Refusal(StrEnum):
     """Why a member may not ask. The one who asks shows these texts and knows them, so they are part of the protocol."""
 
     EXPOSED = (
-        "its web server asks for passwords or certificates, and gossip has no TLS that verifies clients, "
-        "so it reports only with --cluster.tls-config"
+        "its web server has a sign-in or access rules, and gossip has no TLS that verifies clients, "
+        "so it reports only with --cluster.tls-config that has client_auth_type: RequireAndVerifyClientCert"
     )
     SWITCHED_OFF = "it runs with --no-cluster.answer-peers"
     STRANGER = "its configuration differs, so it takes this node for one of another installation"

@@ -8,11 +8,14 @@ from ipaddress import ip_network
 from typing import Final
 
 from amfast.config.containers import TEXT_MAP, TEXTS, BlockOf, ListOf, MapOf, Pairs, ValueBlockOf
+from amfast.config.files import read_secret
 from amfast.config.kinds import BOOL, FILE, TEXT, Text
 from amfast.config.schema import Block, Place, key
 from amfast.matching.matcher import valid_label_name
+from amfast.model.errors import ConfigError
 from amfast.model.permission import Permission
 
+_TOKEN: Final = re.compile(r"[!-~]{16,}")
 _HEADER_NAME: Final = re.compile(r"[A-Za-z0-9_-]*")
 
 
@@ -45,6 +48,21 @@ class AccessToken(Block):
     """A bearer token, with which a program signs in."""
 
     file: str = key(FILE, "", "File with the token.", required=True)
+
+    def read(self) -> str:
+        """Raises ConfigError, which does not name the file, as somebody may have written the token in its place."""
+        try:
+            token = read_secret(self.file)
+        except OSError as error:
+            raise ConfigError(f"cannot read its file: {error.strerror}") from None
+        except ValueError:
+            token = ""
+        if not _TOKEN.fullmatch(token):
+            raise ConfigError(
+                "its file must have one token of at least 16 ASCII characters without blanks; "
+                "openssl rand -hex 24 makes one"
+            )
+        return token
 
 
 @dataclass(frozen=True, slots=True)

@@ -504,7 +504,7 @@ class App:
             self._peer,
             disks=[self._folder] if self._history is None else [self._folder, self._history],
             limited_ns=lambda: self._store.limited_ns,
-            access_warnings=self._web.control.warnings,
+            access=self._web.control,
             peer_wait_s=self._cluster_wait_s,
             sharing=self.sharing,
             clock=self._clock,

@@ -112,7 +112,7 @@ class Installation:
         is_exposing = not self._rights.may_offer_alerts()
         if is_exposing and not self._is_exposing:
             self._log.warning(
-                "Alerts are not shared, because the web server asks for passwords or certificates and gossip has no "
+                "Alerts are not shared, because the web server has a sign-in or access rules and gossip has no "
                 "TLS that verifies clients (client_auth_type: RequireAndVerifyClientCert with client_ca_file); "
                 "to share them, set --cluster.tls-config or --cluster.share-alerts"
             )

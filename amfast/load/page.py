@@ -6,6 +6,7 @@ import asyncio
 import re
 import time
 from collections.abc import Callable
+from http import HTTPStatus
 from typing import Final, cast
 
 from amfast.load.client import Answer
@@ -60,6 +61,8 @@ class Listener(asyncio.Protocol):
             found = _STATUS.match(data)
             status = int(found[1]) if found else 0
             problem = "" if status == _OK else "no stream of events: --pages are for amfast"
+            if status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+                problem = "no stream of events: --pages need a token that may read"
             self._begun(Answer(status, len(data), time.perf_counter_ns() - self._asked_ns, problem))
             if status != _OK:
                 self.close()

@@ -68,6 +68,8 @@ class Report:
     """The digest of its template files, as the only item. An older member does not report it."""
     missing_files: tuple[str, ...] = ()
     """A sentence for each file that an integration needs and that gives it nothing."""
+    locked_out_senders: tuple[str, ...] = ()
+    """A sentence for each program whose alerts the access rules refuse."""
 
 
 @dataclass(frozen=True, slots=True)

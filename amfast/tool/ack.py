@@ -51,7 +51,7 @@ def run(options: Options, call: Call) -> None:
     """Acknowledge, and say what is covered. Raises AmfastError."""
     path = path_for(options.matchers, options.receiver, call) + ("&confirm=true" if options.confirm else "")
     wish = {
-        "createdBy": options.author or author(call),
+        "createdBy": author(call, options.author),
         "comment": options.comment,
         "atMost": _at_most(options.at_most),
     }

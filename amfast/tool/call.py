@@ -99,7 +99,8 @@ class Call:
                 "required flag --alertmanager.url not provided (a line of ~/.config/amtool/config.yml does as well)"
             )
 
-        look = self._compare if common.version_check else None
+        # A token may allow nothing but to send, and the node would log a look at its version as a refusal.
+        look = self._compare if common.version_check and not self.token else None
         way = self._way(common.alertmanager_url)
         return Api(common.alertmanager_url, common.timeout_s, way, look, self._note)
 

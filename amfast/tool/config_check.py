@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Iterator, Sequence
 from importlib.util import find_spec
 from typing import Final
 
+from amfast.config.access import Access
 from amfast.config.extra_file import losses
 from amfast.config.files import read_bytes
 from amfast.config.load import loads, read_extra_bytes
@@ -68,10 +70,11 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
         call.write(f"  FAILED: {fault}\n" if fault else "  SUCCESS\n")
     if lost := "".join(f" - {line}\n" for line in losses(config)):
         call.write(f"Alertmanager does not read '{extra}'. Going back to it would lose:\n{lost}")
+    warnings = [*config.warnings, *_missing_packages(config)]
     if config.extra.access is not None:
         call.write(_AROUND_THE_RULES)
+        warnings += _check_tokens(config.extra.access, call)
     call.write("\n")
-    warnings = [*config.warnings, *_missing_packages(config)]
     if templates is not None:
         warnings += typos(config, templates)
     warnings += examine(config, build_routes(config.route)).warnings
@@ -81,6 +84,25 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
         call.warn(f"With --strict, '{printable(path)}' fails because of its warnings.\n")
         return False
     return not fault
+
+
+def _check_tokens(access: Access, call: Call) -> list[str]:
+    """Return a warning for each wrong token. A file that is not at hand is only named, as CI has no secrets."""
+    warnings, unchecked = [], []
+    for user, token in access.tokens:
+        try:
+            token.read()
+        except ConfigError as error:
+            if os.access(token.file, os.R_OK):
+                warnings.append(f"a node would not start: access.tokens.{user}: {error}")
+            else:
+                unchecked.append(printable(user))
+    if unchecked:
+        users = ", ".join(unchecked)
+        call.write(
+            f"The files of these tokens cannot be read here. A node does not start without them: {users}\n"
+        )
+    return warnings
 
 
 def _read(path: str, extra: str, mode: MatcherMode, *, expand_env: bool) -> Config:

@@ -24,13 +24,30 @@ def post(api: Api, silence: Mapping[str, Any]) -> str:
         return str(api.post("/silences", taken)["silenceID"])
 
 
-def author(call: Call) -> str:
-    """The user whom the credentials name, or else the user of this machine. Raises AmfastError."""
+def author(call: Call, named: str) -> str:
+    """Who is named, or else who is signed in, or else the user of this machine. Raises AmfastError."""
+    if named:
+        warn_of_other_authors(call, {named})
+    return named or _signed_in_user(call) or _user()
+
+
+def warn_of_other_authors(call: Call, names: set[str]) -> None:
+    """Say so if the access rules will put the user in the place of these authors. Raises AmfastError."""
+    user = _signed_in_user(call)
+    if user and (others := sorted(names - {user, ""})):
+        # An earlier version has neither this path nor rules.
+        with suppress(ApiError), formats.expected():
+            if "name_author" not in (may := call.api.get("/user")["may"]) and "silence" in may:
+                call.warning(
+                    f"{user} becomes the author in place of {', '.join(others)}, as no rule grants name_author"
+                )
+
+
+def _signed_in_user(call: Call) -> str:
     if call.token or call.common.http_config_file or "@" in call.common.alertmanager_url:
         with suppress(ApiError), formats.expected():
-            if user := call.api.status.get("user"):
-                return str(user)
-    return _user()
+            return str(call.api.status.get("user", ""))
+    return ""
 
 
 def _user() -> str:

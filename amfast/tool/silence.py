@@ -179,7 +179,7 @@ def add(options: AddOptions, call: Call) -> None:
         "matchers": [in_json(matcher) for matcher in matchers],
         "startsAt": times.written(start),
         "endsAt": times.written(end),
-        "createdBy": options.author or author(call),
+        "createdBy": author(call, options.author),
         "comment": options.comment,
     }
     if annotations := {**call.words.pairs(options.annotations, "annotations"), **annotations}:

@@ -19,7 +19,7 @@ from amfast.tool import series, times
 from amfast.tool.api import Api, ApiError
 from amfast.tool.call import Call
 from amfast.tool.formats import lines
-from amfast.tool.post_silence import post
+from amfast.tool.post_silence import post, warn_of_other_authors
 
 _NOT_FOUND: Final = 404
 
@@ -28,6 +28,7 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
     """Add the silences and print their IDs. ``is_forced`` adds them as new ones. Raises AmfastError."""
     api = call.api
     silences = _read(path)
+    warn_of_other_authors(call, {str(silence.get("createdBy") or "") for silence in silences})
     left, lock, failed = iter(_in_turns(silences)), Lock(), list[str]()
 
     def work() -> None:

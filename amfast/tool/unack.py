@@ -35,7 +35,7 @@ class Options:
 def run(options: Options, call: Call) -> None:
     """End the acknowledgements, and say whose they were. Raises AmfastError."""
     path = path_for(options.matchers, options.receiver, call)
-    path += "&" + urlencode({"by": options.author or author(call)})
+    path += "&" + urlencode({"by": author(call, options.author)})
     with explained(options.matchers, options.receiver, call):
         ended = call.api.delete(path)
     if call.common.output == "json":

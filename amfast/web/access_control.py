@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import logging
-import re
 from collections.abc import Iterator, Mapping
 from typing import Final
 
 from amfast.config.access import Access
 from amfast.config.extra import Extra
-from amfast.config.files import read_secret
 from amfast.model.errors import ConfigError
 from amfast.model.metric import Family
 from amfast.model.permission import Permission
@@ -17,14 +15,12 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread
 from amfast.web.access_policy import AccessPolicy, token_digest
 from amfast.web.errors import RequestRefused
-from amfast.web.message import Request, Response
+from amfast.web.message import Request, Response, text_error
+from amfast.web.refused_senders import RefusedSenders
 
-_TOKEN: Final = re.compile(r"[!-~]{16,}")
 _LOG_AGAIN_US: Final = 60_000_000
 _LOGGED_MAX: Final = 20
 """The log has at most this many refusals in a minute, as anybody can cause any number of them."""
-_REPEATED_US: Final = 300_000_000
-"""A sender that is still refused tries again within this time."""
 _SHOWN_CHARS: Final = 200
 
 
@@ -40,8 +36,7 @@ class AccessControl:
         """Those of senders begin at 0, so that a rule on their increase sees the first."""
         self._logged: set[tuple[object, ...]] = set()
         self._logged_until_us = 0
-        self._refused_sender = ""
-        self._warns_until_us = 0
+        self._senders = RefusedSenders(clock)
 
     def prepare(self, extra: Extra) -> AccessPolicy | None:
         """Return the policy of a configuration, without putting it in force. Raises ConfigError."""
@@ -96,22 +91,22 @@ class AccessControl:
         if (now_us := self._clock.monotonic_us()) >= self._logged_until_us:
             self._logged, self._logged_until_us = set(), now_us + _LOG_AGAIN_US
         if permission is Permission.SEND and request.body:
-            self._refused_sender = (
-                f"alerts from {request.client.address or 'a local process'} are refused: {why}"
-            )
-            self._warns_until_us = now_us + _REPEATED_US
+            self._senders.note(request, why)
         case = request.client.address, why
         if case not in self._logged and len(self._logged) < _LOGGED_MAX:
             self._logged.add(case)
             asked = f"{request.method} {request.path}"[:_SHOWN_CHARS]
             attrs = {"from": request.client.address, "request": asked, "reason": why}
             self._log.warning("A request is refused", extra={"attrs": attrs})
+        if (request.header(b"accept") or "").startswith("text/html"):
+            return text_error(status, f"Access is refused: {why}.")
         return RequestRefused(status, status, why).response()
 
+    def locked_out_senders(self) -> list[str]:
+        return self._senders.sentences(is_locked_out=True)
+
     def warnings(self) -> Iterator[str]:
-        """Yield what the health has to say. A refusal does not fail it, as anybody can cause one."""
-        if self._clock.monotonic_us() < self._warns_until_us:
-            yield self._refused_sender
+        yield from self._senders.sentences(is_locked_out=False)
         for complaint in self._complaints:
             yield f"a token stays valid until it is replaced or its entry removed, and a start fails: {complaint}"
 
@@ -134,7 +129,7 @@ def _read_policy(access: Access, known: Mapping[bytes, str]) -> tuple[AccessPoli
     old_digests = {user: digest for digest, user in known.items()}
     for user, source in access.tokens:
         try:
-            digest = token_digest(_token_in(source.file))
+            digest = token_digest(source.read())
         except ConfigError as error:
             complaints.append(f"access.tokens.{user}: {error}")
             continue
@@ -143,18 +138,3 @@ def _read_policy(access: Access, known: Mapping[bytes, str]) -> tuple[AccessPoli
         elif old_digests.get(user, digest) != digest:
             del users_by_token[old_digests[user]]
     return AccessPolicy(access, users_by_token), complaints
-
-
-def _token_in(path: str) -> str:
-    """Raises ConfigError, which does not name the file, as somebody may have written the token in its place."""
-    try:
-        token = read_secret(path)
-    except OSError as error:
-        raise ConfigError(f"cannot read its file: {error.strerror}") from None
-    except ValueError:
-        token = ""
-    if not _TOKEN.fullmatch(token):
-        raise ConfigError(
-            "its file must have one token of at least 16 ASCII characters without blanks, as from openssl rand -hex 24"
-        )
-    return token

@@ -102,9 +102,9 @@ class RouteTable:
         yield WebRoute("GET", "/api/v2/events", events.get, READ, slots=Slots.STREAM)
         yield WebRoute("GET", "/api/v2/openapi.json", get_document, READ)
         if ports.retest is not None:
-            # A retest pages people, as a posted alert can.
+            # Whoever mends the configuration of a receiver has to be able to try it.
             retest = partial(retest_receiver, ports.status, ports.retest)
-            yield WebRoute("POST", "/api/v2/receivers/retest", retest, SEND)
+            yield WebRoute("POST", "/api/v2/receivers/retest", retest, Permission.RELOAD)
 
     def _of_cluster(self) -> Iterator[WebRoute]:
         ports, options = self.ports, self.options

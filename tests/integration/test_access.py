@@ -38,8 +38,8 @@ TEAMS = {
 NEEDS = {
     "health": "GET /-/healthy, HEAD /-/healthy, GET /-/ready, HEAD /-/ready",
     "metrics": "GET /metrics",
-    "reload": "POST /-/reload",
-    "send": "POST /api/v2/alerts, POST /api/v1/alerts, POST /api/v2/receivers/retest",
+    "reload": "POST /-/reload, POST /api/v2/receivers/retest",
+    "send": "POST /api/v2/alerts, POST /api/v1/alerts",
     "silence": "POST /api/v2/silences, DELETE /api/v2/silence/{silenceID}, POST /api/v2/acknowledgements, "
     "DELETE /api/v2/acknowledgements, POST /api/v2/series/finish, POST /api/v2/series/skip, POST /api/v1/silences, "
     "DELETE /api/v1/silence/:sid",
@@ -359,9 +359,9 @@ def test_the_health_warns_of_refused_senders_and_of_a_token_that_no_rule_names(n
     async def _() -> None:
         assert "no rule names 'prometheus'" in node.warnings()
         assert (await node.ask("POST", "/api/v2/alerts", [], [bearer("prometheus")])).status == 403
-        assert "alerts from 127.0.0.1 are refused" in (await node.ask("GET", "/api/v2/cluster")).text
+        assert "alerts from 127.0.0.1 were refused" in (await node.ask("GET", "/api/v2/cluster")).text
         await node.pass_s(301)
-        assert "are refused" not in (await node.ask("GET", "/api/v2/cluster")).text
+        assert "were refused" not in (await node.ask("GET", "/api/v2/cluster")).text
 
 
 def test_a_team_leaves_an_acknowledgement_of_karma_for_all_teams_as_it_is(node: GuardedNode) -> None:
@@ -512,3 +512,76 @@ def test_the_load_generator_takes_a_token_and_keeps_it_out_of_its_report(node: G
         )
         assert status == 0, output
         assert "botx" not in output + (node.folder / "report.json").read_text()
+
+
+@pytest.mark.parametrize(("agent", "tries"), [("Prometheus/2.42.0", 1), ("vmalert", 3)])
+def test_the_health_fails_for_a_refused_prometheus_and_for_any_sender_that_keeps_trying(
+    node: GuardedNode, agent: str, tries: int
+) -> None:
+    async def problems() -> list[str]:
+        health = json.loads((await node.ask("GET", "/api/v2/cluster", None, SAM)).text)
+        return [problem["kind"] for problem in health["problems"]]
+
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        for _ in range(tries):
+            assert await problems() == []
+            await node.ask("POST", "/api/v2/alerts", [], [f"User-Agent: {agent}"])
+            await node.pass_s(60)
+        assert await problems() == ["sender"]
+        await node.pass_s(241)
+        assert await problems() == []
+
+
+def test_a_browser_gets_its_refusal_as_a_sentence(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        answer = await node.ask("GET", "/", None, [*person("new"), "Accept: text/html,*/*"])
+        assert answer.text.startswith("Access is refused: new lacks the permission read")
+
+
+def test_the_tool_warns_if_the_node_does_not_take_the_author_that_it_names(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        tool = partial(
+            run_program, "amfast.tool", f"--alertmanager.url=127.0.0.1:{node.port}", token=f"{'bot':x<20}"
+        )
+        await node.silence(ADA, team("db"))
+        (export := node.folder / "export.json").write_text(json.dumps(await node.silences()))
+        await node.ask("POST", "/api/v2/alerts", [{"labels": {"alertname": "Down"}}], [bearer("bot")])
+        for command in (
+            f"silence import {export}",
+            "ack Down -a ada",
+            "silence add a=b -c x -a ada --end=2080-01-01T00:00:00Z",
+        ):
+            assert "Warning: bot becomes the author in place of ada" in (await tool(*command.split()))[1]
+        assert "Warning" not in (await tool("ack", "Down"))[1]
+
+
+def test_the_tool_causes_no_refusal_with_a_token_that_may_only_send(node: GuardedNode) -> None:
+    @node.with_rules({"tokens": {"bot": {"file": "bot"}}, "rules": [{"users": ["bot"], "may": ["send"]}]})
+    async def _() -> None:
+        url = f"--alertmanager.url=127.0.0.1:{node.port}"
+        assert await run_program("amfast.tool", url, "alert", "add", "Down", token=f"{'bot':x<20}") == (0, "")
+        assert "refused" not in node.warnings()
+
+
+def test_check_config_warns_of_a_wrong_token_and_names_one_that_is_not_at_hand(node: GuardedNode) -> None:
+    node.write(TWO_TOKENS)
+    (config := node.folder / "checked.yml").write_text(NOBODY)
+    check = (
+        "amfast.tool",
+        "check-config",
+        "--strict",
+        str(config),
+        f"--config.extra={node.folder / 'amfast.yml'}",
+    )
+
+    @node.run
+    async def _() -> None:
+        (node.folder / "bot").unlink()
+        status, output = await run_program(*check)
+        assert (status, "A node does not start without them: bot" in output) == (0, True), output
+        (node.folder / "bot").write_text("short")
+        status, output = await run_program(*check)
+        assert (status, "access.tokens.bot: its file must have" in output) == (1, True)
