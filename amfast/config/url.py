@@ -44,16 +44,20 @@ class Url:
         return self._login().partition(":")[2]
 
     def _login(self) -> str:
-        return re.split(r"[/?#]", self._text.partition("://")[2], maxsplit=1)[0].rpartition("@")[0]
+        return re.split(r"[/?#]", self._without_scheme(), maxsplit=1)[0].rpartition("@")[0]
+
+    def _without_scheme(self) -> str:
+        """The address of a proxy loads even if somebody has forgotten the scheme."""
+        return self._text.split("://", 1)[-1]
 
     def shown(self) -> str:
         """The URL with its password masked."""
-        scheme, slashes, rest = self._text.partition("://")
+        rest = self._without_scheme()
         user = self._login()
         name, colon, _ = user.partition(":")
         if not colon:
             return self._text
-        return f"{scheme}{slashes}{name}:{_MASK}{rest[len(user) :]}"
+        return f"{self._text.removesuffix(rest)}{name}:{_MASK}{rest[len(user) :]}"
 
     def __repr__(self) -> str:
         return f"Url({self.shown()!r})"

@@ -118,7 +118,7 @@ def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
         if count:
             yield f"Left out {_alerts(count)} that {'is' if count == 1 else 'are'} {state}, and may page after that."
     if count := answer.get("notAllowed"):
-        yield f"Left out {_alerts(count)} that you may not silence. Repeats and escalation go on for these."
+        yield f"Left out {_alerts(count)} that you may not silence."
     if others := answer.get("replaces"):
         yield (
             f"This replaces the acknowledgement of {', '.join(others)}, "

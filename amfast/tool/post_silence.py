@@ -31,8 +31,8 @@ def author(call: Call, named: str) -> str:
     return named or _signed_in_user(call) or _user()
 
 
-def warn_of_other_authors(call: Call, names: set[str]) -> None:
-    """Say so if the access rules will put the user in the place of these authors. Raises AmfastError."""
+def warn_of_other_authors(call: Call, names: set[str]) -> str:
+    """If the access rules put the user in the place of these authors, say so and return it. Raises AmfastError."""
     user = _signed_in_user(call)
     if user and (others := sorted(names - {user, ""})):
         # An earlier version has neither this path nor rules.
@@ -41,6 +41,8 @@ def warn_of_other_authors(call: Call, names: set[str]) -> None:
                 call.warning(
                     f"{user} becomes the author in place of {', '.join(others)}, as no rule grants name_author"
                 )
+                return user
+    return ""
 
 
 def _signed_in_user(call: Call) -> str:

@@ -556,6 +556,10 @@ def test_the_tool_warns_if_the_node_does_not_take_the_author_that_it_names(node:
         ):
             assert "Warning: bot becomes the author in place of ada" in (await tool(*command.split()))[1]
         assert "Warning" not in (await tool("ack", "Down"))[1]
+        silence_id = json.loads((await node.silence(BOB, team("web"))).text)["silenceID"]
+        _, output = await tool("silence", "update", silence_id, "--comment=longer", "-o", "json")
+        assert "in place of bob" in output
+        assert '"createdBy":"bot"' in output
 
 
 def test_the_tool_causes_no_refusal_with_a_token_that_may_only_send(node: GuardedNode) -> None:
@@ -585,3 +589,11 @@ def test_check_config_warns_of_a_wrong_token_and_names_one_that_is_not_at_hand(n
         (node.folder / "bot").write_text("short")
         status, output = await run_program(*check)
         assert (status, "access.tokens.bot: its file must have" in output) == (1, True)
+
+
+@pytest.mark.parametrize("url", ["http://ada:hunter2@proxy:3128", "ada:hunter2@proxy:3128"])
+def test_the_status_masks_the_password_of_a_proxy_also_without_a_scheme(node: GuardedNode, url: str) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        assert (await node.reload(f"{NOBODY}\nglobal: {{http_config: {{proxy_url: '{url}'}}}}")).status == 200
+        assert "hunter2" not in (await node.ask("GET", "/api/v2/status", None, SAM)).text
