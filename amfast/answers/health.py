@@ -49,7 +49,7 @@ _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 8
+_APPENDED_FIELDS: Final = 9
 """These are the fields from the holes on, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
@@ -61,9 +61,11 @@ _FILES: Final = {
 
 
 class AccessTroubles(Protocol):
-    """What the guard of the web server has to report, in sentences."""
+    """What the guard of the web server has to report."""
 
-    def locked_out_senders(self) -> Sequence[str]: ...
+    def locked_out(self) -> Sequence[str]: ...
+
+    def token_checksums(self) -> Sequence[str]: ...
 
     def warnings(self) -> Iterator[str]: ...
 
@@ -160,7 +162,8 @@ class Health:
             flaws=_shortened(list(self._flaws())),
             templates=(self._in_force.templates_digest or "none",),
             missing_files=_shortened(missing_files),
-            locked_out_senders=_shortened(self._access.locked_out_senders()),
+            locked_out=_shortened(self._access.locked_out()),
+            token_checksums=_shortened(self._access.token_checksums()),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:

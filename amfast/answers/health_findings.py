@@ -41,7 +41,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         *_outages(reports, now_ns),
         *_sharing(reports),
         *_backlog(reports),
-        *_shared("sender", {member: report.locked_out_senders for member, report in reports.items()}),
+        *_shared("refused", {member: report.locked_out for member, report in reports.items()}),
         *_shared("safetyNet", {member: report.holes for member, report in reports.items()}),
         *_shared("file", {member: report.missing_files for member, report in reports.items()}),
     ]
@@ -64,6 +64,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
             "template",
             {member: report.templates[0] for member, report in reports.items() if report.templates},
         ),
+        *_differing_tokens(reports),
         *_shared("setting", {member: report.warnings for member, report in reports.items()}),
     ]
     return ClusterHealth(
@@ -120,6 +121,18 @@ def _differing(kind: str, values: Mapping[str, str]) -> Iterator[Finding]:
     if len(by_value) > 1:
         listed = "; ".join(f"{value} at {', '.join(names)}" for value, names in by_value.items())
         yield Finding(kind, tuple(values), f"the {kind}s differ: {listed}")
+
+
+def _differing_tokens(reports: Mapping[str, Report]) -> Iterator[Finding]:
+    members_by_user: dict[str, dict[str, list[str]]] = {}
+    for member, report in reports.items():
+        for user, _, checksum in (text.rpartition(" ") for text in report.token_checksums):
+            members_by_user.setdefault(user, {}).setdefault(checksum, []).append(member)
+    for user, members_by_checksum in members_by_user.items():
+        if len(members_by_checksum) > 1:
+            sides = " and ".join(map(", ".join, members_by_checksum.values()))
+            text = f"the token of {user} differs between {sides}, so some still take the old one"
+            yield Finding("setting", tuple(reports), text)
 
 
 def _shared(kind: str, texts_by_member: Mapping[str, Sequence[str]]) -> Iterator[Finding]:

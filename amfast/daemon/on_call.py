@@ -143,7 +143,10 @@ class OnCall:
         self, wanted: AlertFilter, user: str = "", grants: Grants = ALL_GRANTS
     ) -> Sequence[TakenBack]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
-        return await self._acknowledgements.take_back(_within_scope(alerts, grants), user, grants)
+        ended = await self._acknowledgements.take_back(_within_scope(alerts, grants), user, grants)
+        of_others = [labels for labels in alerts if not grants.covers_alert(labels)]
+        not_allowed = await self._acknowledgements.count_acknowledged(of_others)
+        return [taken_back._replace(not_allowed=not_allowed) for taken_back in ended]
 
     async def _in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
         """The wanted alerts that are acknowledged and do not fire at the moment. No list has them."""

@@ -66,7 +66,7 @@ class WebAccess:
         policy = self.control.prepare(config.extra)
 
         def put_in_force() -> None:
-            self.control.policy = policy
+            self.control.put_in_force(policy)
             if policy is not None and not self._watches_tokens:
                 self._watches_tokens = True
                 self._tasks.every(WATCH_INTERVAL_S, partial(self.control.read_tokens, self._run))

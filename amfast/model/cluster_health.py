@@ -68,8 +68,10 @@ class Report:
     """The digest of its template files, as the only item. An older member does not report it."""
     missing_files: tuple[str, ...] = ()
     """A sentence for each file that an integration needs and that gives it nothing."""
-    locked_out_senders: tuple[str, ...] = ()
-    """A sentence for each program whose alerts the access rules refuse."""
+    locked_out: tuple[str, ...] = ()
+    """A sentence for each program whose alerts or reloads the access rules refuse."""
+    token_checksums: tuple[str, ...] = ()
+    """For each token its user, a blank, and a checksum that is too short to find the token by."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -42,6 +42,8 @@ class Grants:
     permissions: frozenset[Permission]
     scopes: tuple[Labels, ...]
     """The client may silence the alerts that have all labels of one of these. An empty one stands for all alerts."""
+    scopes_of_all: tuple[Labels, ...] = ()
+    """These are the scopes that any rule has, for whomever it holds."""
 
     @property
     def is_scoped(self) -> bool:
@@ -55,8 +57,8 @@ class Grants:
         return any(scope.items() <= labels.items() for scope in self.scopes)
 
     def by_scope(self, alerts: Sequence[Labels]) -> Iterator[list[Labels]]:
-        """Divide alerts among the scopes, so that the silences for each part are within one of them."""
-        for scope in self.scopes if self.is_scoped else ALL_GRANTS.scopes:
+        """Divide alerts among scopes, so that each team can later change the silences for its own part."""
+        for scope in self.scopes if self.is_scoped else (*self.scopes_of_all, *ALL_GRANTS.scopes):
             yield [labels for labels in alerts if scope.items() <= labels.items()]
             alerts = [labels for labels in alerts if not scope.items() <= labels.items()]
 

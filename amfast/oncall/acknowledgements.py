@@ -73,6 +73,8 @@ class TakenBack(NamedTuple):
     silence: Silence
     restores: Sequence[str]
     """The other people whose acknowledgements hold again because of the whole request."""
+    not_allowed: int = 0
+    """How many of the selected alerts stay acknowledged because they are beyond the scopes of the user."""
 
 
 class Acknowledgements:
@@ -102,6 +104,7 @@ class Acknowledgements:
             wishes = []
             for alerts_of_scope in grants.by_scope(alerts):
                 wishes += await self._covering(wish, alerts_of_scope, ())
+                await self._clock.pause()
             made = await self._store(earlier, wishes, user)
             for silence, _ in earlier:
                 self._silences.expire(silence.id, user, is_replaced=True)
@@ -125,6 +128,15 @@ class Acknowledgements:
                 ) from None
             restores = await self._end(earlier, user)
         return [TakenBack(silence, restores) for silence, _ in earlier]
+
+    async def count_acknowledged(self, alerts: Sequence[Labels]) -> int:
+        return len(
+            {
+                label_fingerprint(labels)
+                for _, covered in await self._acknowledging(alerts)
+                for labels in covered
+            }
+        )
 
     async def end(
         self, silence_id: str, labels_of: Callable[[int], Labels | None], user: str, grants: Grants

@@ -69,11 +69,12 @@ export async function acknowledge(group, wanted) {
 export async function takeBack(group, wanted) {
   // Nobody is asked for a name here, as nothing may stand in the way of being notified again.
   const ended = await api.unacknowledge(group.id, wanted, recall(AUTHOR));
-  const [{ restores = [] }] = ended;
+  const [{ restores = [], notAllowed = 0 }] = ended;
   const authors = [...new Set(ended.map(({ createdBy }) => createdBy))].sort();
   const [noun, verb] = authors.length > 1 ? ["acknowledgements", "are"] : ["acknowledgement", "is"];
   const outcome = restores.length > 0 ? `That of ${restores.join(", ")} holds again.` : "The alerts notify again.";
-  notice(`The ${noun} of ${authors.join(", ")} ${verb} taken back. ${outcome}`);
+  const rest = notAllowed > 0 ? ` Still acknowledged, as not yours: ${alertCount(notAllowed)}.` : "";
+  notice(`The ${noun} of ${authors.join(", ")} ${verb} taken back. ${outcome}${rest}`);
   return true;
 }
 

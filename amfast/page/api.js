@@ -444,7 +444,7 @@ export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
  * @param {string} id of a group
  * @param {Wanted} wanted of its alerts
  * @param {string} by the name of who does it, which may be empty
- * @returns {Promise<{ createdBy: string, restores?: string[] }[]>} the ended silences, and whose hold again
+ * @returns {Promise<{ createdBy: string, restores?: string[], notAllowed?: number }[]>} the ended silences
  */
 export function unacknowledge(id, { matchers, words }, by) {
   return ask(`acknowledgements?${query({ matchers, words }, { id, by })}`, { method: "DELETE" });

@@ -28,6 +28,7 @@ from amfast.tool.call import Call
 from amfast.tool.formats import printable
 
 _STDIN: Final = "/dev/stdin"
+_NEEDED_BY_PROGRAMS: Final = {"health": "probes", "metrics": "scrapes", "reload": "sidecars"}
 _AROUND_THE_RULES: Final = """\
 In a cluster, these get around the access rules. 'amfast-tool cluster' says whether yours has them:
  - gossip without TLS that verifies clients: set --cluster.tls-config with client_auth_type: \
@@ -72,7 +73,7 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
         call.write(f"Alertmanager does not read '{extra}'. Going back to it would lose:\n{lost}")
     warnings = [*config.warnings, *_missing_packages(config)]
     if config.extra.access is not None:
-        call.write(_AROUND_THE_RULES)
+        _note_gaps(config.extra.access, call)
         warnings += _check_tokens(config.extra.access, call)
     call.write("\n")
     if templates is not None:
@@ -84,6 +85,14 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
         call.warn(f"With --strict, '{printable(path)}' fails because of its warnings.\n")
         return False
     return not fault
+
+
+def _note_gaps(access: Access, call: Call) -> None:
+    call.write(_AROUND_THE_RULES)
+    granted = {word for rule in access.rules for word in rule.may}
+    for permission, clients in _NEEDED_BY_PROGRAMS.items():
+        if permission not in granted:
+            call.write(f"No rule grants {permission}, which {clients} need.\n")
 
 
 def _check_tokens(access: Access, call: Call) -> list[str]:

@@ -44,6 +44,8 @@ def run(options: Options, call: Call) -> None:
     with formats.expected():
         authors = formats.printable(", ".join(sorted({one["createdBy"] for one in ended})))
         restored = formats.printable(", ".join(ended[0].get("restores", ())))
+        if count := ended[0].get("notAllowed"):
+            call.write(f"This is only for the alerts that you may silence. Still acknowledged: {count:d}.\n")
     if restored:
         call.write(
             f"No longer acknowledged by {authors}. The earlier acknowledgement by {restored} holds again,\n"

@@ -16,7 +16,7 @@ from amfast.runtime.slices import RunInThread
 from amfast.web.access_policy import AccessPolicy, token_digest
 from amfast.web.errors import RequestRefused
 from amfast.web.message import Request, Response, text_error
-from amfast.web.refused_senders import RefusedSenders
+from amfast.web.refused_programs import RefusedPrograms
 
 _LOG_AGAIN_US: Final = 60_000_000
 _LOGGED_MAX: Final = 20
@@ -36,7 +36,8 @@ class AccessControl:
         """Those of senders begin at 0, so that a rule on their increase sees the first."""
         self._logged: set[tuple[object, ...]] = set()
         self._logged_until_us = 0
-        self._senders = RefusedSenders(clock)
+        self._senders = RefusedPrograms("alerts", clock)
+        self._reloaders = RefusedPrograms("reloads", clock)
 
     def prepare(self, extra: Extra) -> AccessPolicy | None:
         """Return the policy of a configuration, without putting it in force. Raises ConfigError."""
@@ -49,6 +50,10 @@ class AccessControl:
         if complaints:
             raise ConfigError("\n".join(complaints))
         return policy
+
+    def put_in_force(self, policy: AccessPolicy | None) -> None:
+        self.policy = policy
+        self._reloaders.forget()
 
     async def read_tokens(self, run: RunInThread) -> None:
         """Take the tokens that have changed in their files."""
@@ -92,6 +97,8 @@ class AccessControl:
             self._logged, self._logged_until_us = set(), now_us + _LOG_AGAIN_US
         if permission is Permission.SEND and request.body:
             self._senders.note(request, why)
+        elif permission is Permission.RELOAD and request.path.endswith("/reload"):
+            self._reloaders.note(request, why)
         case = request.client.address, why
         if case not in self._logged and len(self._logged) < _LOGGED_MAX:
             self._logged.add(case)
@@ -102,11 +109,17 @@ class AccessControl:
             return text_error(status, f"Access is refused: {why}.")
         return RequestRefused(status, status, why).response()
 
-    def locked_out_senders(self) -> list[str]:
-        return self._senders.sentences(is_locked_out=True)
+    def locked_out(self) -> list[str]:
+        return self._senders.sentences(is_locked_out=True) + self._reloaders.sentences(is_locked_out=True)
+
+    def token_checksums(self) -> list[str]:
+        """See :attr:`amfast.model.cluster_health.Report.token_checksums`."""
+        users_by_token = {} if self.policy is None else self.policy.users_by_token
+        return sorted(f"{user} {digest[:2].hex()}" for digest, user in users_by_token.items())
 
     def warnings(self) -> Iterator[str]:
         yield from self._senders.sentences(is_locked_out=False)
+        yield from self._reloaders.sentences(is_locked_out=False)
         for complaint in self._complaints:
             yield f"a token stays valid until it is replaced or its entry removed, and a start fails: {complaint}"
 

@@ -12,12 +12,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from hashlib import sha256
 from ipaddress import IPv6Address, ip_address, ip_network
 from typing import Final
 
 from amfast.config.access import Access, AccessProxy, AccessRule
+from amfast.model.labels import Labels
 from amfast.model.permission import Grants, Permission
 from amfast.web.message import Request
 
@@ -29,7 +30,7 @@ def token_digest(token: str) -> bytes:
     return sha256(token.encode()).digest()
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class AccessPolicy:
     """The rules, with the tokens as they were last read."""
 
@@ -59,7 +60,11 @@ class AccessPolicy:
         rules = [rule for rule in self.access.rules if _holds(rule, name_in_rules, groups, own_address)]
         permissions = frozenset(Permission(word) for rule in rules for word in rule.may)
         scopes = dict.fromkeys(tuple(sorted(rule.only)) for rule in rules if Permission.SILENCE in rule.may)
-        return Grants(user, permissions, tuple(map(dict, scopes)))
+        return Grants(user, permissions, tuple(map(dict, scopes)), self._scopes_of_all)
+
+    @cached_property
+    def _scopes_of_all(self) -> tuple[Labels, ...]:
+        return tuple(dict(rule.only) for rule in self.access.rules if rule.only)
 
     def has_token(self, user: str | None) -> bool:
         return user in self.users_by_token.values()

@@ -12,7 +12,7 @@ from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import DurationError, parse_duration
 from amfast.model.silence import Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
-from amfast.oncall.acknowledgements import AT_MOST_NS, Made, NotConfirmed, OnlyMuted
+from amfast.oncall.acknowledgements import AT_MOST_NS, Made, NotConfirmed, OnlyMuted, TakenBack
 from amfast.web import json_in
 from amfast.web.errors import RequestRefused, body_unreadable, required, short_body
 from amfast.web.filters import BadParameter
@@ -77,7 +77,7 @@ class OnCallApi:
             ended = await self._decisions.unacknowledge(wanted, request.grants.author(by), request.grants)
             if not ended:
                 return json_response(404, "no such alert fires and is acknowledged")
-            return json_response(200, [brief(one.silence) | {"restores": one.restores} for one in ended])
+            return json_response(200, list(map(_taken_back, ended)))
 
         return self._change(request, unacknowledge)
 
@@ -136,6 +136,11 @@ def brief(silence: Silence) -> dict[str, object]:
         "createdBy": silence.created_by,
         "comment": silence.comment,
     }
+
+
+def _taken_back(ended: TakenBack) -> dict[str, object]:
+    not_allowed = {"notAllowed": ended.not_allowed} if ended.not_allowed else {}
+    return brief(ended.silence) | {"restores": ended.restores, **not_allowed}
 
 
 def _made(made: Made) -> dict[str, object]:

@@ -812,6 +812,9 @@ components:
       required: [silenceID, matchers, createdBy, comment, restores]
       properties:
         <<: &brief {silenceID: *string, matchers: *texts, createdBy: *string, comment: *string}
+        notAllowed:
+          type: integer
+          description: How many of the selected alerts stay acknowledged because the user may not silence them, if any.
         restores:
           type: array
           description: The other people whose acknowledgements hold again because of the whole request.

@@ -217,8 +217,10 @@ def test_an_acknowledgement_is_narrowed_to_the_alerts_of_its_user(node: GuardedN
         assert (made["alerts"], made["createdBy"], made["notAllowed"]) == (1, "bob", 2)
         assert await node.status(f"DELETE {target}", ADA) == 403
         assert (await node.ask("POST", f"{target}&filter=team=net", {}, ADA)).status == 403
-        (made,) = json.loads((await node.ask("POST", f"{target}&filter=team!=net", {}, SAM)).text)
-        assert (made["alerts"], "notAllowed" in made) == (2, False)
+        _, made, _ = json.loads((await node.ask("POST", target, {}, SAM)).text)
+        assert ('team="web"' in made["matchers"], "notAllowed" in made) == (True, False)
+        (ended,) = json.loads((await node.ask("DELETE", target, None, ADA)).text)
+        assert ended["notAllowed"] == 2
         assert await node.status(f"DELETE /api/v2/silence/{made['silenceID']}", ADA) == 403
         assert await node.status(f"DELETE /api/v2/silence/{made['silenceID']}", both) == 200
 
@@ -389,11 +391,13 @@ def test_somebody_in_two_teams_can_prolong_what_they_have_acknowledged(node: Gua
 
 
 def test_a_team_ends_its_rest_of_an_acknowledgement_by_the_first_id(node: GuardedNode) -> None:
-    @node.with_rules(TEAMS)
+    @node.with_rules({})
     async def _() -> None:
         await node.fire(*({"alertname": "Down", "team": name} for name in ("db", "web")))
         target = "/api/v2/acknowledgements?filter=alertname=Down"
-        (first,) = json.loads((await node.ask("POST", target, {}, SAM)).text)
+        (first,) = json.loads((await node.ask("POST", target, {"createdBy": "sam"})).text)
+        node.write(TEAMS)
+        await node.reload(NOBODY)
         assert await node.status(f"DELETE {target}", ADA) == 200
         assert await node.status(f"DELETE /api/v2/silence/{first['silenceID']}", ADA) == 403
         assert await node.status(f"DELETE /api/v2/silence/{first['silenceID']}", BOB) == 200
@@ -528,7 +532,7 @@ def test_the_health_fails_for_a_refused_prometheus_and_for_any_sender_that_keeps
             assert await problems() == []
             await node.ask("POST", "/api/v2/alerts", [], [f"User-Agent: {agent}"])
             await node.pass_s(60)
-        assert await problems() == ["sender"]
+        assert await problems() == ["refused"]
         await node.pass_s(241)
         assert await problems() == []
 
@@ -597,3 +601,14 @@ def test_the_status_masks_the_password_of_a_proxy_also_without_a_scheme(node: Gu
     async def _() -> None:
         assert (await node.reload(f"{NOBODY}\nglobal: {{http_config: {{proxy_url: '{url}'}}}}")).status == 200
         assert "hunter2" not in (await node.ask("GET", "/api/v2/status", None, SAM)).text
+
+
+def test_the_health_fails_while_a_sidecar_cannot_reload(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        for _ in range(3):
+            assert await node.status("POST /-/reload") == 401
+        (problem,) = json.loads((await node.ask("GET", "/api/v2/cluster", None, SAM)).text)["problems"]
+        assert "reloads from 127.0.0.1 were refused" in problem["text"]
+        assert await node.status("POST /-/reload", [bearer("bot")]) == 200
+        assert "refused" not in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Refusal
 from amfast.cluster.requests import RefusedError
 from amfast.sim.contract.node import Node
@@ -157,3 +158,21 @@ def test_health_says_that_alertmanager_gets_around_the_rules():
     with Nodes(CONFIG, 2, extra=RULES) as nodes:
         hide_fields(nodes, *nodes.nodes[1].app.peer.roster.fields)
         assert "node1 is Alertmanager or an older amfast, so its clients get around" in warnings(nodes)
+
+
+def test_health_names_a_token_that_was_replaced_at_only_one_member(tmp_path, monkeypatch):
+    monkeypatch.setattr(Peer, "is_protected", True)
+    with Nodes(CONFIG, 2) as nodes:
+        for index in (0, 1):
+            (token_file := tmp_path / str(index)).write_text("a" * 16)
+            access = {
+                "tokens": {"bot": {"file": str(token_file)}},
+                "rules": [{"users": ["bot"], "may": ["send"]}],
+            }
+            nodes.extra = json.dumps({"access": access})
+            reload(nodes, index, CONFIG)
+        nodes.pass_s(5)
+        assert "token" not in warnings(nodes)
+        token_file.write_text("b" * 16)
+        nodes.pass_s(5)
+        assert "the token of bot differs between node0 and node1" in warnings(nodes)

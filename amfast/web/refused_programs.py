@@ -1,0 +1,56 @@
+"""Remembers for the health whose alerts or reloads the access rules have refused."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final
+
+from amfast.runtime.clock import Clock
+from amfast.web.message import Request
+
+_REPEATED_US: Final = 300_000_000
+"""A client that is still refused tries again within this time."""
+_TRIES_OF_A_PROGRAM: Final = 3
+_CLIENTS_MAX: Final = 200
+
+
+@dataclass(slots=True)
+class _RefusedClient:
+    tries: int = 0
+    is_locked_out: bool = False
+    until_us: int = 0
+
+
+class RefusedPrograms:
+    """Tells a program that is locked out from a person who has tried a command. ``subject`` is what they post."""
+
+    def __init__(self, subject: str, clock: Clock) -> None:
+        self._subject = subject
+        self._clock = clock
+        self._by_sentence: dict[str, _RefusedClient] = {}
+        """The client that was refused last comes last."""
+
+    def note(self, request: Request, why: str) -> None:
+        now_us, address = self._clock.monotonic_us(), request.client.address or "a local process"
+        sentence = f"{self._subject} from {address} were refused in the last five minutes: {why}"
+        client = self._by_sentence.pop(sentence, None)
+        if client is None or client.until_us <= now_us:
+            client = _RefusedClient()
+        client.tries += 1
+        client.until_us = now_us + _REPEATED_US
+        is_prometheus = (request.header(b"user-agent") or "").startswith("Prometheus/")
+        client.is_locked_out |= is_prometheus or client.tries >= _TRIES_OF_A_PROGRAM
+        self._by_sentence[sentence] = client
+        if len(self._by_sentence) > _CLIENTS_MAX:
+            del self._by_sentence[next(iter(self._by_sentence))]
+
+    def forget(self) -> None:
+        self._by_sentence.clear()
+
+    def sentences(self, *, is_locked_out: bool) -> list[str]:
+        now_us = self._clock.monotonic_us()
+        return sorted(
+            sentence
+            for sentence, client in self._by_sentence.items()
+            if now_us < client.until_us and client.is_locked_out == is_locked_out
+        )
