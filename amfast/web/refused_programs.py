@@ -11,11 +11,14 @@ from amfast.web.message import Request
 _REPEATED_US: Final = 300_000_000
 """A client that is still refused tries again within this time."""
 _TRIES_OF_A_PROGRAM: Final = 3
+_PERSISTS_US: Final = 100_000_000
+"""A person who is refused tries a few times in a row. A program is still at it after this time."""
 _CLIENTS_MAX: Final = 200
 
 
 @dataclass(slots=True)
 class _RefusedClient:
+    since_us: int
     tries: int = 0
     is_locked_out: bool = False
     until_us: int = 0
@@ -35,11 +38,12 @@ class RefusedPrograms:
         sentence = f"{self._subject} from {address} were refused in the last five minutes: {why}"
         client = self._by_sentence.pop(sentence, None)
         if client is None or client.until_us <= now_us:
-            client = _RefusedClient()
+            client = _RefusedClient(now_us)
         client.tries += 1
         client.until_us = now_us + _REPEATED_US
         is_prometheus = (request.header(b"user-agent") or "").startswith("Prometheus/")
-        client.is_locked_out |= is_prometheus or client.tries >= _TRIES_OF_A_PROGRAM
+        persists = client.tries >= _TRIES_OF_A_PROGRAM and now_us - client.since_us >= _PERSISTS_US
+        client.is_locked_out |= is_prometheus or persists
         self._by_sentence[sentence] = client
         if len(self._by_sentence) > _CLIENTS_MAX:
             del self._by_sentence[next(iter(self._by_sentence))]

@@ -608,6 +608,9 @@ def test_the_health_fails_while_a_sidecar_cannot_reload(node: GuardedNode) -> No
     async def _() -> None:
         for _ in range(3):
             assert await node.status("POST /-/reload") == 401
+        assert '"problems":[]' in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text
+        await node.pass_s(120)
+        assert await node.status("POST /-/reload") == 401
         (problem,) = json.loads((await node.ask("GET", "/api/v2/cluster", None, SAM)).text)["problems"]
         assert "reloads from 127.0.0.1 were refused" in problem["text"]
         assert await node.status("POST /-/reload", [bearer("bot")]) == 200
