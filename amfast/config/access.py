@@ -118,6 +118,8 @@ class AccessRule(Block):
         for name, value in self.only:
             if not (value and valid_label_name(name, place.walk.mode)):
                 place.refuse(f"{name!r} must be the name of a label, and have a value", "only")
+            elif "|" in value or "*" in value:
+                place.warn(f"{value!r} in only is no regular expression; write a rule for each value")
         return self
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
@@ -56,11 +55,11 @@ class Grants:
     def covers_alert(self, labels: Labels) -> bool:
         return any(scope.items() <= labels.items() for scope in self.scopes)
 
-    def by_scope(self, alerts: Sequence[Labels]) -> Iterator[list[Labels]]:
-        """Divide alerts among scopes, so that each team can later change the silences for its own part."""
-        for scope in self.scopes if self.is_scoped else (*self.scopes_of_all, *ALL_GRANTS.scopes):
-            yield [labels for labels in alerts if scope.items() <= labels.items()]
-            alerts = [labels for labels in alerts if not scope.items() <= labels.items()]
+    def owners_of(self, labels: Labels) -> tuple[int, ...]:
+        """The numbers of all scopes that an alert is within."""
+        return tuple(
+            number for number, scope in enumerate(self.scopes_of_all) if scope.items() <= labels.items()
+        )
 
     def covers(self, silence: Silence) -> bool:
         """Whether each set of matchers asks for the labels of a scope by equality. Further matchers only narrow it."""

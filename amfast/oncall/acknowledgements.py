@@ -102,13 +102,22 @@ class Acknowledgements:
             annotations = {ACKNOWLEDGED: format_ms(Time(now_ns))}
             wish = Silence("", (), now_ns, now_ns + at_most_ns, now_ns, author, comment, annotations)
             wishes = []
-            for alerts_of_scope in grants.by_scope(alerts):
-                wishes += await self._covering(wish, alerts_of_scope, ())
-                await self._clock.pause()
+            for alerts_of_team in await self._by_owners(alerts, grants):
+                wishes += await self._covering(wish, alerts_of_team, ())
             made = await self._store(earlier, wishes, user)
             for silence, _ in earlier:
                 self._silences.expire(silence.id, user, is_replaced=True)
         return made, [silence for silence, _ in earlier]
+
+    async def _by_owners(self, alerts: Sequence[Labels], grants: Grants) -> Sequence[Sequence[Labels]]:
+        """Divide alerts, so that each team can later change the silences for its own part."""
+        if not grants.scopes_of_all:
+            return [alerts]
+        parts: dict[tuple[int, ...], list[Labels]] = {}
+        for labels in alerts:
+            parts.setdefault(grants.owners_of(labels), []).append(labels)
+            await self._clock.pause()
+        return list(parts.values())
 
     async def take_back(self, alerts: Sequence[Labels], user: str, grants: Grants) -> list[TakenBack]:
         """End the acknowledgements of alerts, and return them. Their other alerts stay acknowledged.

@@ -46,8 +46,14 @@ class AccessControl:
             raise ConfigError("the file of --config.extra has no access; to be without rules takes a restart")
         if extra.access is None:
             return None
-        policy, complaints = _read_policy(extra.access, {})
-        if complaints:
+        known = {}
+        if self.policy is not None:
+            unchanged_users = {user for user, _ in set(extra.access.tokens) & set(self.policy.access.tokens)}
+            known = {
+                digest: user for digest, user in self.policy.users_by_token.items() if user in unchanged_users
+            }
+        policy, complaints = _read_policy(extra.access, known)
+        if not all(policy.has_token(user) for user, _ in extra.access.tokens):
             raise ConfigError("\n".join(complaints))
         return policy
 

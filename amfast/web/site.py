@@ -98,7 +98,8 @@ class Site:
                 return self._v2.route_of(request.method, raw_path.removeprefix(self._prefix)).permission
         elif isinstance(route := self._router.find(request), WebRoute):
             return route.permission
-        return Permission.READ
+        is_of_sender = request.method == "POST" and raw_path.endswith("/alerts")
+        return Permission.SEND if is_of_sender else Permission.READ
 
     def _is_of_api(self, raw_path: str) -> bool:
         return raw_path.startswith(self._v2_path) and "//" not in raw_path and "/." not in raw_path

@@ -217,8 +217,9 @@ def test_an_acknowledgement_is_narrowed_to_the_alerts_of_its_user(node: GuardedN
         assert (made["alerts"], made["createdBy"], made["notAllowed"]) == (1, "bob", 2)
         assert await node.status(f"DELETE {target}", ADA) == 403
         assert (await node.ask("POST", f"{target}&filter=team=net", {}, ADA)).status == 403
-        _, made, _ = json.loads((await node.ask("POST", target, {}, SAM)).text)
-        assert ('team="web"' in made["matchers"], "notAllowed" in made) == (True, False)
+        parts = json.loads((await node.ask("POST", target, {}, SAM)).text)
+        (made,) = [part for part in parts if 'team="web"' in part["matchers"]]
+        assert "notAllowed" not in made
         (ended,) = json.loads((await node.ask("DELETE", target, None, ADA)).text)
         assert ended["notAllowed"] == 2
         assert await node.status(f"DELETE /api/v2/silence/{made['silenceID']}", ADA) == 403
@@ -615,3 +616,36 @@ def test_the_health_fails_while_a_sidecar_cannot_reload(node: GuardedNode) -> No
         assert "reloads from 127.0.0.1 were refused" in problem["text"]
         assert await node.status("POST /-/reload", [bearer("bot")]) == 200
         assert "refused" not in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text
+
+
+def test_an_empty_token_file_does_not_keep_a_reload_from_revoking_somebody_else(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        node.write(TWO_TOKENS | {"tokens": {"prometheus": {"file": "prometheus"}}})
+        (node.folder / "prometheus").write_text("")
+        assert await node.status("POST /-/reload", [bearer("bot")]) == 200
+        assert [await node.status("GET /api/v2/user", [bearer(name)]) for name in ("bot", "prometheus")] == [
+            401,
+            200,
+        ]
+
+
+def test_each_team_gets_its_own_part_of_an_acknowledgement_where_scopes_overlap(node: GuardedNode) -> None:
+    wide = {"groups": ["ops"], "may": ["silence"], "only": {"env": "prod"}}
+
+    @node.with_rules(TEAMS | {"rules": [wide, *TEAMS["rules"]]})
+    async def _() -> None:
+        await node.fire(*({"alertname": "Down", "env": "prod", "team": name} for name in ("db", "net")))
+        answer = await node.ask("POST", "/api/v2/acknowledgements?filter=env=prod", {}, person("olga", "ops"))
+        assert any('team="db"' in made["matchers"] for made in json.loads(answer.text))
+
+
+def test_a_wrong_path_of_a_sender_and_an_expression_in_only_are_named_for_what_they_are(
+    node: GuardedNode,
+) -> None:
+    rule = {"groups": ["db"], "may": ["silence"], "only": {"team": "db|pg"}}
+
+    @node.with_rules(TEAMS | {"rules": [rule, *TEAMS["rules"]]})
+    async def _() -> None:
+        assert await node.status("POST /alertmanager/api/v2/alerts") == 404
+        assert "is no regular expression" in node.warnings()
