@@ -119,7 +119,7 @@ export function allowedBySummary({ labels, commonLabels, alerts }) {
   const common = matchersFor({ ...labels, ...commonLabels });
   const isAll = maySilence(common);
   const isAny = isAll || (sumOf(alerts) > 1 && scopesFor(common).length > 0);
-  return { silence: isAny, acknowledge: isAny, takeBack: isAny, isAll };
+  return { silence: isAny, acknowledge: isAny, takeBack: isAll, isAll };
 }
 
 /**

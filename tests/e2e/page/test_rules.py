@@ -145,6 +145,8 @@ def test_in_a_group_of_several_teams_a_person_is_told_what_is_left_out(node: Nod
     go(page, "alerts?search=mixed", "alerts")
     button(page, "Acknowledge").click()
     expect(page.locator("#notices")).to_contain_text("ada may")
+    expect(button(page, "Take back")).to_have_count(0)
+    go(page, link_to_acknowledge("mixed"), "group")
     button(page, "Take back").click()
     expect(page.locator("#notices")).to_contain_text("The acknowledgement of ada is taken back")
 
