@@ -67,6 +67,8 @@ class AccessTroubles(Protocol):
 
     def token_checksums(self) -> Sequence[str]: ...
 
+    def wrong_files(self) -> Iterator[str]: ...
+
     def warnings(self) -> Iterator[str]: ...
 
 
@@ -161,7 +163,7 @@ class Health:
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),
             templates=(self._in_force.templates_digest or "none",),
-            missing_files=_shortened(missing_files),
+            missing_files=_shortened([*missing_files, *self._access.wrong_files()]),
             locked_out=_shortened(self._access.locked_out()),
             token_checksums=_shortened(self._access.token_checksums()),
         )

@@ -53,4 +53,15 @@ class _Parameter(Kind["str | Secret"]):
         return TEXT.json_schema()
 
 
-TOKEN_PARAMETERS: Final = MapOf(_Parameter(""))
+class _Parameters(MapOf["str | Secret"]):
+    def show(self, value: TokenParameters) -> Tree:
+        return super().show(tuple((_shown_name(name, text), text) for name, text in value))
+
+
+def _shown_name(name: str, text: str | Secret) -> str:
+    """Without a blank, YAML reads all of ``{refresh_token:abc}`` as the name."""
+    meant = re.split("[:=]", name, maxsplit=1)[0]
+    return f"{meant}:{SECRET_TEXT}" if text == "" and meant != name and _is_secret(meant, "") else name
+
+
+TOKEN_PARAMETERS: Final = _Parameters(_Parameter(""))

@@ -172,6 +172,11 @@ class App:
             options, self._store, peer, asks_credentials, self._clock, self._random, environment
         )
 
+    def _prepare_access(self, config: Config) -> Callable[[], None]:
+        if self._installation is not None:
+            self._installation.check_reload(config)
+        return self._web.prepare(config)
+
     def _extra(self) -> Extra:
         return Extra() if self._coordinator is None else self._coordinator.config.extra
 
@@ -224,7 +229,7 @@ class App:
         self._upkeep.trust_clock()  # the times of restored alerts and groups are judged by it
         restored = await self._restore_alerts(config)
         self._coordinator = Coordinator(
-            replace(self._coordinator_parts(url, restored), prepare_access=self._web.prepare)
+            replace(self._coordinator_parts(url, restored), prepare_access=self._prepare_access)
         )
         self.health = self._build_health(self._coordinator)
         self._site = self._build_site(self._coordinator, url)

@@ -22,6 +22,7 @@ from amfast.daemon.environment import Environment
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.daemon.member_rights import MemberRights
 from amfast.daemon.parts import logger
+from amfast.model.errors import ConfigError
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 from amfast.sharing.policy import Policy
@@ -50,6 +51,7 @@ class Installation:
         environment: Environment,
     ) -> None:
         self._options = options
+        self._store = store
         self._peer = peer
         self._clock = clock
         self._log = logger("sharing")
@@ -76,6 +78,18 @@ class Installation:
         self._policy.recall(self._file.read(), self._clock.monotonic_us())
         self._update(config)
         self._peer.questions.refusal = self._rights.refusal
+
+    def check_reload(self, config: Config) -> None:
+        """Raise ConfigError if new rules would end sharing. Members would notify their copies as resolved."""
+        is_automatic = self._options.cluster_share_alerts is None
+        if config.extra.access is None or self._peer.is_protected or self.sharing is None or not is_automatic:
+            return
+        has_link = any(not objection for objection in self.sharing.peers().values())
+        if has_link and len(self._store) and self._rights.may_offer_alerts():
+            raise ConfigError(
+                "access would end the sharing of alerts, because gossip has no TLS that verifies clients: "
+                "first restart the nodes with such a --cluster.tls-config, or with --[no-]cluster.share-alerts"
+            )
 
     def begin(self, tasks: Tasks, coordinator: Coordinator, folder: DataFolder, joined_us: int) -> None:
         """Begin to share, and to follow the configuration in force."""

@@ -15,11 +15,13 @@ import * as api from "./api.js";
  */
 export async function withOwnScope(matchers) {
   let fitting = user.scopesFor(matchers);
-  if (fitting.length > 1 && matchers.length > 0 && !user.maySilence(matchers)) {
-    // The labels of a group often do not name the team, but its alerts do. Without an answer the user chooses.
-    const asked = fitting.map((scope) => api.summary({ matchers: [...matchers, ...scope] }, { limit: 1 }));
-    const summaries = await Promise.all(asked).catch(() => []);
-    fitting = fitting.filter((_, place) => summaries[place]?.total.groups);
+  if (fitting.length > 0 && matchers.length > 0 && !user.maySilence(matchers)) {
+    // The labels of a group often do not name the team, but its alerts do.
+    const asked = [[], ...fitting].map((scope) => api.summary({ matchers: [...matchers, ...scope] }, { limit: 1 }));
+    const [ofAnybody, ...ofScopes] = await Promise.all(asked).catch(() => []);
+    if (ofAnybody?.total.groups) {
+      fitting = fitting.filter((_, place) => ofScopes[place].total.groups);
+    }
   }
   return fitting.length === 1 ? withScope(matchers, fitting[0]) : matchers;
 }

@@ -71,6 +71,7 @@ def run(options: ExplainOptions, call: Call) -> int:
         if coverage.is_complete and not options.at and call.common.output != "json":
             _mention_firing_alerts(answer, options, call)
             _mention_ended_alerts(answer, options, call)
+        _warn_of_refusals(call)
         return int(options.all_nodes and coverage.has_lost)
     answers, has_failed = {}, False
     for name, api in nodes:
@@ -144,6 +145,15 @@ def _show(answer: Any, limit: int, call: Call) -> None:  # noqa: ANN401 - JSON
                 f"{answer['total'] - len(answer['alerts'])} more match; name more labels{other_way}."
             )
         call.write(in_local_time(formats.lines(lines), answer["time"], layout))
+
+
+def _warn_of_refusals(call: Call) -> None:
+    """An alert that the access rules have refused is in no explanation."""
+    with formats.optional():
+        if call.common.version_check and "access:" in call.api.status["config"].get("extra", ""):
+            for problem in call.api.get("/cluster", [("recent", "true")])["problems"]:
+                if problem["kind"] == "refused":
+                    call.warning(problem["text"])
 
 
 def _mention_firing_alerts(answer: Any, options: ExplainOptions, call: Call) -> None:  # noqa: ANN401 - JSON

@@ -12,6 +12,7 @@ from amfast.tool import formats
 from amfast.tool.api import Api, ApiError
 from amfast.tool.call import Call
 
+_FORBIDDEN: Final = 403
 _NOT_FOUND: Final = 404
 _POSTED: Final = ("id", "annotations", "comment", "createdBy", "endsAt", "matchers", "startsAt")
 """The fields of a silence that are posted. The node computes the others."""
@@ -45,6 +46,13 @@ def warn_of_other_authors(call: Call, names: set[str]) -> str:
     return ""
 
 
+def is_scoped(call: Call) -> bool:
+    """Whether the access rules let the user silence only some alerts."""
+    with suppress(ApiError), formats.expected():
+        return bool(_signed_in_user(call) and call.api.get("/user")["only"])
+    return False
+
+
 def _signed_in_user(call: Call) -> str:
     if call.token or call.common.http_config_file or "@" in call.common.alertmanager_url:
         with suppress(ApiError), formats.expected():
@@ -63,8 +71,10 @@ def _user() -> str:
 
 @contextmanager
 def naming_missing(name: str) -> Iterator[None]:
-    """Add the ID of the silence to the error if the node does not know it."""
+    """Add the ID of the silence to the error if the node does not know it, or keeps the user from it."""
     try:
         yield
     except ApiError as error:
+        if error.status == _FORBIDDEN:
+            raise AmfastError(f"stopped at {name}: {error}") from None
         raise AmfastError(f"there is no silence {name}") if error.status == _NOT_FOUND else error from None

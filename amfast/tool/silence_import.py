@@ -19,7 +19,7 @@ from amfast.tool import series, times
 from amfast.tool.api import Api, ApiError
 from amfast.tool.call import Call
 from amfast.tool.formats import lines
-from amfast.tool.post_silence import post, warn_of_other_authors
+from amfast.tool.post_silence import is_scoped, post, warn_of_other_authors
 
 _NOT_FOUND: Final = 404
 
@@ -28,7 +28,7 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
     """Add the silences and print their IDs. ``is_forced`` adds them as new ones. Raises AmfastError."""
     api = call.api
     silences = _read(path)
-    warn_of_other_authors(call, {str(silence.get("createdBy") or "") for silence in silences})
+    _warn_of_rules(silences, call)
     left, lock, failed = iter(_in_turns(silences)), Lock(), list[str]()
 
     def work() -> None:
@@ -54,6 +54,15 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
         thread.join()
     if failed:
         raise AmfastError(f"couldn't import {len(failed)} out of {len(silences)} silences")
+
+
+def _warn_of_rules(silences: list[dict[str, Any]], call: Call) -> None:
+    warn_of_other_authors(call, {str(silence.get("createdBy") or "") for silence in silences})
+    if any(map(series.is_window, silences)) and is_scoped(call):
+        call.warning(
+            "as you may silence only some alerts, a series that is not here gets a new ID, "
+            "and its skipped windows can come back: check them afterwards"
+        )
 
 
 def _make_new(silence: dict[str, Any], earlier_id: str, api: Api) -> None:

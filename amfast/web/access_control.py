@@ -126,6 +126,8 @@ class AccessControl:
     def warnings(self) -> Iterator[str]:
         yield from self._senders.sentences(is_locked_out=False)
         yield from self._reloaders.sentences(is_locked_out=False)
+
+    def wrong_files(self) -> Iterator[str]:
         for complaint in self._complaints:
             yield f"a token stays valid until it is replaced or its entry removed, and a start fails: {complaint}"
 

@@ -442,7 +442,8 @@ def test_the_wrong_file_of_one_token_does_not_keep_another_from_being_replaced(
             await node.status("GET /api/v2/alerts", [bearer(name)]) for name in ("bot", "new", "prometheus")
         ]
         assert statuses == [401, 200, 200]
-        assert "access.tokens.prometheus" in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text
+        (problem,) = json.loads((await node.ask("GET", "/api/v2/cluster", None, SAM)).text)["problems"]
+        assert "access.tokens.prometheus" in problem["text"]
 
 
 def test_a_person_with_the_name_of_a_token_gets_only_what_their_groups_may(node: GuardedNode) -> None:
@@ -596,11 +597,17 @@ def test_check_config_warns_of_a_wrong_token_and_names_one_that_is_not_at_hand(n
         assert (status, "access.tokens.bot: its file must have" in output) == (1, True)
 
 
-@pytest.mark.parametrize("url", ["http://ada:hunter2@proxy:3128", "ada:hunter2@proxy:3128"])
-def test_the_status_masks_the_password_of_a_proxy_also_without_a_scheme(node: GuardedNode, url: str) -> None:
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "proxy_url: 'ada:hunter2@proxy:3128'",
+        "oauth2: {client_id: a, token_url: 'http://a', endpoint_params: {refresh_token:hunter2}}",
+    ],
+)
+def test_the_status_masks_a_secret_beside_a_forgotten_scheme_or_blank(node: GuardedNode, keys: str) -> None:
     @node.with_rules(TEAMS)
     async def _() -> None:
-        assert (await node.reload(f"{NOBODY}\nglobal: {{http_config: {{proxy_url: '{url}'}}}}")).status == 200
+        assert (await node.reload(f"{NOBODY}\nglobal: {{http_config: {{{keys}}}}}")).status == 200
         assert "hunter2" not in (await node.ask("GET", "/api/v2/status", None, SAM)).text
 
 
@@ -649,3 +656,24 @@ def test_a_wrong_path_of_a_sender_and_an_expression_in_only_are_named_for_what_t
     async def _() -> None:
         assert await node.status("POST /alertmanager/api/v2/alerts") == 404
         assert "is no regular expression" in node.warnings()
+
+
+def test_the_tool_says_what_the_rules_do_to_an_explanation_an_expiry_and_an_import(node: GuardedNode) -> None:
+    scoped = {"users": ["bot"], "may": ["read", "silence"], "only": {"team": "db"}}
+
+    @node.with_rules(
+        TWO_TOKENS | {"rules": [scoped, {"groups": ["sre"], "may": ["send", "read", "silence"]}]}
+    )
+    async def _() -> None:
+        tool = partial(
+            run_program, "amfast.tool", f"--alertmanager.url=127.0.0.1:{node.port}", token=f"{'bot':x<20}"
+        )
+        await node.ask("POST", "/api/v2/alerts", [], ["User-Agent: Prometheus/3"])
+        assert "alerts from 127.0.0.1 were refused" in (await tool("explain", "Down"))[1]
+        others, own = [
+            json.loads((await node.silence(SAM, team(name), **NIGHTLY)).text)["silenceID"]
+            for name in ("web", "db")
+        ]
+        assert f"stopped at {others}: bot may" in (await tool("silence", "expire", others, own))[1]
+        (export := node.folder / "export.json").write_text(json.dumps(await node.silences()))
+        assert "skipped windows" in (await tool("silence", "import", str(export)))[1]

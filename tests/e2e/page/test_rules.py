@@ -302,3 +302,12 @@ def test_the_history_says_who_has_reloaded_and_a_long_name_fits_a_phone(node: No
     go(page, "history", "history")
     expect(page.locator("#view")).to_contain_text(f"configuration was loaded by {name}")
     assert page.evaluate("document.documentElement.scrollWidth") == PHONE["width"]
+
+
+def test_a_link_to_silence_alerts_without_a_team_does_not_become_one_that_covers_nothing(
+    node: Node, visitor: Visitor
+) -> None:
+    node.api.post_alerts(alert("ownerless"))
+    page = sign_in(visitor, node, "db", form_for("case=ownerless"))
+    button(page, "Silence").click()
+    expect(page.locator("form .problem:visible")).to_contain_text('needs team="db"')

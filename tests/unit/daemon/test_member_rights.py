@@ -176,3 +176,18 @@ def test_health_names_a_token_that_was_replaced_at_only_one_member(tmp_path, mon
         token_file.write_text("b" * 16)
         nodes.pass_s(5)
         assert "the token of bot differs between node0 and node1" in warnings(nodes)
+
+
+def test_a_reload_does_not_end_the_sharing_of_alerts_by_bringing_rules():
+    with Nodes(CONFIG, 2) as nodes:
+        nodes.post(PRIVATE, ends_in_s=240, only=0)
+        nodes.pass_s(60)
+        nodes.extra = RULES
+        reload(nodes, 1, CONFIG)
+        for _ in range(5):
+            nodes.post(PRIVATE, ends_in_s=240, only=0)
+            nodes.pass_s(60)
+        assert (len(nodes.get("alerts", 1)), problems(nodes)) == (1, ["reload"])
+        nodes.restart(1)
+        nodes.pass_s(30)
+        assert "gets around the access rules" in warnings(nodes, 1)
