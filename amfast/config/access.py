@@ -8,9 +8,11 @@ from ipaddress import ip_network
 from typing import Final
 
 from amfast.config.containers import TEXT_MAP, TEXTS, BlockOf, ListOf, MapOf, Pairs, ValueBlockOf
+from amfast.config.emit import Tree
 from amfast.config.files import read_secret
 from amfast.config.kinds import BOOL, FILE, TEXT, Text
-from amfast.config.schema import Block, Place, key
+from amfast.config.nodes import Sequence
+from amfast.config.schema import Block, JsonSchema, Kind, Place, key
 from amfast.matching.matcher import valid_label_name
 from amfast.model.errors import ConfigError
 from amfast.model.permission import Permission
@@ -31,6 +33,19 @@ class _Network(Text):
         except ValueError:
             place.refuse(f"{text!r} is neither an address such as 10.0.0.5 nor a network such as 10.0.0.0/24")
         return text
+
+
+class _Names(Kind[tuple[str, ...]]):
+    title = "text or list of text"
+
+    def read(self, place: Place) -> tuple[str, ...]:
+        return TEXTS.read(place) if isinstance(place.node, Sequence) else (TEXT.read(place),)
+
+    def show(self, value: tuple[str, ...]) -> Tree:
+        return TEXTS.show(value)
+
+    def json_schema(self) -> JsonSchema:
+        return {"anyOf": [TEXT.json_schema(), TEXTS.json_schema()]}
 
 
 _NETWORKS: Final = ListOf(_Network("address or network"))
@@ -70,16 +85,18 @@ class AccessProxy(Block):
     """A proxy that signs people in, and names them in headers."""
 
     networks: tuple[str, ...] = key(_NETWORKS, (), "The proxy connects from one of these.", name="from")
-    user: str = key(TEXT, "", "The proxy itself signs in as this user.", name="as")
+    users: tuple[str, ...] = key(
+        _Names(()), (), "The proxy itself signs in as this user, or one of these.", name="as"
+    )
     user_header: str = key(TEXT, "", "Header with the name of the person.", required=True)
     groups_header: str = key(TEXT, "", "Header with their groups.")
     groups_separator: str = key(TEXT, ",", "What stands between two groups.")
 
     def checked(self, place: Place) -> AccessProxy:
         _refuse_empty(
-            place, {"from": self.networks, "as": (self.user,), "groups_separator": (self.groups_separator,)}
+            place, {"from": self.networks, "as": self.users, "groups_separator": (self.groups_separator,)}
         )
-        if not (self.networks or self.user):
+        if not (self.networks or self.users):
             place.refuse("needs from or as, or any client could name any user")
         for name in ("user_header", "groups_header"):
             if not _HEADER_NAME.fullmatch(getattr(self, name)):
@@ -141,7 +158,12 @@ class Access(Block):
             place.refuse("a rule with groups needs proxy.groups_header", "rules")
         if self.rules and not any(Permission.SEND in rule.may for rule in self.rules):
             place.refuse("no rule grants send, so every alert would be refused", "rules")
-        named = {user for rule in self.rules for user in rule.users} | {self.proxy and self.proxy.user}
+        for group in (group for rule in self.rules for group in rule.groups):
+            if self.proxy is not None and self.proxy.groups_separator in group:
+                place.warn(f"the group {group!r} has the groups_separator in it, so nobody is ever in it")
+        named = {user for rule in self.rules for user in rule.users} | set(
+            self.proxy.users if self.proxy else ()
+        )
         for user in sorted(dict(self.tokens).keys() - named):
             place.warn(f"no rule names {user!r}, so its token grants nothing")
         return self

@@ -51,7 +51,6 @@ class Installation:
         environment: Environment,
     ) -> None:
         self._options = options
-        self._store = store
         self._peer = peer
         self._clock = clock
         self._log = logger("sharing")
@@ -85,7 +84,7 @@ class Installation:
         if config.extra.access is None or self._peer.is_protected or self.sharing is None or not is_automatic:
             return
         has_link = any(not objection for objection in self.sharing.peers().values())
-        if has_link and len(self._store) and self._rights.may_offer_alerts():
+        if has_link and self._rights.may_offer_alerts():
             raise ConfigError(
                 "access would end the sharing of alerts, because gossip has no TLS that verifies clients: "
                 "first restart the nodes with such a --cluster.tls-config, or with --[no-]cluster.share-alerts"

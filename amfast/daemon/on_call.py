@@ -111,7 +111,7 @@ class OnCall:
         grants: Grants = ALL_GRANTS,
     ) -> Sequence[Made]:
         selected, left_out = await self._seen_by_people(wanted, also)
-        alerts = _within_scope(selected, grants)
+        alerts = self._within_scope(selected, grants)
         if not alerts and any(left_out.values()):
             counts = ", ".join(f"{count} {state}" for state, count in left_out.items() if count)
             raise OnlyMuted(f"no such alert is active ({counts}), so there is nothing to acknowledge")
@@ -143,8 +143,8 @@ class OnCall:
         self, wanted: AlertFilter, user: str = "", grants: Grants = ALL_GRANTS
     ) -> Sequence[TakenBack]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
-        ended = await self._acknowledgements.take_back(_within_scope(alerts, grants), user, grants)
-        of_others = [labels for labels in alerts if not grants.covers_alert(labels)]
+        ended = await self._acknowledgements.take_back(self._within_scope(alerts, grants), user, grants)
+        of_others = [labels for labels in alerts if not self._acknowledgements.is_allowed(labels, grants)]
         not_allowed = await self._acknowledgements.count_acknowledged(of_others)
         return [taken_back._replace(not_allowed=not_allowed) for taken_back in ended]
 
@@ -301,11 +301,10 @@ class OnCall:
             )
         return min(at_most_ns, longest_ns)
 
-
-def _within_scope(alerts: Sequence[Labels], grants: Grants) -> Sequence[Labels]:
-    """Raises OutOfScopeError if all of some alerts are other people's."""
-    if not (alerts and grants.is_scoped):
-        return alerts
-    if own := list(filter(grants.covers_alert, alerts)):
-        return own
-    raise grants.refusal("none of these alerts has those labels")
+    def _within_scope(self, alerts: Sequence[Labels], grants: Grants) -> Sequence[Labels]:
+        """Raises OutOfScopeError if all of some alerts are other people's."""
+        if not (alerts and grants.is_scoped):
+            return alerts
+        if own := [labels for labels in alerts if self._acknowledgements.is_allowed(labels, grants)]:
+            return own
+        raise grants.refusal("none of these alerts has those labels")

@@ -43,6 +43,7 @@ class Grants:
     """The client may silence the alerts that have all labels of one of these. An empty one stands for all alerts."""
     scopes_of_all: tuple[Labels, ...] = ()
     """These are the scopes that any rule has, for whomever it holds."""
+    groups: frozenset[str] = frozenset()
 
     @property
     def is_scoped(self) -> bool:

@@ -16,6 +16,7 @@ from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.matching.matcher import Matcher
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key
+from amfast.model.own_alerts import reminded_of
 from amfast.model.permission import Grants
 from amfast.model.silence import ACKNOWLEDGED, UNDO_NS, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
@@ -138,6 +139,13 @@ class Acknowledgements:
             restores = await self._end(earlier, user)
         return [TakenBack(silence, restores) for silence, _ in earlier]
 
+    def is_allowed(self, labels: Labels, grants: Grants) -> bool:
+        """Whether a client may acknowledge an alert. A reminder belongs to whoever may change its silence."""
+        if grants.covers_alert(labels):
+            return True
+        silence = self._silences.get(reminded_of(labels) or "")
+        return silence is not None and grants.covers(silence)
+
     async def count_acknowledged(self, alerts: Sequence[Labels]) -> int:
         return len(
             {
@@ -158,7 +166,7 @@ class Acknowledgements:
             for part, alerts in ending if grants.is_scoped else ():
                 # An acknowledgement for two teams has an expression, and somebody who is in both may end it.
                 are_all_known = bool(alerts) and len(alerts) == len(part.named_alerts or ())
-                if not (are_all_known and all(map(grants.covers_alert, alerts))):
+                if not (are_all_known and all(self.is_allowed(labels, grants) for labels in alerts)):
                     grants.check(part)
             await self._end(ending, user)
 

@@ -11,6 +11,7 @@ import { fromSilence, matchersFor, writeMatcher } from "./matchers.js";
 /** @typedef {{ silence: boolean, acknowledge: boolean, takeBack: boolean, isAll: boolean }} Allowed with a group */
 
 const NOT_FOUND = 404;
+const REMINDER = "SilenceEndsSoon";
 
 /** @type {import("./api.js").User | undefined} */
 let current;
@@ -119,7 +120,11 @@ export function allowedBySummary({ labels, commonLabels, alerts }) {
   const common = matchersFor({ ...labels, ...commonLabels });
   const isAll = maySilence(common);
   const isAny = isAll || (sumOf(alerts) > 1 && scopesFor(common).length > 0);
-  return { silence: isAny, acknowledge: isAny, takeBack: isAll, isAll };
+  // The labels of a reminder do not say whose silence it is for, which only the node checks.
+  if (commonLabels.alertname === REMINDER && may("silence")) {
+    return { silence: isAll, acknowledge: true, takeBack: true, isAll };
+  }
+  return { silence: isAny, acknowledge: isAll || (isAny && !alerts.acknowledged), takeBack: isAll, isAll };
 }
 
 /**

@@ -38,6 +38,7 @@ class AccessControl:
         self._logged_until_us = 0
         self._senders = RefusedPrograms("alerts", clock)
         self._reloaders = RefusedPrograms("reloads", clock)
+        self._proxies = RefusedPrograms("people", clock)
 
     def prepare(self, extra: Extra) -> AccessPolicy | None:
         """Return the policy of a configuration, without putting it in force. Raises ConfigError."""
@@ -77,6 +78,8 @@ class AccessControl:
         """Answer a request whose client lacks a permission."""
         if request.user is not None:
             why = f"{request.user[:_SHOWN_CHARS]} lacks the permission {permission} (access.rules in amfast.yml)"
+            if groups := ", ".join(sorted(request.grants.groups)):
+                why += f"; the proxy gives the groups: {groups[:_SHOWN_CHARS]}"
             policy = self.policy
             if (
                 policy is not None
@@ -88,6 +91,9 @@ class AccessControl:
         why = f"nobody is signed in, and this needs the permission {permission}"
         if request.header(b"authorization"):
             why = f"the token or password is not known, and this needs the permission {permission}"
+        if self.policy is not None and self.policy.names_a_person(request):
+            why += "; a proxy counts only if it fits access.proxy and sends each header once"
+            self._proxies.note(request, why)
         response = self._refusal(401, request, permission, why)
         response.headers = (("WWW-Authenticate", "Basic" if has_passwords else "Bearer"), *response.headers)
         return response
@@ -116,7 +122,7 @@ class AccessControl:
         return RequestRefused(status, status, why).response()
 
     def locked_out(self) -> list[str]:
-        return self._senders.sentences(is_locked_out=True) + self._reloaders.sentences(is_locked_out=True)
+        return list(self._refused(is_locked_out=True))
 
     def token_checksums(self) -> list[str]:
         """See :attr:`amfast.model.cluster_health.Report.token_checksums`."""
@@ -124,8 +130,11 @@ class AccessControl:
         return sorted(f"{user} {digest[:2].hex()}" for digest, user in users_by_token.items())
 
     def warnings(self) -> Iterator[str]:
-        yield from self._senders.sentences(is_locked_out=False)
-        yield from self._reloaders.sentences(is_locked_out=False)
+        return self._refused(is_locked_out=False)
+
+    def _refused(self, *, is_locked_out: bool) -> Iterator[str]:
+        for programs in (self._senders, self._reloaders, self._proxies):
+            yield from programs.sentences(is_locked_out=is_locked_out)
 
     def wrong_files(self) -> Iterator[str]:
         for complaint in self._complaints:

@@ -53,18 +53,22 @@ class AccessPolicy:
         ):
             user, groups = _person(names, _values(request, proxy.groups_header), proxy.groups_separator)
             # At some providers people choose their own names, which could be that of a program.
-            name_in_rules = None if user == proxy.user or self.has_token(user) else user
+            name_in_rules = None if user in proxy.users or self.has_token(user) else user
             is_forwarded = True
         # What a rule grants to the loopback must not go to everybody behind a proxy on the same host.
         own_address = "" if is_forwarded else address
         rules = [rule for rule in self.access.rules if _holds(rule, name_in_rules, groups, own_address)]
         permissions = frozenset(Permission(word) for rule in rules for word in rule.may)
         scopes = dict.fromkeys(tuple(sorted(rule.only)) for rule in rules if Permission.SILENCE in rule.may)
-        return Grants(user, permissions, tuple(map(dict, scopes)), self._scopes_of_all)
+        return Grants(user, permissions, tuple(map(dict, scopes)), self._scopes_of_all, groups - {""})
 
     @cached_property
     def _scopes_of_all(self) -> tuple[Labels, ...]:
         return tuple(dict(rule.only) for rule in self.access.rules if rule.only)
+
+    def names_a_person(self, request: Request) -> bool:
+        """Return whether a request has the header of the proxy, whoever has sent it."""
+        return self.access.proxy is not None and any(_values(request, self.access.proxy.user_header))
 
     def has_token(self, user: str | None) -> bool:
         return user in self.users_by_token.values()
@@ -77,7 +81,7 @@ class AccessPolicy:
 def _is_proxy(proxy: AccessProxy, user: str | None, address: str) -> bool:
     if proxy.networks and not _is_within(address, proxy.networks):
         return False
-    return not proxy.user or proxy.user == user
+    return not proxy.users or user in proxy.users
 
 
 def _values(request: Request, header: str) -> list[str]:

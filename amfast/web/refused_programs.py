@@ -1,4 +1,4 @@
-"""Remembers for the health whose alerts or reloads the access rules have refused."""
+"""Remembers for the health which senders, sidecars and proxies the access rules have refused."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class _RefusedClient:
 
 
 class RefusedPrograms:
-    """Tells a program that is locked out from a person who has tried a command. ``subject`` is what they post."""
+    """Tells a program that is locked out from a person who has tried a command. ``subject`` is what they bring."""
 
     def __init__(self, subject: str, clock: Clock) -> None:
         self._subject = subject

@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 
+from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
 from amfast.model.permission import Permission
 from amfast.model.silence import ORIGIN, REPEAT, UNTIL
 from tests.e2e.ports import free_port
@@ -677,3 +678,37 @@ def test_the_tool_says_what_the_rules_do_to_an_explanation_an_expiry_and_an_impo
         assert f"stopped at {others}: bot may" in (await tool("silence", "expire", others, own))[1]
         (export := node.folder / "export.json").write_text(json.dumps(await node.silences()))
         assert "skipped windows" in (await tool("silence", "import", str(export)))[1]
+
+
+def test_the_health_says_that_the_proxy_is_not_recognised(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS | {"proxy": PROXY | {"as": ["bot", "prometheus"]}})
+    async def _() -> None:
+        statuses = [
+            await node.status("GET /api/v2/user", [bearer(name), *SAM])
+            for name in ("bot", "prometheus", "old")
+        ]
+        assert statuses == [200, 200, 401]
+        health = (await node.ask("GET", "/api/v2/cluster", None, [bearer("bot")])).text
+        assert "people from 127.0.0.1 were refused" in health
+        assert "access.proxy" in health
+
+
+def test_a_group_that_can_never_match_is_warned_of_and_a_refusal_lists_the_groups(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS | {"rules": [*TEAMS["rules"], {"groups": ["CN=dba,OU=it"], "may": ["read"]}]})
+    async def _() -> None:
+        assert "has the groups_separator in it" in node.warnings()
+        assert (
+            "groups: CN=dba, OU=it" in (await node.ask("GET", "/", None, person("cy", "CN=dba,OU=it"))).text
+        )
+
+
+def test_a_team_acknowledges_the_reminder_of_its_own_silence_and_of_no_other(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        silence_id = json.loads((await node.silence(SAM, team("db"))).text)["silenceID"]
+        await node.fire({"alertname": SILENCE_ENDS_SOON, SILENCE_LABEL: silence_id})
+        target = f"/api/v2/acknowledgements?filter=alertname={SILENCE_ENDS_SOON}"
+        assert (await node.ask("POST", target, {}, BOB)).status == 403
+        (made,) = json.loads((await node.ask("POST", target, {}, ADA)).text)
+        undo = f"DELETE /api/v2/silence/{made['silenceID']}"
+        assert [await node.status(undo, who) for who in (BOB, ADA)] == [403, 200]

@@ -139,6 +139,7 @@ def test_health_reports_another_configuration_of_a_member_that_may_not_report():
         assert problems(nodes) == ["configuration"]
 
 
+@pytest.mark.usefixtures("flags")
 def test_health_names_a_member_without_rules_or_with_other_ones():
     with Nodes(CONFIG, 2) as nodes:
         assert warnings(nodes) == ""
@@ -180,7 +181,6 @@ def test_health_names_a_token_that_was_replaced_at_only_one_member(tmp_path, mon
 
 def test_a_reload_does_not_end_the_sharing_of_alerts_by_bringing_rules():
     with Nodes(CONFIG, 2) as nodes:
-        nodes.post(PRIVATE, ends_in_s=240, only=0)
         nodes.pass_s(60)
         nodes.extra = RULES
         reload(nodes, 1, CONFIG)
