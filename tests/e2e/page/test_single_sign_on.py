@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import signal
 from collections.abc import Iterator
 from contextlib import closing
 from typing import Any
@@ -182,3 +183,17 @@ def test_a_person_whose_session_has_ended_signs_in_again_and_is_at_the_same_plac
     page.get_by_role("button", name="Sign in again").click()
     pass_the_provider(page, "ada")
     expect(page.locator(".view.silences h1")).to_be_visible()
+
+
+def test_people_get_to_another_node_when_theirs_hangs(company: Company, page: Page) -> None:
+    sign_in(page, "ada")
+    before = page.request.get("/api/v2/status").json()["cluster"]["name"]
+    for node in company.nodes:
+        status = page.request.get(f"{node.api.base_url}/api/v2/status", headers=bearer(company, "grafana"))
+        if status.json()["cluster"]["name"] == before:
+            hanging = node.program
+    hanging.signal(signal.SIGSTOP)
+    try:
+        assert page.request.get("/api/v2/status", timeout=45_000).json()["cluster"]["name"] != before
+    finally:
+        hanging.signal(signal.SIGCONT)
