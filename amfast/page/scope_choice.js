@@ -64,3 +64,13 @@ export function scopeChoice(matchersNow, choose) {
     return h("button", { type: "button", onclick }, user.writeScopes([scope]));
   }
 }
+
+/**
+ * The form fills in the scope, so one slip with Enter would silence a whole team.
+ *
+ * @param {Matcher[]} matchers
+ */
+export function questionAboutScope(matchers) {
+  const isWhole = user.scopes().some((scope) => user.hasScope(scope, matchers));
+  return isWhole ? `Silence every alert with ${user.writeScopes([matchers])}?` : "";
+}

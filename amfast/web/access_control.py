@@ -76,27 +76,31 @@ class AccessControl:
 
     def refuse(self, request: Request, permission: Permission, *, has_passwords: bool) -> Response:
         """Answer a request whose client lacks a permission."""
-        if request.user is not None:
-            why = f"{request.user[:_SHOWN_CHARS]} lacks the permission {permission} (access.rules in amfast.yml)"
-            if groups := ", ".join(sorted(request.grants.groups)):
-                why += f"; the proxy gives the groups: {groups[:_SHOWN_CHARS]}"
-            policy = self.policy
-            if (
-                policy is not None
-                and policy.has_token(request.user)
-                and policy.token_user(request) != request.user
-            ):
-                why += "; behind the proxy, rules with the name of a token hold only for the token"
-            return self.forbid(request, permission, why)
-        why = f"nobody is signed in, and this needs the permission {permission}"
-        if request.header(b"authorization"):
-            why = f"the token or password is not known, and this needs the permission {permission}"
-        if self.policy is not None and self.policy.names_a_person(request):
-            why += "; a proxy counts only if it fits access.proxy and sends each header once"
+        why = self._what_is_missing(request, permission)
+        if self.policy is not None and (fault := self.policy.fault_of_proxy(request)):
+            why += f"; {fault}"
             self._proxies.note(request, why)
+        if request.user is not None:
+            return self.forbid(request, permission, why)
         response = self._refusal(401, request, permission, why)
         response.headers = (("WWW-Authenticate", "Basic" if has_passwords else "Bearer"), *response.headers)
         return response
+
+    def _what_is_missing(self, request: Request, permission: Permission) -> str:
+        user, policy = request.user, self.policy
+        if user is None:
+            cause = (
+                "the token or password is not known"
+                if request.header(b"authorization")
+                else "nobody is signed in"
+            )
+            return f"{cause}, and this needs the permission {permission}"
+        why = f"{user[:_SHOWN_CHARS]} lacks the permission {permission} (access.rules in amfast.yml)"
+        if groups := ", ".join(sorted(request.grants.groups)):
+            why += f"; the proxy gives the groups: {groups[:_SHOWN_CHARS]}"
+        if policy is not None and policy.has_token(user) and policy.token_user(request) != user:
+            why += "; behind the proxy, rules with the name of a token hold only for the token"
+        return why
 
     def forbid(self, request: Request, permission: Permission, why: str) -> Response:
         """Answer with status 403."""

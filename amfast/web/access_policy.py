@@ -66,9 +66,21 @@ class AccessPolicy:
     def _scopes_of_all(self) -> tuple[Labels, ...]:
         return tuple(dict(rule.only) for rule in self.access.rules if rule.only)
 
-    def names_a_person(self, request: Request) -> bool:
-        """Return whether a request has the header of the proxy, whoever has sent it."""
-        return self.access.proxy is not None and any(_values(request, self.access.proxy.user_header))
+    def fault_of_proxy(self, request: Request) -> str:
+        """Say why a refused request that seems to come through the proxy has no person; otherwise nothing."""
+        if (proxy := self.access.proxy) is None:
+            return ""
+        if any(_values(request, proxy.user_header)):
+            return (
+                ""
+                if request.user
+                else "a proxy counts only if it fits access.proxy and sends each header once"
+            )
+        # The address alone may also be that of a program on the host of the proxy.
+        is_passed_on = request.user is None and any(map(request.header, _FORWARDING_HEADERS))
+        if (proxy.users or is_passed_on) and _is_proxy(proxy, request.user, request.client.address):
+            return f"the proxy names nobody in {proxy.user_header} (access.proxy.user_header)"
+        return ""
 
     def has_token(self, user: str | None) -> bool:
         return user in self.users_by_token.values()

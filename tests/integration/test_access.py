@@ -712,3 +712,20 @@ def test_a_team_acknowledges_the_reminder_of_its_own_silence_and_of_no_other(nod
         (made,) = json.loads((await node.ask("POST", target, {}, ADA)).text)
         undo = f"DELETE /api/v2/silence/{made['silenceID']}"
         assert [await node.status(undo, who) for who in (BOB, ADA)] == [403, 200]
+
+
+@pytest.mark.parametrize("signs_in", [True, False])
+def test_a_proxy_that_sends_another_header_is_told_which_is_missing(
+    node: GuardedNode, signs_in: bool
+) -> None:
+    @node.with_rules(
+        TEAMS
+        | {"tokens": {"nginx": {"file": "nginx"}}, "proxy": PROXY | ({"as": "nginx"} if signs_in else {})}
+    )
+    async def _() -> None:
+        own = [bearer("nginx")] if signs_in else ["X-Forwarded-For: 10.0.0.1"]
+        assert (
+            "names nobody in X-Forwarded-User"
+            in (await node.ask("GET", "/", None, [*own, "X-User: sam"])).text
+        )
+        assert "people from" in (await node.ask("GET", "/api/v2/cluster", None, [*own, *SAM])).text

@@ -12,7 +12,7 @@ import { messageFor } from "../messages.js";
 import { save } from "../saving.js";
 import { silenceTimes } from "../silence_times.js";
 import * as user from "../user.js";
-import { scopeChoice, withOwnScope } from "../scope_choice.js";
+import { questionAboutScope, scopeChoice, withOwnScope } from "../scope_choice.js";
 
 /** @typedef {import("../address.js").Address} Address */
 /** @typedef {import("../matchers.js").Matcher} Matcher */
@@ -198,7 +198,9 @@ export async function open(place, address) {
     if (!all || !times) {
       return;
     }
-    const question = old?.annotations?.amfast_repeat && questionAboutSeries(old, all, Boolean(times.repeats));
+    const question = old
+      ? old.annotations?.amfast_repeat && questionAboutSeries(old, all, Boolean(times.repeats))
+      : questionAboutScope(all);
     if (question && !confirm(question)) {
       return;
     }

@@ -311,3 +311,13 @@ def test_a_link_to_silence_alerts_without_a_team_does_not_become_one_that_covers
     page = sign_in(visitor, node, "db", form_for("case=ownerless"))
     button(page, "Silence").click()
     expect(page.locator("form .problem:visible")).to_contain_text('needs team="db"')
+
+
+def test_the_form_asks_before_it_silences_a_whole_team_with_the_matcher_that_it_has_filled_in(
+    node: Node, visitor: Visitor
+) -> None:
+    page, questions = sign_in(visitor, node, "db", "silences/new"), []
+    page.on("dialog", lambda dialog: (questions.append(dialog.message), dialog.dismiss()))
+    button(page, "Silence").click()
+    assert questions == ['Silence every alert with team="db"?']
+    expect(button(page, "Silence")).to_be_enabled()
