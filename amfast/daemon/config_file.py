@@ -33,18 +33,25 @@ class ConfigFile:
         self._mode = matcher_mode(options)
         self._has_recorder = "event-recorder" in options.features
         self._watch = FileWatch(*(Path(path) for path in (self._path, self._extra) if path))
+        self._token_watch = FileWatch()
+        """A reload fails if the file of a token comes later than its entry, and has to be tried again then."""
 
     def load(self) -> Config:
         """Read the files. Raises AmfastError, after all errors were logged."""
         attrs = {"file": self._path} | ({"extra": self._extra} if self._extra else {})
         _log.info("Loading configuration file", extra={"attrs": attrs})
         self._watch.reading()
+        self._token_watch.reading()
         try:
             config = self._read(self._path, self._mode, template_problem, self._extra, self._expand_env)
             self._check_supported(config)
         except AmfastError as error:
             log_lines(_log, "Loading configuration file failed", error, **attrs)
             raise
+        tokens = () if config.extra.access is None else config.extra.access.tokens
+        token_watch = FileWatch(*(Path(token.file) for _, token in tokens))
+        token_watch.reading()
+        self._token_watch = token_watch
         for warning in config.warnings:
             _log.warning(warning, extra={"attrs": attrs})
         _log.info("Completed loading of configuration file", extra={"attrs": attrs})
@@ -60,7 +67,7 @@ class ConfigFile:
 
     def has_changed(self) -> bool:
         """Whether a file has changed since it was last read."""
-        return self._watch.changed()
+        return self._watch.changed() or self._token_watch.changed()
 
     def _check_supported(self, config: Config) -> None:
         """Raise ConfigError if the configuration asks for something that this version cannot do."""

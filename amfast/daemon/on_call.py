@@ -144,8 +144,7 @@ class OnCall:
     ) -> Sequence[TakenBack]:
         alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
         ended = await self._acknowledgements.take_back(self._within_scope(alerts, grants), user, grants)
-        of_others = [labels for labels in alerts if not self._acknowledgements.is_allowed(labels, grants)]
-        not_allowed = await self._acknowledgements.count_acknowledged(of_others)
+        not_allowed = await self._acknowledgements.count_out_of_reach(alerts, grants)
         return [taken_back._replace(not_allowed=not_allowed) for taken_back in ended]
 
     async def _in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
@@ -307,4 +306,4 @@ class OnCall:
             return alerts
         if own := [labels for labels in alerts if self._acknowledgements.is_allowed(labels, grants)]:
             return own
-        raise grants.refusal("none of these alerts has those labels")
+        raise grants.refusal("the alerts that this would change do not have those labels")

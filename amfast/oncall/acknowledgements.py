@@ -126,8 +126,9 @@ class Acknowledgements:
         Raises SilenceRefused if a limit forbids the silences for those others.
         """
         async with self._changing:
-            earlier = await self._acknowledging(alerts)
-            if not all(_may_divide(silence, grants) for silence, _ in earlier):
+            acknowledging = await self._acknowledging(alerts)
+            earlier = [pair for pair in acknowledging if _may_divide(pair[0], grants)]
+            if acknowledging and not earlier:
                 raise grants.refusal("this acknowledgement also mutes the alerts of others")
             try:
                 await self._store(earlier, [], user)
@@ -146,14 +147,15 @@ class Acknowledgements:
         silence = self._silences.get(reminded_of(labels) or "")
         return silence is not None and grants.covers(silence)
 
-    async def count_acknowledged(self, alerts: Sequence[Labels]) -> int:
-        return len(
-            {
-                label_fingerprint(labels)
-                for _, covered in await self._acknowledging(alerts)
-                for labels in covered
-            }
-        )
+    async def count_out_of_reach(self, alerts: Sequence[Labels], grants: Grants) -> int:
+        """Count the alerts that have an acknowledgement which a client may not take back."""
+        fingerprints = set()
+        for silence, covered in await self._acknowledging(alerts if grants.is_scoped else ()):
+            may_divide = _may_divide(silence, grants)
+            for labels in covered:
+                if not (may_divide and self.is_allowed(labels, grants)):
+                    fingerprints.add(label_fingerprint(labels))
+        return len(fingerprints)
 
     async def end(
         self, silence_id: str, labels_of: Callable[[int], Labels | None], user: str, grants: Grants

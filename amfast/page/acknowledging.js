@@ -68,7 +68,7 @@ export async function acknowledge(group, wanted) {
  */
 export async function takeBack(group, wanted) {
   // Nobody is asked for a name here, as nothing may stand in the way of being notified again.
-  const ended = await api.unacknowledge(group.id, wanted, recall(AUTHOR));
+  const ended = await api.unacknowledge(group.id, wanted, user.author() || recall(AUTHOR));
   const [{ restores = [], notAllowed = 0 }] = ended;
   const authors = [...new Set(ended.map(({ createdBy }) => createdBy))].sort();
   const [noun, verb] = authors.length > 1 ? ["acknowledgements", "are"] : ["acknowledgement", "is"];

@@ -24,6 +24,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {{ integration: string, reason: string }[]} [undelivered]
  * @property {{ minAge: string, at: string | null }} [escalation]
  * @property {{ createdBy: string, since: string, endsAt: string, authors?: string[] }} [acknowledgement]
+ * @property {import("./user.js").Allowed} [allowed] the page adds this where it has asked for the alerts of the user
  */
 /**
  * A group with its worst alerts, and how many alerts each silence mutes, or each alert that inhibits others.

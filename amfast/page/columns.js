@@ -9,6 +9,7 @@ import { row, rowsOf } from "./group_row.js";
 import { withCommas } from "./labels.js";
 import { totalsOf } from "./list_filters.js";
 import { literal } from "./matchers.js";
+import { summaryWithAllowed } from "./user.js";
 
 /** @typedef {import("./address.js").Address} Address */
 /** @typedef {import("./matchers.js").Matcher} Matcher */
@@ -40,7 +41,9 @@ export async function ask(name, wanted, isLive) {
       values.length > 0 ? { name, op: "!~", value: values.map(literal).join("|") } : { name, op: "=~", value: ".*" },
   });
   const answers = await Promise.all(
-    columns.map(({ matcher }) => api.summary({ ...wanted, matchers: [...matchers, matcher] }, { limit: ROWS, isLive })),
+    columns.map(({ matcher }) =>
+      summaryWithAllowed({ ...wanted, matchers: [...matchers, matcher] }, { limit: ROWS, isLive }),
+    ),
   );
   return columns.map((one, at) => ({ ...one, found: answers[at] })).filter(({ found }) => found.groups.length > 0);
 }

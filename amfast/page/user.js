@@ -116,7 +116,10 @@ export function rulesOut({ name, op, value }, scope) {
  * @param {import("./api.js").Group} group
  * @returns {Allowed}
  */
-export function allowedBySummary({ labels, commonLabels, alerts }) {
+export function allowedBySummary({ labels, commonLabels, alerts, allowed }) {
+  if (allowed) {
+    return allowed;
+  }
   const common = matchersFor({ ...labels, ...commonLabels });
   const isAll = maySilence(common);
   const isAny = isAll || (sumOf(alerts) > 1 && scopesFor(common).length > 0);
@@ -124,7 +127,7 @@ export function allowedBySummary({ labels, commonLabels, alerts }) {
   if (commonLabels.alertname === REMINDER && may("silence")) {
     return { silence: isAll, acknowledge: true, takeBack: true, isAll };
   }
-  return { silence: isAny, acknowledge: isAll || (isAny && !alerts.acknowledged), takeBack: isAll, isAll };
+  return { silence: isAny, acknowledge: isAny, takeBack: isAll, isAll };
 }
 
 /**
@@ -134,11 +137,42 @@ export function allowedBySummary({ labels, commonLabels, alerts }) {
  * @returns {Promise<Allowed>}
  */
 export async function allowedByAlerts(group) {
-  const allowed = allowedBySummary(group);
-  if (allowed.isAll || !allowed.silence) {
-    return allowed;
+  if (!isOfSeveralTeams(group)) {
+    return allowedBySummary(group);
   }
-  const parts = await Promise.all(scopes().map((matchers) => api.group(group.id, 1, { matchers })));
+  return allowedByParts(await Promise.all(scopes().map((matchers) => api.group(group.id, 1, { matchers }))));
+}
+
+/**
+ * A page of the summary in which the groups of several teams say what to offer. That takes a request for each scope.
+ *
+ * @param {import("./api.js").Wanted} wanted
+ * @param {{ limit: number, isLive: boolean }} page
+ */
+export async function summaryWithAllowed(wanted, page) {
+  const summary = await api.summary(wanted, page);
+  const mixed = summary.groups.filter(isOfSeveralTeams);
+  const ask = (/** @type {Matcher[]} */ scope) =>
+    api.summary({ ...wanted, matchers: [...(wanted.matchers ?? []), ...scope] }, page);
+  const ofScopes = mixed.length > 0 ? await Promise.all(scopes().map(ask)) : [];
+  for (const group of mixed) {
+    const parts = ofScopes.map(({ groups }) => groups.find(({ id }) => id === group.id));
+    // The user's part of a group may be on a later page.
+    if (parts.every((part, place) => part || ofScopes[place].next === null)) {
+      group.allowed = allowedByParts(parts);
+    }
+  }
+  return summary;
+}
+
+/** @param {import("./api.js").Group} group */
+function isOfSeveralTeams(group) {
+  const { isAll, silence } = allowedBySummary(group);
+  return silence && !isAll;
+}
+
+/** @param {(import("./api.js").Group | undefined)[]} parts of a group, one for each scope */
+function allowedByParts(parts) {
   return {
     silence: parts.some(Boolean),
     acknowledge: parts.some((part) => part?.alerts.active),

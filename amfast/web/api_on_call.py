@@ -73,8 +73,7 @@ class OnCallApi:
 
     def _delete(self, request: Request) -> Answer:
         async def unacknowledge(wanted: AlertFilter) -> Response:
-            by = request.user or params_of(request.target.query).last("by")[:_NAME_MAX]
-            ended = await self._decisions.unacknowledge(wanted, request.grants.author(by), request.grants)
+            ended = await self._decisions.unacknowledge(wanted, _who_takes_back(request), request.grants)
             if not ended:
                 return json_response(404, "no such alert fires and is acknowledged")
             return json_response(200, list(map(_taken_back, ended)))
@@ -105,6 +104,14 @@ class OnCallApi:
         if not (wanted.matchers or wanted.group_id or wanted.words or wanted.takes_receivers):
             raise BadParameter("name the alerts with filter, or their group with id")
         return wanted
+
+
+def _who_takes_back(request: Request) -> str:
+    """Whom the history names. That is always the user, with the person for whom a rule lets it act."""
+    named = request.grants.author(params_of(request.target.query).last("by")[:_NAME_MAX])
+    if request.granted is not None and request.user and named not in ("", request.user):
+        return f"{request.user} for {named}"
+    return request.user or named
 
 
 def _read_wish(body: bytes, user: str) -> _Wish:

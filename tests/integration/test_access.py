@@ -377,6 +377,8 @@ def test_a_team_leaves_an_acknowledgement_of_karma_for_all_teams_as_it_is(node: 
         assert await node.status(f"DELETE {target}", ADA) == 403
         assert (await node.ask("POST", target, {}, ADA)).status == 200
         assert broad in await node.silences()
+        (ended,) = json.loads((await node.ask("DELETE", target, None, ADA)).text)
+        assert (ended["notAllowed"], await node.silences()) == (1, [broad])
 
 
 def test_somebody_in_two_teams_can_prolong_what_they_have_acknowledged(node: GuardedNode) -> None:
@@ -729,3 +731,27 @@ def test_a_proxy_that_sends_another_header_is_told_which_is_missing(
             in (await node.ask("GET", "/", None, [*own, "X-User: sam"])).text
         )
         assert "people from" in (await node.ask("GET", "/api/v2/cluster", None, [*own, *SAM])).text
+
+
+def test_a_token_whose_file_comes_after_its_entry_is_loaded_by_the_automatic_reload(
+    node: GuardedNode,
+) -> None:
+    @node.with_rules(TEAMS, config_auto_reload=True)
+    async def _() -> None:
+        node.write(TWO_TOKENS)
+        late = (node.folder / "bot").rename(node.folder / "late")
+        await node.hurried(until(lambda: "Reloading failed" in node.warnings(), "no reload is tried"))
+        late.rename(node.folder / "bot")
+        await node.hurried(
+            until(lambda: node._app._web.control.policy.has_token("bot"), "the file is not seen")
+        )
+
+
+def test_the_history_names_both_a_bot_and_the_person_for_whom_it_takes_back(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS, history_size=16 << 20)
+    async def _() -> None:
+        await node.fire({"alertname": "Down"})
+        target = "/api/v2/acknowledgements?filter=alertname=Down"
+        await node.ask("POST", target, {}, SAM)
+        assert await node.status(f"DELETE {target}&by=yan", person("karma")) == 200
+        assert "karma for yan" in (await node.ask("GET", "/api/v2/history", None, SAM)).text

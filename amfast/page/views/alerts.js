@@ -127,7 +127,7 @@ export async function open(place, asked) {
     let found;
     try {
       const [all, some] = await Promise.all([
-        api.summary(wanted, { limit: count, isLive }),
+        user.summaryWithAllowed(wanted, { limit: count, isLive }),
         columns?.ask(address.by, wanted, isLive),
       ]);
       found = all;

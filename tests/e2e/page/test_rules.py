@@ -145,8 +145,6 @@ def test_in_a_group_of_several_teams_a_person_is_told_what_is_left_out(node: Nod
     go(page, "alerts?search=mixed", "alerts")
     expect(page.locator(".row")).to_contain_text("2 acknowledged")
     expect(button(page, "Acknowledge")).to_have_count(0)
-    expect(button(page, "Take back")).to_have_count(0)
-    go(page, link_to_acknowledge("mixed"), "group")
     button(page, "Take back").click()
     expect(page.locator("#notices")).to_contain_text("The acknowledgement of ada is taken back")
 
@@ -321,3 +319,18 @@ def test_the_form_asks_before_it_silences_a_whole_team_with_the_matcher_that_it_
     button(page, "Silence").click()
     assert questions == ['Silence every alert with team="db"?']
     expect(button(page, "Silence")).to_be_enabled()
+
+
+@pytest.mark.parametrize("layout", ["", "&by=case"], ids=["list", "columns"])
+def test_a_row_of_several_teams_has_the_buttons_for_the_users_own_alerts(
+    node: Node, visitor: Visitor, layout: str
+) -> None:
+    case = f"halves{len(layout)}"
+    node.api.post_alerts(*(alert(case, team=team) for team in ("db", "web")))
+    node.api.post_alerts(*(alert(f"{case}-foreign", team=team) for team in ("net", "web")))
+    target = f"{node.api.base_url}/api/v2/acknowledgements?filter=case={case}&filter=team=web"
+    assert visitor.context.request.post(target, data={"createdBy": "wes"}).ok
+    page = sign_in(visitor, node, "db", f"alerts?search={case}{layout}")
+    expect(page.locator(".row")).to_have_count(2)
+    expect(page.locator(".row button")).to_have_text(["Acknowledge"])
+    expect(page.locator(".row", has_text="wes").locator("button")).to_have_text(["Acknowledge"])
