@@ -163,7 +163,9 @@ class Health:
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),
             templates=(self._in_force.templates_digest or "none",),
-            missing_files=_shortened([*missing_files, *self._access.wrong_files()]),
+            missing_files=_shortened(
+                [*missing_files, *self._access.wrong_files(), *(() if peer is None else peer.wrong_files())]
+            ),
             locked_out=_shortened(self._access.locked_out()),
             token_checksums=_shortened(self._access.token_checksums()),
         )

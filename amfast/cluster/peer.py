@@ -228,6 +228,11 @@ class Peer:
         """Return whether gossip and requests go over TLS that verifies its clients."""
         return self._options.tls is not None and self._options.tls.server.keeps_strangers_out
 
+    def wrong_files(self) -> Iterator[str]:
+        """Yield a sentence for the health if the files of TLS cannot be used any more."""
+        if self._tls is not None and self._network is self._tls and (fault := self._tls.fault_of_files()):
+            yield f"gossip goes on with its old certificates, and a start fails: {fault}"
+
     def members(self) -> list[tuple[str, str]]:
         """Return name and ``ip:port`` of every member, including this node, sorted by name."""
         return [(member.name, format_address(member.ip, member.port)) for member in self._node.members()]

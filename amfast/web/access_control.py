@@ -98,7 +98,12 @@ class AccessControl:
         why = f"{user[:_SHOWN_CHARS]} lacks the permission {permission} (access.rules in amfast.yml)"
         if groups := ", ".join(sorted(request.grants.groups)):
             why += f"; the proxy gives the groups: {groups[:_SHOWN_CHARS]}"
-        if policy is not None and policy.has_token(user) and policy.token_user(request) != user:
+        if (
+            policy is not None
+            and policy.access.proxy
+            and policy.has_token(user)
+            and policy.token_user(request) != user
+        ):
             why += "; behind the proxy, rules with the name of a token hold only for the token"
         return why
 

@@ -19,6 +19,7 @@ from amfast.model.permission import Permission
 from amfast.model.silence import ORIGIN, REPEAT, UNTIL
 from tests.e2e.ports import free_port
 from tests.support.certificates import Authority
+from tests.support.gossip_key import make_shared_files
 from tests.support.running_node import NOBODY, RunningNode
 from tests.support.waiting import until
 from tests.support.web import Answer, request_bytes
@@ -755,3 +756,17 @@ def test_the_history_names_both_a_bot_and_the_person_for_whom_it_takes_back(node
         await node.ask("POST", target, {}, SAM)
         assert await node.status(f"DELETE {target}&by=yan", person("karma")) == 200
         assert "karma for yan" in (await node.ask("GET", "/api/v2/history", None, SAM)).text
+
+
+def test_the_health_fails_while_the_key_of_the_gossip_would_not_survive_a_restart(node: GuardedNode) -> None:
+    folder = make_shared_files(node.folder / "gossip")
+    key = (folder / "gossip.pem").read_text()
+
+    @node.with_rules(
+        {}, cluster_listen_address=f"127.0.0.1:{free_port()}", cluster_tls_config=str(folder / "tls.yml")
+    )
+    async def _() -> None:
+        for content, kinds in (("", {"file"}), (key, set())):
+            (folder / "gossip.pem").write_text(content)
+            problems = json.loads((await node.ask("GET", "/api/v2/cluster")).text)["problems"]
+            assert {problem["kind"] for problem in problems} == kinds

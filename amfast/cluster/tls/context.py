@@ -27,6 +27,12 @@ class Contexts:
         """Return the context for the next dialled connection."""
         return self._client.context()
 
+    def fault(self) -> str:
+        """Look at the files, and return why they cannot be used; an empty text if they can."""
+        self.server()
+        self.client()
+        return self._server.last_error or self._client.last_error
+
 
 class _Source:
     """The context for one direction, and the errors in its files."""
@@ -34,7 +40,7 @@ class _Source:
     def __init__(self, renewed: RenewedContext, log: logging.Logger) -> None:
         self._renewed = renewed
         self._log = log
-        self._last_error = ""
+        self.last_error = ""
 
     def context(self) -> ssl.SSLContext:
         """Return the context for the current files, or the last valid context if they are invalid."""
@@ -42,14 +48,14 @@ class _Source:
         try:
             context = self._renewed.get()
         except AmfastError as error:
-            if str(error) != self._last_error:
-                self._last_error = str(error)
-                attrs = {"err": self._last_error}
+            if str(error) != self.last_error:
+                self.last_error = str(error)
+                attrs = {"err": self.last_error}
                 self._log.warning(
                     "cannot use the renewed files, keeping the old ones", extra={"attrs": attrs}
                 )
             return last
-        self._last_error = ""
+        self.last_error = ""
         if context is not last:
             self._log.info("took the renewed files of the gossip TLS configuration")
         return context

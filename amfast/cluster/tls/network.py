@@ -154,6 +154,10 @@ class TlsNetwork:
         self.counters.streams_sent += 1
         return connection
 
+    def fault_of_files(self) -> str:
+        """See :meth:`Contexts.fault`."""
+        return self._contexts.fault()
+
     def metrics(self) -> Iterator[Family]:
         """Return the metrics of the TLS transport."""
         return self.counters.families()
