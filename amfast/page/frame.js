@@ -76,9 +76,16 @@ function showFreshness({ state, sinceMs, failure }) {
         "p",
         { class: "strip" },
         h("span", {}, h("strong", {}, why), ` This page is from ${since}. Alerts may have fired since.`),
-        failure?.needsLogin && h("button", { onclick: () => location.reload() }, "Sign in again"),
+        failure?.needsLogin && h("button", { onclick: signInAgain }, "Sign in again"),
       ),
   );
+}
+
+/** Loading the page again would lose what is typed in a form. This tab takes the new login from another one. */
+function signInAgain() {
+  if (!(document.querySelector("form.silence") && window.open(location.pathname))) {
+    location.reload();
+  }
 }
 
 async function checkHealth() {

@@ -40,7 +40,8 @@ def warn_of_other_authors(call: Call, names: set[str]) -> str:
         with suppress(ApiError), formats.expected():
             if "name_author" not in (may := call.api.get("/user")["may"]) and "silence" in may:
                 call.warning(
-                    f"{user} becomes the author in place of {', '.join(others)}, as no rule grants name_author"
+                    f"{user} becomes the author in place of {', '.join(others)} in all that the node takes, "
+                    "as no rule grants name_author"
                 )
                 return user
     return ""
@@ -71,10 +72,17 @@ def _user() -> str:
 
 @contextmanager
 def naming_missing(name: str) -> Iterator[None]:
-    """Add the ID of the silence to the error if the node does not know it, or keeps the user from it."""
+    """Add the ID of the silence to the error if the node does not know it."""
     try:
         yield
     except ApiError as error:
-        if error.status == _FORBIDDEN:
-            raise AmfastError(f"stopped at {name}: {error}") from None
         raise AmfastError(f"there is no silence {name}") if error.status == _NOT_FOUND else error from None
+
+
+@contextmanager
+def naming_refused(name: str) -> Iterator[None]:
+    """Say at which of several silences the access rules have stopped a command."""
+    try:
+        yield
+    except ApiError as error:
+        raise AmfastError(f"stopped at {name}: {error}") if error.status == _FORBIDDEN else error from None

@@ -17,7 +17,7 @@ from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.tool import formats, series, silence_import, times
 from amfast.tool.call import AMTOOL, Call, Common
 from amfast.tool.commands import command, group
-from amfast.tool.post_silence import author, naming_missing, post, warn_of_other_authors
+from amfast.tool.post_silence import author, naming_missing, naming_refused, post, warn_of_other_authors
 from amfast.tool.silence_update import UpdateOptions, update_named
 from amfast.tool.typed_times import Side, parse_length
 
@@ -238,7 +238,7 @@ def expire(options: ExpireOptions, call: Call) -> None:
     api = call.api
     ended_series = set()
     for name in _given(options.ids, call):
-        with naming_missing(name):
+        with naming_missing(name), naming_refused(name):
             answer = api.delete(f"/silence/{quote(name, safe='')}")
         series_id = str(answer.get("seriesID", "")) if isinstance(answer, dict) else ""
         if series_id and series_id not in ended_series:
@@ -308,7 +308,7 @@ def update(options: UpdateOptions, call: Call) -> None:
         raise AmfastError("--repeat gives the times of the silence: leave out --start, --end and --duration")
     updated = []
     for name in _given(options.ids, call):
-        with formats.expected():
+        with formats.expected(), naming_refused(name):
             changed = update_named(name, options, call)
             if (options.start or options.end) and not call.is_for_scripts:
                 timed = next((silence for silence in changed if silence["id"] == name), changed[0])

@@ -45,15 +45,18 @@ def run(options: Options, call: Call) -> None:
         authors = formats.printable(", ".join(sorted({one["createdBy"] for one in ended})))
         restored = formats.printable(", ".join(ended[0].get("restores", ())))
         if count := ended[0].get("notAllowed"):
-            call.write(f"This is only for the alerts that you may silence. Still acknowledged: {count:d}.\n")
+            call.write(
+                f"Alerts that stay muted, by acknowledgements that you may not take back: {count:d}.\n"
+            )
     if restored:
         call.write(
             f"No longer acknowledged by {authors}. The earlier acknowledgement by {restored} holds again,\n"
             "until its deadline. Run unack once more to take that back too.\n"
         )
         return
+    which = "Any other alerts" if count else "The alerts"
     call.write(
-        f"No longer acknowledged by {authors}. The alerts page again at the next flush of their group,\n"
+        f"No longer acknowledged by {authors}. {which} page again at the next flush of their group,\n"
         f"unless they were acknowledged less than {UNDO_NS // NS} seconds ago.\n"
     )
 

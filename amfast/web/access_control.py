@@ -56,6 +56,7 @@ class AccessControl:
         policy, complaints = _read_policy(extra.access, known)
         if not all(policy.has_token(user) for user, _ in extra.access.tokens):
             raise ConfigError("\n".join(complaints))
+        self._complain(complaints)
         return policy
 
     def put_in_force(self, policy: AccessPolicy | None) -> None:
@@ -67,12 +68,15 @@ class AccessControl:
         if (policy := self.policy) is None:
             return
         fresh, complaints = await run(lambda: _read_policy(policy.access, policy.users_by_token))
+        self._complain(complaints)
+        if self.policy is policy and fresh != policy:
+            self.policy = fresh
+
+    def _complain(self, complaints: list[str]) -> None:
         for complaint in complaints:
             if complaint not in self._complaints:
                 self._log.error("A token stays as it was", extra={"attrs": {"err": complaint}})
         self._complaints = complaints
-        if self.policy is policy and fresh != policy:
-            self.policy = fresh
 
     def refuse(self, request: Request, permission: Permission, *, has_passwords: bool) -> Response:
         """Answer a request whose client lacks a permission."""
@@ -96,14 +100,14 @@ class AccessControl:
             )
             return f"{cause}, and this needs the permission {permission}"
         why = f"{user[:_SHOWN_CHARS]} lacks the permission {permission} (access.rules in amfast.yml)"
+        proxy = None if policy is None else policy.access.proxy
+        if policy is None or proxy is None or not request.header(proxy.user_header.lower().encode()):
+            return why
         if groups := ", ".join(sorted(request.grants.groups)):
             why += f"; the proxy gives the groups: {groups[:_SHOWN_CHARS]}"
-        if (
-            policy is not None
-            and policy.access.proxy
-            and policy.has_token(user)
-            and policy.token_user(request) != user
-        ):
+        elif proxy.groups_header:
+            why += f"; the proxy gives no groups in {proxy.groups_header}"
+        if policy.has_token(user) and policy.token_user(request) != user:
             why += "; behind the proxy, rules with the name of a token hold only for the token"
         return why
 

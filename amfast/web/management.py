@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from typing import Final
 
 from amfast.model.errors import AmfastError
@@ -18,10 +18,13 @@ def health(request: Request) -> Response:
     )
 
 
-async def reload(reload: Callable[[str], Awaitable[None]], request: Request) -> Response:
-    """Reload the configuration."""
+async def reload(
+    reload: Callable[[str], Awaitable[None]], warnings: Callable[[], Iterable[str]], request: Request
+) -> Response:
+    """Reload the configuration. ``warnings`` gives what a reload has left as it was."""
     try:
         await reload(request.user or "")
     except AmfastError as error:
         return text_error(500, f"failed to reload config: {error}")
-    return Response(200)
+    text = "".join(f"warning: {warning}\n" for warning in warnings())
+    return Response(200, text.encode(), _TEXT) if text else Response(200)

@@ -14,6 +14,7 @@ from typing import Final
 from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
 from amfast.web import management, page
+from amfast.web.access_control import AccessControl
 from amfast.web.api_alerts import AlertsApi
 from amfast.web.api_cluster import ClusterApi
 from amfast.web.api_events import EventsApi
@@ -46,6 +47,7 @@ class RouteTable:
     alerts: AlertsApi
     metrics_page: MetricsPage
     large_queries: LargeQueries
+    access: AccessControl
     clock: Clock
     log: logging.Logger
 
@@ -123,7 +125,8 @@ class RouteTable:
         yield WebRoute("GET", "/favicon.ico", not_found, READ)
         yield WebRoute("GET", "/assets/*path", not_found, READ)
         yield WebRoute("GET", "/metrics", self.metrics_page.get, Permission.METRICS)
-        yield WebRoute("POST", "/-/reload", partial(management.reload, self.ports.reload), Permission.RELOAD)
+        reload = partial(management.reload, self.ports.reload, self.access.wrong_files)
+        yield WebRoute("POST", "/-/reload", reload, Permission.RELOAD)
         for method in ("GET", "HEAD"):
             yield WebRoute(method, "/-/healthy", management.health, Permission.HEALTH, slots=Slots.PROBE)
             yield WebRoute(method, "/-/ready", management.health, Permission.HEALTH, slots=Slots.PROBE)

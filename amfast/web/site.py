@@ -62,7 +62,9 @@ class Site:
             mode=options.mode,
         )
         self.metrics_page = MetricsPage([self, *parts], options.build, ports.reader.count, clock.pause)
-        table = RouteTable(ports, options, self._alerts, self.metrics_page, self._large_queries, clock, log)
+        table = RouteTable(
+            ports, options, self._alerts, self.metrics_page, self._large_queries, self._access, clock, log
+        )
         self.routes = tuple(map(self._refusing_other_scopes, table.routes()))
         api_routes = [route for route in self.routes if route.is_of_api]
         self._v2 = V2(api_routes, options.origins)

@@ -265,6 +265,7 @@ def test_a_browser_gets_its_refusal_as_a_sentence(node: GuardedNode) -> None:
     async def _() -> None:
         answer = await node.ask("GET", "/", None, [*person("new"), "Accept: text/html,*/*"])
         assert answer.text.startswith("Access is refused: new lacks the permission read")
+        assert "no groups in X-Forwarded-Groups" in answer.text
 
 
 @pytest.mark.parametrize(
@@ -286,7 +287,8 @@ def test_an_empty_token_file_does_not_keep_a_reload_from_revoking_somebody_else(
     async def _() -> None:
         node.write(TWO_TOKENS | {"tokens": {"prometheus": {"file": "prometheus"}}})
         (node.folder / "prometheus").write_text("")
-        assert await node.status("POST /-/reload", [bearer("bot")]) == 200
+        answer = await node.ask("POST", "/-/reload", None, [bearer("bot")])
+        assert (answer.status, "a token stays valid" in answer.text) == (200, True)
         assert [await node.status("GET /api/v2/user", [bearer(name)]) for name in ("bot", "prometheus")] == [
             401,
             200,

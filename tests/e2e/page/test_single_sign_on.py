@@ -185,6 +185,19 @@ def test_a_person_whose_session_has_ended_signs_in_again_and_is_at_the_same_plac
     expect(page.locator(".view.silences h1")).to_be_visible()
 
 
+def test_a_form_outlasts_a_new_sign_in(page: Page) -> None:
+    sign_in(page, "ada", "/#/silences/new?filter=case%3Dtyped")
+    page.get_by_label("Why").fill("a long reason")
+    page.context.clear_cookies()
+    page.get_by_role("button", name="Silence", exact=True).click()
+    with page.expect_popup() as other_tab:
+        page.get_by_role("button", name="Sign in again").click()
+    pass_the_provider(other_tab.value, "ada")
+    with page.expect_response(lambda answer: answer.request.method == "POST") as sent:
+        page.get_by_role("button", name="Silence", exact=True).click()
+    assert (sent.value.status, sent.value.request.post_data_json["comment"]) == (200, "a long reason")
+
+
 def test_people_get_to_another_node_when_theirs_hangs(company: Company, page: Page) -> None:
     sign_in(page, "ada")
     before = page.request.get("/api/v2/status").json()["cluster"]["name"]
