@@ -64,6 +64,7 @@ class SafetyNets:
         """Return a line for each finding, except those that reading the files has given with their place."""
         return [
             *self._unheard_heartbeats(),
+            *self._heartbeats_beyond_their_teams(),
             *self._unheard_reminders(),
             *self._idle_receivers(),
             *self._unreached_escalations(),
@@ -93,6 +94,24 @@ class SafetyNets:
         for expectation in self._config.extra.expect:
             if reason := self._why_unheard(missing_labels(expectation)):
                 yield f"{reason}. Add a route for it, or labels to its entry under expect"
+
+    def _heartbeats_beyond_their_teams(self) -> Iterator[str]:
+        """The alarm does not inherit the labels of its heartbeat, by which the access rules know a team."""
+        access = self._config.extra.access
+        scopes = sorted({rule.only for rule in access.rules}) if access else []
+        for expectation in self._config.extra.expect:
+            alarm = missing_labels(expectation)
+            asked = {
+                matcher.name: matcher.value
+                for matcher in expectation.matchers
+                if matcher.type is MatchType.EQUAL
+            }
+            for scope in map(dict, scopes):
+                if scope.items() <= {**asked, **alarm}.items() and not scope.items() <= alarm.items():
+                    yield (
+                        f"who may silence only {format_labels(scope)} cannot acknowledge {format_labels(alarm)}. "
+                        "Add those labels to its entry under expect"
+                    )
 
     def _unheard_reminders(self) -> Iterator[str]:
         if not self._config.extra.silences.remind_before:

@@ -154,3 +154,20 @@ def test_the_health_fails_while_the_key_of_the_gossip_would_not_survive_a_restar
             (folder / "gossip.pem").write_text(content)
             problems = json.loads((await node.ask("GET", "/api/v2/cluster")).text)["problems"]
             assert {problem["kind"] for problem in problems} == kinds
+
+
+@pytest.mark.parametrize("labels", [{}, {"team": "db"}])
+def test_a_heartbeat_whose_alarm_its_team_could_not_acknowledge_is_warned_of(
+    node: GuardedNode, labels: dict[str, str]
+) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        heartbeat = {
+            "name": "db",
+            "matchers": ["alertname=Watchdog", "team=db"],
+            "within": "5m",
+            "labels": labels,
+        }
+        (node.folder / "amfast.yml").write_text(json.dumps({"access": TEAMS, "expect": [heartbeat]}))
+        assert await node.status("POST /-/reload") == 200
+        assert ("cannot acknowledge" in node.warnings()) == (not labels)
