@@ -161,9 +161,16 @@ class Access(Block):
         for group in (group for rule in self.rules for group in rule.groups):
             if self.proxy is not None and self.proxy.groups_separator in group:
                 place.warn(f"the group {group!r} has the groups_separator in it, so nobody is ever in it")
-        named = {user for rule in self.rules for user in rule.users} | set(
+        for warning in self.idle_tokens():
+            place.warn(warning)
+        return self
+
+    def idle_tokens(self) -> list[str]:
+        """A sentence for each token whose name stands nowhere else, which is mostly a typing error."""
+        named = {user for rule in self.rules for user in rule.users}.union(
             self.proxy.users if self.proxy else ()
         )
-        for user in sorted(dict(self.tokens).keys() - named):
-            place.warn(f"no rule names {user!r}, so its token grants nothing")
-        return self
+        return [
+            f"no rule names {user!r}, nor does proxy.as, so its token grants nothing"
+            for user in sorted(dict(self.tokens).keys() - named)
+        ]

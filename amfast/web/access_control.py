@@ -103,6 +103,8 @@ class AccessControl:
         proxy = None if policy is None else policy.access.proxy
         if policy is None or proxy is None or not request.header(proxy.user_header.lower().encode()):
             return why
+        if policy.fault_of_proxy(request):
+            return why
         if groups := ", ".join(sorted(request.grants.groups)):
             why += f"; the proxy gives the groups: {groups[:_SHOWN_CHARS]}"
         elif proxy.groups_header:
@@ -148,6 +150,10 @@ class AccessControl:
     def _refused(self, *, is_locked_out: bool) -> Iterator[str]:
         for programs in (self._senders, self._reloaders, self._proxies):
             yield from programs.sentences(is_locked_out=is_locked_out)
+
+    def after_reload(self) -> list[str]:
+        """Return the warnings for whoever has reloaded, who may have locked a sender out."""
+        return [] if self.policy is None else [*self.wrong_files(), *self.policy.access.idle_tokens()]
 
     def wrong_files(self) -> Iterator[str]:
         for complaint in self._complaints:

@@ -70,12 +70,10 @@ class AccessPolicy:
         """Say why a refused request that seems to come through the proxy has no person; otherwise nothing."""
         if (proxy := self.access.proxy) is None:
             return ""
-        if any(_values(request, proxy.user_header)):
-            return (
-                ""
-                if request.user
-                else "a proxy counts only if it fits access.proxy and sends each header once"
-            )
+        if any(names := _values(request, proxy.user_header)):
+            if names == [request.user]:
+                return ""
+            return "a proxy counts only if it fits access.proxy (from, as) and sends each header once"
         # The address alone may also be that of a program on the host of the proxy.
         is_passed_on = request.user is None and any(map(request.header, _FORWARDING_HEADERS))
         if (proxy.users or is_passed_on) and _is_proxy(proxy, request.user, request.client.address):

@@ -21,7 +21,7 @@ def health(request: Request) -> Response:
 async def reload(
     reload: Callable[[str], Awaitable[None]], warnings: Callable[[], Iterable[str]], request: Request
 ) -> Response:
-    """Reload the configuration. ``warnings`` gives what a reload has left as it was."""
+    """Reload the configuration. ``warnings`` gives what the caller may not expect."""
     try:
         await reload(request.user or "")
     except AmfastError as error:

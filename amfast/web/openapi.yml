@@ -562,7 +562,7 @@ paths:
       summary: Reload the configuration.
       tags: [alertmanager]
       responses:
-        '200': {description: The new configuration is in force. A line of text warns of each token that stays as it was.}
+        '200': {description: The new configuration is in force. A line of text warns of each token that is wrong or grants nothing.}
         '401': *unauthorized
         '403': *forbidden
         '500': {description: The reload failed and the old configuration stays in force., content: *text}

@@ -125,7 +125,7 @@ class RouteTable:
         yield WebRoute("GET", "/favicon.ico", not_found, READ)
         yield WebRoute("GET", "/assets/*path", not_found, READ)
         yield WebRoute("GET", "/metrics", self.metrics_page.get, Permission.METRICS)
-        reload = partial(management.reload, self.ports.reload, self.access.wrong_files)
+        reload = partial(management.reload, self.ports.reload, self.access.after_reload)
         yield WebRoute("POST", "/-/reload", reload, Permission.RELOAD)
         for method in ("GET", "HEAD"):
             yield WebRoute(method, "/-/healthy", management.health, Permission.HEALTH, slots=Slots.PROBE)

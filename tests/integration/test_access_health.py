@@ -171,3 +171,14 @@ def test_a_heartbeat_whose_alarm_its_team_could_not_acknowledge_is_warned_of(
         (node.folder / "amfast.yml").write_text(json.dumps({"access": TEAMS, "expect": [heartbeat]}))
         assert await node.status("POST /-/reload") == 200
         assert ("cannot acknowledge" in node.warnings()) == (not labels)
+
+
+def test_a_misspelt_name_of_a_token_shows_in_the_reload_and_in_the_refusal(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        node.write(TEAMS | {"tokens": {"nginx": {"file": "nginx"}}, "proxy": PROXY | {"as": "ngnix"}})
+        assert (
+            "warning: no rule names 'nginx', nor does proxy.as" in (await node.ask("POST", "/-/reload")).text
+        )
+        refusal = (await node.ask("GET", "/", None, [bearer("nginx"), *SAM])).text
+        assert ("fits access.proxy" in refusal, "no groups" in refusal) == (True, False)
