@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from http import HTTPStatus
 from operator import itemgetter
 from typing import Any, Final
 from urllib.parse import quote
@@ -15,6 +16,7 @@ from amfast.cli.values import parse_duration_ns
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.tool import formats, series, silence_import, times
+from amfast.tool.api import ApiError
 from amfast.tool.call import AMTOOL, Call, Common
 from amfast.tool.commands import command, group
 from amfast.tool.post_silence import author, naming_missing, naming_refused, post, warn_of_other_authors
@@ -236,14 +238,23 @@ class ExpireOptions:
 def expire(options: ExpireOptions, call: Call) -> None:
     """Expire silences, in order. Raises AmfastError."""
     api = call.api
-    ended_series = set()
+    ended_series, refusals = set(), []
     for name in _given(options.ids, call):
-        with naming_missing(name), naming_refused(name):
-            answer = api.delete(f"/silence/{quote(name, safe='')}")
+        try:
+            with naming_missing(name):
+                answer = api.delete(f"/silence/{quote(name, safe='')}")
+        except ApiError as error:
+            if error.status != HTTPStatus.FORBIDDEN:
+                raise
+            # The silence of another team must not keep the user's own from ending.
+            refusals.append(f"{name}: {error}")
+            continue
         series_id = str(answer.get("seriesID", "")) if isinstance(answer, dict) else ""
         if series_id and series_id not in ended_series:
             ended_series.add(series_id)
             call.warn(formats.lines([f"The series {series_id} has ended, with all its windows."]))
+    if refusals:
+        raise AmfastError("\n".join(refusals))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

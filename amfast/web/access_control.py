@@ -136,6 +136,10 @@ class AccessControl:
             return text_error(status, f"Access is refused: {why}.")
         return RequestRefused(status, status, why).response()
 
+    def note_admitted(self, request: Request) -> None:
+        if request.user and request.granted is not None and Permission.SEND in request.granted.permissions:
+            self._senders.note_admitted(request)
+
     def locked_out(self) -> list[str]:
         return list(self._refused(is_locked_out=True))
 
@@ -174,16 +178,18 @@ def _read_policy(access: Access, known: Mapping[bytes, str]) -> tuple[AccessPoli
 
     A user whose file is wrong keeps the token that is ``known``, so that no sender is locked out.
     """
-    users_by_token, complaints = dict(known), []
-    old_digests = {user: digest for digest, user in known.items()}
+    digests: dict[str, bytes] = {}
+    faults: dict[str, str] = {}
     for user, source in access.tokens:
         try:
-            digest = token_digest(source.read())
+            digests[user] = token_digest(source.read())
         except ConfigError as error:
-            complaints.append(f"access.tokens.{user}: {error}")
-            continue
+            faults[user] = str(error)
+    # If two files have the same token, it stays with the user who had it.
+    users_by_token = {digest: user for digest, user in known.items() if digests.get(user) == digest}
+    for user, digest in digests.items():
         if (owner := users_by_token.setdefault(digest, user)) != user:
-            complaints.append(f"access.tokens.{user}: {owner} has the same token")
-        elif old_digests.get(user, digest) != digest:
-            del users_by_token[old_digests[user]]
-    return AccessPolicy(access, users_by_token), complaints
+            faults[user] = f"{owner} has the same token"
+    kept = {digest: user for digest, user in known.items() if user in faults}
+    complaints = [f"access.tokens.{user}: {fault}" for user, fault in faults.items()]
+    return AccessPolicy(access, kept | users_by_token), complaints

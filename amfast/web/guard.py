@@ -116,6 +116,7 @@ class Guard:
         """Decide on a request. If possible, later requests with the same head go to its handler directly."""
         if not self._decide(request, password_user):
             return self._refuse(request)
+        self._access.note_admitted(request)
         has_body = bool(request.body)
         response, answer = self._pass_on(request)
         if answer is not None and self._bucket.is_bottomless:
@@ -145,6 +146,7 @@ class Guard:
                 return self._refuse(request)
             elif len(admitted) < _CLIENTS_MAX:
                 admitted[request.client] = request.user, request.granted
+                access.note_admitted(request)
             return answer(request)
 
         return handle

@@ -18,6 +18,8 @@ _CLIENTS_MAX: Final = 200
 
 @dataclass(slots=True)
 class _RefusedClient:
+    address: str
+    user: str | None
     since_us: int
     tries: int = 0
     is_locked_out: bool = False
@@ -38,7 +40,7 @@ class RefusedPrograms:
         sentence = f"{self._subject} from {address} were refused in the last five minutes: {why}"
         client = self._by_sentence.pop(sentence, None)
         if client is None or client.until_us <= now_us:
-            client = _RefusedClient(now_us)
+            client = _RefusedClient(request.client.address, request.user, now_us)
         client.tries += 1
         client.until_us = now_us + _REPEATED_US
         is_prometheus = (request.header(b"user-agent") or "").startswith("Prometheus/")
@@ -47,6 +49,12 @@ class RefusedPrograms:
         self._by_sentence[sentence] = client
         if len(self._by_sentence) > _CLIENTS_MAX:
             del self._by_sentence[next(iter(self._by_sentence))]
+
+    def note_admitted(self, request: Request) -> None:
+        """The address alone would prove nothing, as several programs may share it."""
+        for client in self._by_sentence.values():
+            if (client.address, client.user) == (request.client.address, request.user):
+                client.is_locked_out = False
 
     def forget(self) -> None:
         self._by_sentence.clear()

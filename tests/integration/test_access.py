@@ -307,3 +307,13 @@ def test_a_token_whose_file_comes_after_its_entry_is_loaded_by_the_automatic_rel
         await node.hurried(
             until(lambda: node._app._web.control.policy.has_token("bot"), "the file is not seen")
         )
+
+
+@pytest.mark.parametrize("next_token", ["new", "bot"], ids=["moved", "swapped"])
+def test_a_token_moves_to_another_entry(node: GuardedNode, next_token: str) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        (node.folder / "prometheus").replace(node.folder / "bot")
+        (node.folder / "prometheus").write_text(f"{next_token:x<20}")
+        assert (await node.ask("POST", "/-/reload", None, [bearer("prometheus")])).text == ""
+        assert '"name":"bot"' in (await node.ask("GET", "/api/v2/user", None, [bearer("prometheus")])).text

@@ -182,3 +182,18 @@ def test_a_misspelt_name_of_a_token_shows_in_the_reload_and_in_the_refusal(node:
         )
         refusal = (await node.ask("GET", "/", None, [bearer("nginx"), *SAM])).text
         assert ("fits access.proxy" in refusal, "no groups" in refusal) == (True, False)
+
+
+def test_the_health_is_well_again_once_the_refused_user_gets_through(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS | {"rules": [{"users": ["bot"], "may": ["send", "read", "reload"]}]})
+    async def _() -> None:
+        sender = [bearer("prometheus"), "User-Agent: Prometheus/3"]
+        assert (await node.ask("POST", "/api/v2/alerts", [], sender)).status == 403
+        node.write(TWO_TOKENS)
+        await node.status("POST /-/reload", [bearer("bot")])
+        for who, problems in (([bearer("bot")], 1), (sender, 0)):
+            assert (await node.ask("POST", "/api/v2/alerts", [], who)).status == 200
+            assert (
+                len(json.loads((await node.ask("GET", "/api/v2/cluster", None, SAM)).text)["problems"])
+                == problems
+            )

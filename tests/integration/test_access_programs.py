@@ -138,7 +138,8 @@ def test_the_tool_says_what_the_rules_do_to_an_explanation_an_expiry_and_an_impo
             json.loads((await node.silence(SAM, team(name), **NIGHTLY)).text)["silenceID"]
             for name in ("web", "db")
         ]
-        assert f"stopped at {others}: bot may" in (await tool("silence", "expire", others, own))[1]
         assert f"stopped at {others}: bot may" in (await tool("silence", "update", "-c", "x", own, others))[1]
         (export := node.folder / "export.json").write_text(json.dumps(await node.silences()))
         assert "skipped windows" in (await tool("silence", "import", str(export)))[1]
+        status, output = await tool("silence", "expire", others, own)
+        assert (status, f"{others}: bot may" in output, f"{own} has ended" in output) == (1, True, True)
