@@ -238,7 +238,7 @@ class ExpireOptions:
 def expire(options: ExpireOptions, call: Call) -> None:
     """Expire silences, in order. Raises AmfastError."""
     api = call.api
-    ended_series, refusals = set(), []
+    ended_series, refused_count = set(), 0
     for name in _given(options.ids, call):
         try:
             with naming_missing(name):
@@ -247,14 +247,15 @@ def expire(options: ExpireOptions, call: Call) -> None:
             if error.status != HTTPStatus.FORBIDDEN:
                 raise
             # The silence of another team must not keep the user's own from ending.
-            refusals.append(f"{name}: {error}")
+            call.warn(formats.lines([f"{name}: {error}"]))
+            refused_count += 1
             continue
         series_id = str(answer.get("seriesID", "")) if isinstance(answer, dict) else ""
         if series_id and series_id not in ended_series:
             ended_series.add(series_id)
             call.warn(formats.lines([f"The series {series_id} has ended, with all its windows."]))
-    if refusals:
-        raise AmfastError("\n".join(refusals))
+    if refused_count:
+        raise AmfastError(f"access was refused for {refused_count} of the silences, which stay as they were")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
