@@ -79,8 +79,8 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
 
 
 def _placed(finding: Finding, reports: int) -> Finding:
-    """Name the members if only some have a setting or lack a file. People would look at the wrong one."""
-    if finding.kind not in ("setting", "file") or len(finding.members) == reports:
+    """Name the members if only some have a setting, lack a file or refuse. People would look at the wrong one."""
+    if finding.kind not in ("setting", "file", "refused") or len(finding.members) == reports:
         return finding
     return finding._replace(text=f"at {_listed(finding.members)}: {finding.text}")
 

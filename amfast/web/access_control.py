@@ -137,7 +137,7 @@ class AccessControl:
         return RequestRefused(status, status, why).response()
 
     def note_admitted(self, request: Request) -> None:
-        if request.user and request.granted is not None and Permission.SEND in request.granted.permissions:
+        if request.user and request.method == "POST" and request.path.endswith("/alerts"):
             self._senders.note_admitted(request)
 
     def locked_out(self) -> list[str]:

@@ -23,6 +23,7 @@ class _RefusedClient:
     since_us: int
     tries: int = 0
     is_locked_out: bool = False
+    was_excused: bool = False
     until_us: int = 0
 
 
@@ -51,10 +52,14 @@ class RefusedPrograms:
             del self._by_sentence[next(iter(self._by_sentence))]
 
     def note_admitted(self, request: Request) -> None:
-        """The address alone would prove nothing, as several programs may share it."""
+        """End the failure of a client that gets in now.
+
+        One without a user is known only by its address, which other programs may share. So it is excused only once.
+        """
         for client in self._by_sentence.values():
-            if (client.address, client.user) == (request.client.address, request.user):
-                client.is_locked_out = False
+            may_be_it = client.user == request.user or (client.user is None and not client.was_excused)
+            if may_be_it and client.address == request.client.address:
+                client.is_locked_out, client.was_excused = False, True
 
     def forget(self) -> None:
         self._by_sentence.clear()

@@ -191,3 +191,9 @@ def test_a_reload_does_not_end_the_sharing_of_alerts_by_bringing_rules():
         nodes.restart(1)
         nodes.pass_s(30)
         assert "gets around the access rules" in warnings(nodes, 1)
+
+
+def test_health_names_the_only_member_that_refuses_a_sender():
+    with Nodes(CONFIG, 2) as nodes:
+        nodes.nodes[1].app._web.control.locked_out = lambda: ["alerts were refused"]
+        assert [problem.text for problem in health(nodes).problems] == ["at node1: alerts were refused"]
