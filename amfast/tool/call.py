@@ -10,7 +10,6 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final
 
 from amfast.cli.declare import flag
-from amfast.config.client_token import client_token
 from amfast.model.errors import AmfastError
 from amfast.model.version import KNOWN_VERSIONS, REFERENCE_VERSION
 from amfast.tool.api import Api, Direct, Transport, WithoutCredentials, WithToken
@@ -117,6 +116,10 @@ class Call:
     @cached_property
     def token(self) -> str:
         """The bearer token, or nothing. Raises AmfastError."""
+        if not (self.common.token_file or "AMFAST_TOKEN" in os.environ):
+            return ""
+        from amfast.config.client_token import client_token  # noqa: PLC0415 - most calls need none of config
+
         return client_token(self.common.token_file)
 
     def _way(self, url: str) -> Transport:

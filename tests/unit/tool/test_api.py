@@ -394,7 +394,7 @@ print(sys.modules.keys() & {*sys.argv[-1].split(",")})
 
 @pytest.mark.usefixtures("run")
 def test_a_call_loads_no_more_than_it_needs() -> None:
-    heavy = "amfast.config.schema,amfast.daemon,amfast.template,yaml"
+    heavy = "amfast.config,amfast.daemon,amfast.template,yaml"
     with serving(Seen()) as place:
         command = [sys.executable, "-c", LOADED, *at(place), heavy]
         done = subprocess.run(command, capture_output=True, text=True, check=True)
