@@ -12,6 +12,8 @@ import { fromSilence, matchersFor, writeMatcher } from "./matchers.js";
 
 const NOT_FOUND = 404;
 const REMINDER = "SilenceEndsSoon";
+/** Each reminder takes a request. A group with this many may have one of the user among the rest. */
+const REMINDERS_ASKED = 20;
 
 /** @type {import("./api.js").User | undefined} */
 let current;
@@ -123,7 +125,7 @@ export function allowedBySummary({ labels, commonLabels, alerts, allowed }) {
   const common = matchersFor({ ...labels, ...commonLabels });
   const isAll = maySilence(common);
   const isAny = isAll || (sumOf(alerts) > 1 && scopesFor(common).length > 0);
-  // The labels of a reminder do not say whose silence it is for, which only the node checks.
+  // The labels of a reminder do not say whose silence it is for.
   if (commonLabels.alertname === REMINDER && may("silence")) {
     return { silence: isAll, acknowledge: true, takeBack: true, isAll };
   }
@@ -137,6 +139,9 @@ export function allowedBySummary({ labels, commonLabels, alerts, allowed }) {
  * @returns {Promise<Allowed>}
  */
 export async function allowedByAlerts(group) {
+  if (isOfReminders(group)) {
+    return allowedByReminded(group);
+  }
   if (!isOfSeveralTeams(group)) {
     return allowedBySummary(group);
   }
@@ -162,7 +167,29 @@ export async function summaryWithAllowed(wanted, page) {
       group.allowed = allowedByParts(parts);
     }
   }
+  const reminders = summary.groups.filter(isOfReminders);
+  await Promise.all(reminders.map(async (group) => Object.assign(group, { allowed: await allowedByReminded(group) })));
   return summary;
+}
+
+/** @param {import("./api.js").Group} group */
+function isOfReminders(group) {
+  return group.commonLabels.alertname === REMINDER && may("silence") && !allowedBySummary(group).isAll;
+}
+
+/**
+ * A reminder belongs to whoever may change its silence.
+ *
+ * @param {import("./api.js").Group} group
+ * @returns {Promise<Allowed>}
+ */
+async function allowedByReminded(group) {
+  const reminders = (await api.group(group.id, REMINDERS_ASKED))?.worst ?? [];
+  const areOwn = await Promise.all(
+    reminders.map(({ labels }) => api.silence(labels.silence_id).then(mayChange, () => false)),
+  );
+  const hasOwn = areOwn.includes(true) || reminders.length === REMINDERS_ASKED;
+  return { silence: false, acknowledge: hasOwn, takeBack: hasOwn, isAll: false };
 }
 
 /** @param {import("./api.js").Group} group */

@@ -334,3 +334,17 @@ def test_a_row_of_several_teams_has_the_buttons_for_the_users_own_alerts(
     expect(page.locator(".row")).to_have_count(2)
     expect(page.locator(".row button")).to_have_text(["Acknowledge"])
     expect(page.locator(".row", has_text="wes").locator("button")).to_have_text(["Acknowledge"])
+
+
+@pytest.mark.parametrize(("team", "buttons"), [("db", 1), ("web", 0)])
+def test_only_the_team_of_a_silence_is_offered_to_acknowledge_its_reminder(
+    node: Node, visitor: Visitor, team: str, buttons: int
+) -> None:
+    case = f"reminder-{team}"
+    silence_id = node.api.add_silence(silence(matcher("team", team), matcher("case", "ending")))
+    node.api.post_alerts(alert(case, alertname="SilenceEndsSoon", silence_id=silence_id))
+    page = sign_in(visitor, node, "db", f"alerts?filter=case%3D{case}")
+    expect(page.locator(".row")).to_have_count(1)
+    expect(page.locator(".acknowledge")).to_have_count(buttons)
+    go(page, link_to_acknowledge(case), "group")
+    expect(page.locator(".acknowledge")).to_have_count(buttons)
