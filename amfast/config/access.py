@@ -167,10 +167,19 @@ class Access(Block):
 
     def idle_tokens(self) -> list[str]:
         """A sentence for each token whose name stands nowhere else, which is mostly a typing error."""
-        named = {user for rule in self.rules for user in rule.users}.union(
-            self.proxy.users if self.proxy else ()
-        )
         return [
             f"no rule names {user!r}, nor does proxy.as, so its token grants nothing"
-            for user in sorted(dict(self.tokens).keys() - named)
+            for user in sorted(dict(self.tokens).keys() - self._named_users())
         ]
+
+    def dropped_tokens(self, earlier: Access) -> list[str]:
+        """A sentence for each token that is gone although its name is still in use."""
+        dropped = dict(earlier.tokens).keys() - dict(self.tokens).keys()
+        return [
+            f"the token of {user!r} is gone, but a rule or proxy.as still names that user"
+            for user in sorted(dropped & self._named_users())
+        ]
+
+    def _named_users(self) -> set[str]:
+        named = {user for rule in self.rules for user in rule.users}
+        return named.union(self.proxy.users if self.proxy else ())

@@ -32,6 +32,7 @@ class AccessControl:
         self._clock = clock
         self._log = log
         self._complaints: list[str] = []
+        self._dropped_tokens: list[str] = []
         self._refusals: dict[tuple[str, ...], int] = {("401", "send"): 0, ("403", "send"): 0}
         """Those of senders begin at 0, so that a rule on their increase sees the first."""
         self._logged: set[tuple[object, ...]] = set()
@@ -60,6 +61,9 @@ class AccessControl:
         return policy
 
     def put_in_force(self, policy: AccessPolicy | None) -> None:
+        self._dropped_tokens = []
+        if self.policy is not None and policy is not None:
+            self._dropped_tokens = policy.access.dropped_tokens(self.policy.access)
         self.policy = policy
         self._reloaders.forget()
 
@@ -137,7 +141,7 @@ class AccessControl:
         return RequestRefused(status, status, why).response()
 
     def note_admitted(self, request: Request) -> None:
-        if request.user and request.method == "POST" and request.path.endswith("/alerts"):
+        if request.method == "POST" and request.path.endswith("/alerts"):
             self._senders.note_admitted(request)
 
     def locked_out(self) -> list[str]:
@@ -157,7 +161,9 @@ class AccessControl:
 
     def after_reload(self) -> list[str]:
         """Return the warnings for whoever has reloaded, who may have locked a sender out."""
-        return [] if self.policy is None else [*self.wrong_files(), *self.policy.access.idle_tokens()]
+        if self.policy is None:
+            return []
+        return [*self.wrong_files(), *self.policy.access.idle_tokens(), *self._dropped_tokens]
 
     def wrong_files(self) -> Iterator[str]:
         for complaint in self._complaints:

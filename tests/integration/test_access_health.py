@@ -209,3 +209,21 @@ def test_a_token_ends_the_failure_of_its_address_unless_the_refusals_go_on(node:
                 len(json.loads((await node.ask("GET", "/api/v2/cluster", None, SAM)).text)["problems"])
                 == problems
             )
+
+
+def test_the_health_is_well_again_once_anybody_may_send(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        assert (await node.ask("POST", "/api/v2/alerts", [], ["User-Agent: Prometheus/3"])).status == 401
+        node.write(TWO_TOKENS | {"rules": [*TWO_TOKENS["rules"], {"anybody": True, "may": ["send"]}]})
+        await node.status("POST /-/reload", [bearer("bot")])
+        assert (await node.ask("POST", "/api/v2/alerts", [], ["User-Agent: Prometheus/3"])).status == 200
+        assert '"problems":[]' in (await node.ask("GET", "/api/v2/cluster", None, SAM)).text
+
+
+def test_a_reload_warns_if_it_drops_a_token_whose_name_a_rule_still_has(node: GuardedNode) -> None:
+    @node.with_rules(TWO_TOKENS)
+    async def _() -> None:
+        node.write(TWO_TOKENS | {"tokens": {"bot": {"file": "bot"}}})
+        answer = await node.ask("POST", "/-/reload", None, [bearer("bot")])
+        assert "warning: the token of 'prometheus' is gone" in answer.text
