@@ -40,7 +40,7 @@ def warn_of_other_authors(call: Call, names: set[str]) -> str:
         with suppress(ApiError), formats.expected():
             if "name_author" not in (may := call.api.get("/user")["may"]) and "silence" in may:
                 call.warning(
-                    f"{user} becomes the author in place of {', '.join(others)} in all that the node takes, "
+                    f"{user} becomes the author in place of {', '.join(others)} in every new silence, "
                     "as no rule grants name_author"
                 )
                 return user

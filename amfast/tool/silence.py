@@ -329,7 +329,8 @@ def update(options: UpdateOptions, call: Call) -> None:
                 _say_first_window(
                     parse_rfc3339(changed[-1]["startsAt"]), parse_rfc3339(changed[-1]["endsAt"]), call
                 )
-            if user := warn_of_other_authors(call, {silence.get("createdBy", "") for silence in changed}):
+            revived = [silence for silence in changed if silence.get("status", {}).get("state") == "expired"]
+            if user := warn_of_other_authors(call, {silence.get("createdBy", "") for silence in revived}):
                 changed = [silence | {"createdBy": user} for silence in changed]
         updated += changed
     _show(updated, call, quiet=options.quiet)

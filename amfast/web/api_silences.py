@@ -118,7 +118,7 @@ class SilencesApi:
     def _set(self, read: Callable[[], Silence], user: str, grants: Grants) -> Response | Awaitable[Response]:
         try:
             silence = read()
-            if (author := grants.author(silence.created_by)) != silence.created_by:
+            if (author := self._author_of(silence, grants)) != silence.created_by:
                 silence = replace(silence, created_by=author)
             if grants.is_scoped:
                 silence = self._within_scope(silence, grants)
@@ -128,6 +128,16 @@ class SilencesApi:
             return json_response(400, str(error))
         except SilenceNotFound:
             return json_response(404, "silence not found")
+
+    def _author_of(self, posted: Silence, grants: Grants) -> str:
+        """A silence stays its author's while it keeps its matchers, so that its reminder still reaches that person."""
+        old = self._store.get(posted.id) if posted.id else None
+        if old is None or old.state(self._clock.now_ns()) == "expired":
+            return grants.author(posted.created_by)
+        keeps_matchers = list(map(set, old.matcher_sets)) == list(map(set, posted.matcher_sets))
+        if keeps_matchers and old.created_by == posted.created_by:
+            return old.created_by
+        return grants.author(posted.created_by)
 
     def _within_scope(self, posted: Silence, grants: Grants) -> Silence:
         """Check all that a silence could change, and return what to store. Raises OutOfScopeError, SilenceNotFound."""

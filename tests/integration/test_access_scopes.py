@@ -171,3 +171,25 @@ def test_a_second_set_of_matchers_needs_the_scope_too() -> None:
     grants = Grants("ada", frozenset({Permission.SILENCE}), ({"team": "db"},))
     silences = [Silence("", (own, second), 0, 1, 0, "ada", "", {}) for second in (own, other)]
     assert list(map(grants.covers, silences)) == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("change", "author"),
+    [
+        ({"comment": "mended"}, "ada"),
+        ({"endsAt": "2081-01-01T00:00:00Z"}, "ada"),
+        ({"matchers": [team("web")]}, "sam"),
+        ({"createdBy": "eve"}, "sam"),
+        ({"id": ""}, "sam"),
+    ],
+)
+def test_a_silence_stays_its_authors_while_a_colleague_keeps_its_matchers(
+    node: GuardedNode, change: dict[str, object], author: str
+) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        await node.silence(ADA, team("db"))
+        (silence,) = await node.silences()
+        answer = await node.ask("POST", "/api/v2/silences", silence | change, SAM)
+        authors = {stored["id"]: stored["createdBy"] for stored in await node.silences()}
+        assert authors[json.loads(answer.text)["silenceID"]] == author

@@ -207,7 +207,7 @@ export async function open(place, address) {
     const here = location.hash;
     send.disabled = true;
     try {
-      const createdBy = author.disabled ? user.author() : author.value;
+      const createdBy = author.disabled ? old?.createdBy || user.author() : author.value;
       const fields = { matchers: all.map(toSilence), createdBy, comment: comment.value };
       const id = await save(fields, times, known);
       // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
