@@ -32,6 +32,8 @@ ORIGIN: Final = "amfast_origin"
 DAY: Final = "amfast_day"
 """The day of the schedule that a window stands for, wherever it is moved. Its successors inherit it unchanged."""
 OF_SERIES: Final = (REPEAT, UNTIL, SERIES, WINDOW, ORIGIN, DAY)
+CHANGED_BY: Final = "amfast_changed_by"
+"""Under access rules this annotation names who has last changed a silence, if that was not its author."""
 KARMA_PREFIX: Final = "ACK!"
 """The comments of karma's and kthxbye's acknowledgements begin with this."""
 UNDO_NS: Final = 30 * 10**9

@@ -32,8 +32,8 @@ def author(call: Call, named: str) -> str:
     return named or _signed_in_user(call) or _user()
 
 
-def warn_of_other_authors(call: Call, names: set[str]) -> str:
-    """If the access rules put the user in the place of these authors, say so and return it. Raises AmfastError."""
+def warn_of_other_authors(call: Call, names: set[str]) -> None:
+    """If the access rules put the user in the place of these authors, say so. Raises AmfastError."""
     user = _signed_in_user(call)
     if user and (others := sorted(names - {user, ""})):
         # An earlier version has neither this path nor rules.
@@ -43,8 +43,6 @@ def warn_of_other_authors(call: Call, names: set[str]) -> str:
                     f"{user} becomes the author in place of {', '.join(others)} in every new silence, "
                     "as no rule grants name_author"
                 )
-                return user
-    return ""
 
 
 def is_scoped(call: Call) -> bool:

@@ -19,7 +19,7 @@ from amfast.tool import formats, series, silence_import, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import AMTOOL, Call, Common
 from amfast.tool.commands import command, group
-from amfast.tool.post_silence import author, naming_missing, naming_refused, post, warn_of_other_authors
+from amfast.tool.post_silence import author, naming_missing, naming_refused, post
 from amfast.tool.silence_update import UpdateOptions, update_named
 from amfast.tool.typed_times import Side, parse_length
 
@@ -329,9 +329,6 @@ def update(options: UpdateOptions, call: Call) -> None:
                 _say_first_window(
                     parse_rfc3339(changed[-1]["startsAt"]), parse_rfc3339(changed[-1]["endsAt"]), call
                 )
-            revived = [silence for silence in changed if silence.get("status", {}).get("state") == "expired"]
-            if user := warn_of_other_authors(call, {silence.get("createdBy", "") for silence in revived}):
-                changed = [silence | {"createdBy": user} for silence in changed]
         updated += changed
     _show(updated, call, quiet=options.quiet)
 

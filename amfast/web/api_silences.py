@@ -18,8 +18,9 @@ from amfast._ext.messages.message import json_labels, json_text
 from amfast.matching.matcher import MatcherMode, valid_label_name
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.matching.search_thread import SearchThread
+from amfast.model.labels import make_labels
 from amfast.model.permission import Grants
-from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
+from amfast.model.silence import CHANGED_BY, MatcherSpec, Silence, SilenceNotFound, SilenceRefused
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, in_steps
@@ -117,9 +118,7 @@ class SilencesApi:
 
     def _set(self, read: Callable[[], Silence], user: str, grants: Grants) -> Response | Awaitable[Response]:
         try:
-            silence = read()
-            if (author := self._author_of(silence, grants)) != silence.created_by:
-                silence = replace(silence, created_by=author)
+            silence = self._attributed(read(), grants)
             if grants.is_scoped:
                 silence = self._within_scope(silence, grants)
             silence_id = (self._series or self._store).set(silence, user)
@@ -129,15 +128,20 @@ class SilencesApi:
         except SilenceNotFound:
             return json_response(404, "silence not found")
 
-    def _author_of(self, posted: Silence, grants: Grants) -> str:
-        """A silence stays its author's while it keeps its matchers, so that its reminder still reaches that person."""
-        old = self._store.get(posted.id) if posted.id else None
-        if old is None or old.state(self._clock.now_ns()) == "expired":
-            return grants.author(posted.created_by)
-        keeps_matchers = list(map(set, old.matcher_sets)) == list(map(set, posted.matcher_sets))
-        if keeps_matchers and old.created_by == posted.created_by:
-            return old.created_by
-        return grants.author(posted.created_by)
+    def _attributed(self, posted: Silence, grants: Grants) -> Silence:
+        """Give a silence the author that the rules allow.
+
+        It stays a colleague's while it keeps its matchers, so that its reminder still reaches that person. An
+        annotation then names who has changed it.
+        """
+        user = grants.author(posted.created_by)
+        if user == posted.created_by and CHANGED_BY not in posted.annotations:
+            return posted
+        annotations = {name: text for name, text in posted.annotations.items() if name != CHANGED_BY}
+        old = self._store.get(posted.id or posted.origin)
+        if old is not None and old.created_by == posted.created_by != user and _match_alike(old, posted):
+            return replace(posted, annotations=make_labels({**annotations, CHANGED_BY: user}))
+        return replace(posted, created_by=user, annotations=annotations)
 
     def _within_scope(self, posted: Silence, grants: Grants) -> Silence:
         """Check all that a silence could change, and return what to store. Raises OutOfScopeError, SilenceNotFound."""
@@ -200,6 +204,10 @@ class SilencesApi:
         """Return the response once the change is on disk. If the disk fails, the change still holds in memory."""
         settled = self._store.settled()
         return response if settled is None else _after(settled, response)
+
+
+def _match_alike(old: Silence, new: Silence) -> bool:
+    return list(map(set, old.matcher_sets)) == list(map(set, new.matcher_sets))
 
 
 def _tagged(response: Response, digest: xxh3_64 | None) -> Response:

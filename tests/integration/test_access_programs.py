@@ -91,11 +91,6 @@ def test_the_tool_warns_if_the_node_does_not_take_the_author_that_it_names(node:
         _, output = await tool("silence", "update", silence_id, "--comment=longer", "-o", "json")
         assert "Warning" not in output
         assert '"createdBy":"bob"' in output
-        await tool("silence", "expire", silence_id)
-        await node.pass_s(1)
-        _, output = await tool("silence", "update", silence_id, "--end=2080-01-01T00:00:00Z", "-o", "json")
-        assert "in place of bob" in output
-        assert '"createdBy":"bot"' in output
 
 
 def test_the_tool_causes_no_refusal_with_a_token_that_may_only_send(node: GuardedNode) -> None:

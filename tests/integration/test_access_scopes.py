@@ -191,5 +191,6 @@ def test_a_silence_stays_its_authors_while_a_colleague_keeps_its_matchers(
         await node.silence(ADA, team("db"))
         (silence,) = await node.silences()
         answer = await node.ask("POST", "/api/v2/silences", silence | change, SAM)
-        authors = {stored["id"]: stored["createdBy"] for stored in await node.silences()}
-        assert authors[json.loads(answer.text)["silenceID"]] == author
+        (edited,) = [stored for stored in await node.silences() if stored["id"] in answer.text]
+        assert edited["createdBy"] == author
+        assert edited.get("annotations") == ({"amfast_changed_by": "sam"} if author == "ada" else None)

@@ -11,7 +11,7 @@ import { alertCount } from "../labels.js";
 import { fromSilence, writeMatcher } from "../matchers.js";
 import { repeatsOf, seriesId } from "../repetition.js";
 import { formatTime, utc, writeDuration } from "../times.js";
-import { actions, leftOf, listedOnce } from "./silences.js";
+import { actions, leftOf, listedOnce, authorOf } from "./silences.js";
 import * as user from "../user.js";
 
 /** @typedef {import("../address.js").Address} Address */
@@ -55,7 +55,7 @@ export async function open(place, address) {
             silence.matchers.map((one) => texted("span", "label", writeMatcher(fromSilence(one)))),
           ),
           texted("p", "text", silence.comment),
-          h("p", { class: "facts" }, `${silence.createdBy || "No name"} · ${silence.status?.state} · ${left}`),
+          h("p", { class: "facts" }, `${authorOf(silence)} · ${silence.status?.state} · ${left}`),
           h(
             "p",
             { class: "facts" },

@@ -224,7 +224,7 @@ function item({ silence, left, count, next }) {
     h(
       "span",
       { class: "facts" },
-      `${silence.annotations?.amfast_acknowledged ? "Acknowledged by " : ""}${silence.createdBy || "No name"} · ${left}`,
+      `${silence.annotations?.amfast_acknowledged ? "Acknowledged by " : ""}${authorOf(silence)} · ${left}`,
       state !== "expired" &&
         ` · ${state === "active" ? "covers" : "would cover"} ${count ? alertCount(count) : "no alerts"}`,
     ),
@@ -317,7 +317,8 @@ async function expire(silence, next) {
   const pending = next ? await api.silence(next) : undefined;
   await api.expire(silence.id ?? "");
   expiredMs = Date.now();
-  const again = { ...silence, id: undefined }; // the node moves a start in the past to the present
+  // The node moves a start in the past to the present. By the id it knows the author; a series has its own for that.
+  const again = { ...silence, id: silence.annotations?.amfast_repeat ? undefined : silence.id };
   notice(silence.annotations?.amfast_repeat ? "The series has ended" : "Expired", {
     label: "Undo",
     async act() {
@@ -326,6 +327,15 @@ async function expire(silence, next) {
       if (successor) {
         await api.setSilence({ ...pending, id: successor });
       }
+      if (location.hash === `#/silences/${silence.id}`) {
+        location.hash = `#/silences/${id}`;
+      }
     },
   });
+}
+
+/** @param {Silence} silence */
+export function authorOf({ createdBy, annotations }) {
+  const editor = annotations?.amfast_changed_by;
+  return `${createdBy || "No name"}${editor ? `, changed by ${editor}` : ""}`;
 }

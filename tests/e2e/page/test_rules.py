@@ -348,3 +348,16 @@ def test_only_the_team_of_a_silence_is_offered_to_acknowledge_its_reminder(
     expect(page.locator(".acknowledge")).to_have_count(buttons)
     go(page, link_to_acknowledge(case), "group")
     expect(page.locator(".acknowledge")).to_have_count(buttons)
+
+
+@pytest.mark.parametrize("schedule", [{}, {"amfast_repeat": "daily 00:00-24:00 UTC"}])
+def test_a_silence_that_a_colleague_ends_and_brings_back_stays_its_authors(
+    node: Node, visitor: Visitor, schedule: dict[str, str]
+) -> None:
+    annotations = schedule and schedule | {"amfast_until": in_seconds(10 * 86400)[:10]}
+    posted = silence(matcher("team", "db"), matcher("case", f"undone-{len(schedule)}"))
+    silence_id = node.api.add_silence(posted | {"createdBy": "al", "annotations": annotations})
+    page = sign_in(visitor, node, "db", f"silences/{silence_id}")
+    page.get_by_role("button", name="End series" if schedule else "Expire").click()
+    button(page, "Undo").click()
+    expect(page.locator(".view.silence")).to_contain_text("al, changed by ada")
