@@ -91,6 +91,7 @@ class AccessProxy(Block):
     user_header: str = key(TEXT, "", "Header with the name of the person.", required=True)
     groups_header: str = key(TEXT, "", "Header with their groups.")
     groups_separator: str = key(TEXT, ",", "What stands between two groups.")
+    sign_out_url: str = key(TEXT, "", "Where a person signs out. The web UI and refusals lead there.")
 
     def checked(self, place: Place) -> AccessProxy:
         _refuse_empty(
@@ -98,6 +99,8 @@ class AccessProxy(Block):
         )
         if not (self.networks or self.users):
             place.refuse("needs from or as, or any client could name any user")
+        if self.sign_out_url and not self.sign_out_url.startswith(("/", "http://", "https://")):
+            place.refuse("must begin with /, http:// or https://", "sign_out_url")
         for name in ("user_header", "groups_header"):
             if not _HEADER_NAME.fullmatch(getattr(self, name)):
                 place.refuse("must be the name of a header, such as X-Forwarded-User", name)

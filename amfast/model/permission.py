@@ -44,6 +44,8 @@ class Grants:
     scopes_of_all: tuple[Labels, ...] = ()
     """These are the scopes that any rule has, for whomever it holds."""
     groups: frozenset[str] = frozenset()
+    sign_out_url: str = ""
+    """This is set for a person whom the proxy has signed in."""
 
     @property
     def is_scoped(self) -> bool:

@@ -451,7 +451,7 @@ export function unacknowledge(id, { matchers, words }, by) {
   return ask(`acknowledgements?${query({ matchers, words }, { id, by })}`, { method: "DELETE" });
 }
 
-/** @typedef {{ name?: string, hasRules: boolean, may: string[], only: Texts[] }} User */
+/** @typedef {{ name?: string, signOutURL?: string, hasRules: boolean, may: string[], only: Texts[] }} User */
 
 /** @returns {Promise<User>} */
 export function user() {

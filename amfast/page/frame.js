@@ -43,7 +43,10 @@ export function showUser() {
   const words = user.name() ? `Signed in as ${user.name()}` : "Not signed in";
   const content =
     user.name() || user.may("silence") ? words : h("button", { id: "sign-in", onclick: signIn }, "Sign in");
-  part("user").replaceChildren(...(user.hasRules() ? [content] : []));
+  part("user").replaceChildren(...(user.hasRules() ? [h("span", {}, content)] : []));
+  if (user.signOutUrl()) {
+    part("user").append(h("a", { href: user.signOutUrl() }, "Sign out"));
+  }
   part("user").title = words;
 }
 

@@ -62,6 +62,10 @@ export function name() {
   return current?.name ?? "";
 }
 
+export function signOutUrl() {
+  return current?.signOutURL;
+}
+
 /** @param {"silence" | "name_author"} permission */
 export function may(permission) {
   return !current?.hasRules || current.may.includes(permission);

@@ -113,6 +113,8 @@ class AccessControl:
             why += f"; the proxy gives the groups: {groups[:_SHOWN_CHARS]}"
         elif proxy.groups_header:
             why += f"; the proxy gives no groups in {proxy.groups_header}"
+        if proxy.sign_out_url and proxy.groups_header:
+            why += f"; a new group counts once you have signed out at {proxy.sign_out_url} and in again"
         if policy.has_token(user) and policy.token_user(request) != user:
             why += "; behind the proxy, rules with the name of a token hold only for the token"
         return why

@@ -44,7 +44,7 @@ class AccessPolicy:
             user = request.client.certified_name
         address, proxy = request.client.address, self.access.proxy
         groups: frozenset[str] = frozenset()
-        name_in_rules = user
+        name_in_rules, sign_out_url = user, ""
         is_forwarded = any(map(request.header, _FORWARDING_HEADERS))
         if (
             proxy is not None
@@ -54,13 +54,15 @@ class AccessPolicy:
             user, groups = _person(names, _values(request, proxy.groups_header), proxy.groups_separator)
             # At some providers people choose their own names, which could be that of a program.
             name_in_rules = None if user in proxy.users or self.has_token(user) else user
-            is_forwarded = True
+            is_forwarded, sign_out_url = True, proxy.sign_out_url
         # What a rule grants to the loopback must not go to everybody behind a proxy on the same host.
         own_address = "" if is_forwarded else address
         rules = [rule for rule in self.access.rules if _holds(rule, name_in_rules, groups, own_address)]
         permissions = frozenset(Permission(word) for rule in rules for word in rule.may)
         scopes = dict.fromkeys(tuple(sorted(rule.only)) for rule in rules if Permission.SILENCE in rule.may)
-        return Grants(user, permissions, tuple(map(dict, scopes)), self._scopes_of_all, groups - {""})
+        return Grants(
+            user, permissions, tuple(map(dict, scopes)), self._scopes_of_all, groups - {""}, sign_out_url
+        )
 
     @cached_property
     def _scopes_of_all(self) -> tuple[Labels, ...]:

@@ -11,10 +11,12 @@ def get_user(request: Request) -> Response:
     """Say who is signed in, and what the rules grant them."""
     grants = request.grants
     name = {"name": request.user} if request.user else {}
+    sign_out = {"signOutURL": grants.sign_out_url} if grants.sign_out_url else {}
     return json_response(
         200,
         {
             **name,
+            **sign_out,
             "hasRules": request.granted is not None,
             "may": [permission.value for permission in Permission if permission in grants.permissions],
             "only": list(grants.scopes) if grants.is_scoped else [],

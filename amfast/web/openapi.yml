@@ -462,6 +462,7 @@ paths:
                 required: [hasRules, may, only]
                 properties:
                   name: {type: string, description: It is missing if nobody is signed in.}
+                  signOutURL: {type: string, description: Where a person whom the proxy has signed in signs out.}
                   hasRules: {type: boolean, description: Whether the configuration has access.}
                   may:
                     type: array

@@ -198,6 +198,14 @@ def test_a_form_outlasts_a_new_sign_in(page: Page) -> None:
     assert (sent.value.status, sent.value.request.post_data_json["comment"]) == (200, "a long reason")
 
 
+def test_a_person_signs_out_and_a_refusal_says_where(page: Page) -> None:
+    sign_in(page, "ada", "/")
+    assert "signed out at /oauth2/sign_out" in fetch(page, "POST", "/-/reload")[1]
+    page.get_by_role("link", name="Sign out").click()
+    pass_the_provider(page, "cy")
+    expect(page.locator("#user")).to_contain_text("Signed in as cy")
+
+
 def test_people_get_to_another_node_when_theirs_hangs(company: Company, page: Page) -> None:
     sign_in(page, "ada")
     before = page.request.get("/api/v2/status").json()["cluster"]["name"]
