@@ -19,8 +19,8 @@ from amfast.matching.matcher import MatcherMode, valid_label_name
 from amfast.matching.regex import Pattern, may_be_large
 from amfast.matching.search_thread import SearchThread
 from amfast.model.labels import make_labels
-from amfast.model.permission import Grants
-from amfast.model.silence import CHANGED_BY, MatcherSpec, Silence, SilenceNotFound, SilenceRefused
+from amfast.model.permission import ALL_GRANTS, Grants
+from amfast.model.silence import CHANGED_BY, UNDO_NS, MatcherSpec, Silence, SilenceNotFound, SilenceRefused
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, in_steps
@@ -134,14 +134,25 @@ class SilencesApi:
         It stays a colleague's while it keeps its matchers, so that its reminder still reaches that person. An
         annotation then names who has changed it.
         """
-        user = grants.author(posted.created_by)
-        if user == posted.created_by and CHANGED_BY not in posted.annotations:
+        if grants is ALL_GRANTS:
             return posted
+        author = grants.author(posted.created_by)
+        editor = grants.user or author
         annotations = {name: text for name, text in posted.annotations.items() if name != CHANGED_BY}
+        if editor != posted.created_by and self._goes_on(posted):
+            return replace(posted, annotations=make_labels({**annotations, CHANGED_BY: editor}))
+        return replace(posted, created_by=author, annotations=annotations)
+
+    def _goes_on(self, posted: Silence) -> bool:
+        """Whether a silence continues a stored one of the same author."""
         old = self._store.get(posted.id or posted.origin)
-        if old is not None and old.created_by == posted.created_by != user and _match_alike(old, posted):
-            return replace(posted, annotations=make_labels({**annotations, CHANGED_BY: user}))
-        return replace(posted, created_by=user, annotations=annotations)
+        if old is None or old.created_by != posted.created_by:
+            return False
+        if posted.is_acknowledgement and not old.is_acknowledgement:
+            return False
+        # An acknowledgement that comes back would say that its author has just answered the page.
+        is_over = old.is_acknowledgement and old.ends_at_ns + UNDO_NS < self._clock.now_ns()
+        return not is_over and _match_alike(old, posted)
 
     def _within_scope(self, posted: Silence, grants: Grants) -> Silence:
         """Check all that a silence could change, and return what to store. Raises OutOfScopeError, SilenceNotFound."""

@@ -23,7 +23,7 @@ class _RefusedClient:
     since_us: int
     tries: int = 0
     is_locked_out: bool = False
-    was_excused: bool = False
+    excused_by: frozenset[str | None] = frozenset()
     until_us: int = 0
 
 
@@ -54,12 +54,16 @@ class RefusedPrograms:
     def note_admitted(self, request: Request) -> None:
         """End the failure of a client that gets in now.
 
-        One without a user is known only by its address, which other programs may share. So it is excused only once.
+        One without a user is known only by its address, which other programs may share. So each user who gets in
+        from there excuses it only once.
         """
         for client in self._by_sentence.values():
-            may_be_it = client.user == request.user or (client.user is None and not client.was_excused)
+            may_be_it = client.user == request.user or (
+                client.user is None and request.user not in client.excused_by
+            )
             if may_be_it and client.address == request.client.address:
-                client.is_locked_out, client.was_excused = False, True
+                client.is_locked_out = False
+                client.excused_by |= {request.user}
 
     def forget(self) -> None:
         self._by_sentence.clear()

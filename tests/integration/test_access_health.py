@@ -202,9 +202,9 @@ def test_the_health_is_well_again_once_the_refused_user_gets_through(node: Guard
 def test_a_token_ends_the_failure_of_its_address_unless_the_refusals_go_on(node: GuardedNode) -> None:
     @node.with_rules(TWO_TOKENS)
     async def _() -> None:
-        for problems in (0, 1):
+        for user, problems in (("prometheus", 0), ("prometheus", 1), ("bot", 0)):
             await node.ask("POST", "/api/v2/alerts", [], ["User-Agent: Prometheus/3"])
-            await node.ask("POST", "/api/v2/alerts", [], [bearer("prometheus")])
+            await node.ask("POST", "/api/v2/alerts", [], [bearer(user)])
             assert (
                 len(json.loads((await node.ask("GET", "/api/v2/cluster", None, SAM)).text)["problems"])
                 == problems

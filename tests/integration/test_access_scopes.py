@@ -194,3 +194,14 @@ def test_a_silence_stays_its_authors_while_a_colleague_keeps_its_matchers(
         (edited,) = [stored for stored in await node.silences() if stored["id"] in answer.text]
         assert edited["createdBy"] == author
         assert edited.get("annotations") == ({"amfast_changed_by": "sam"} if author == "ada" else None)
+
+
+def test_whoever_brings_back_an_acknowledgement_that_has_run_out_is_its_author(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        await node.fire({"alertname": "Down", "team": "db"})
+        await node.ask("POST", "/api/v2/acknowledgements?filter=alertname=Down", {"atMost": "1m"}, ADA)
+        (silence,) = await node.silences()
+        await node.pass_s(100)
+        await node.ask("POST", "/api/v2/silences", silence | {"endsAt": "2080-01-01T00:00:00Z"}, SAM)
+        assert [stored["createdBy"] for stored in await node.silences()] == ["sam"]
