@@ -2,17 +2,17 @@
  * Shows the view that the address names, and keeps it up to date.
  */
 
-import { readAddress } from "./address.js";
-import * as api from "./api.js";
-import { h } from "./dom.js";
-import * as frame from "./frame.js";
-import { noteFailure, watch } from "./live.js";
-import { recall, remember } from "./memory.js";
-import { isUtc } from "./times.js";
-import * as alerts from "./views/alerts.js";
-import * as user from "./user.js";
+import { readAddress } from "./common/address.js";
+import * as api from "./common/api.js";
+import { h } from "./common/dom.js";
+import * as frame from "./frame/frame.js";
+import { noteFailure, watch } from "./frame/live.js";
+import { recall, remember } from "./common/memory.js";
+import { isUtc } from "./common/times.js";
+import * as alerts from "./alerts/alerts.js";
+import * as user from "./common/user.js";
 
-/** @typedef {import("./address.js").Address} Address */
+/** @typedef {import("./common/address.js").Address} Address */
 /**
  * @typedef {object} View
  * @property {string} title
@@ -26,15 +26,15 @@ import * as user from "./user.js";
 /** A view's module is loaded when it is first needed. @type {Record<string, () => Promise<Module>>} */
 const MODULES = {
   alerts: async () => alerts,
-  group: () => import("./views/group.js"),
-  silences: () => import("./views/silences.js"),
-  silence: () => import("./views/silence.js"),
-  new: () => import("./views/silence_form.js"),
-  edit: () => import("./views/silence_form.js"),
-  plan: () => import("./views/plan.js"),
-  history: () => import("./views/history.js"),
-  status: () => import("./views/status.js"),
-  settings: () => import("./views/status.js"), // a page of Alertmanager's, of which nothing else is left
+  group: () => import("./group/group.js"),
+  silences: () => import("./silences/silences.js"),
+  silence: () => import("./silences/silence.js"),
+  new: () => import("./silence_form/silence_form.js"),
+  edit: () => import("./silence_form/silence_form.js"),
+  plan: () => import("./silences/plan.js"),
+  history: () => import("./history/history.js"),
+  status: () => import("./status/status.js"),
+  settings: () => import("./status/status.js"), // a page of Alertmanager's, of which nothing else is left
 };
 const NAVIGATION = /** @type {Record<string, string>} */ ({
   group: "alerts",
@@ -211,7 +211,7 @@ watch(async (what) => {
   }
 });
 // The first view must not wait for the number in the tab. If that cannot be loaded, the header says why.
-route().then(() => import("./tab.js").catch(() => {}));
+route().then(() => import("./frame/tab.js").catch(() => {}));
 setTimeout(() => {
   // The first view must not wait for the browser's storage, nor for events.
   showZone();

@@ -97,8 +97,8 @@ def test_a_node_in_one_file_serves_its_page_and_has_its_templates(tmp_path: Path
     program = build_program(python, linked, tmp_path)
     shutil.rmtree(tmp_path / "packages")
     with started(str(program), tmp_path, "route: {receiver: a}\nreceivers: [{name: a}]\n") as node:
-        served = ask(node.port, "GET", "/page/views/alerts.js").body
-    assert served == (ROOT / "amfast/page/views/alerts.js").read_bytes()
+        served = ask(node.port, "GET", "/page/alerts/alerts.js").body
+    assert served == (ROOT / "amfast/page/alerts/alerts.js").read_bytes()
     (tmp_path / "amtool").hardlink_to(program)
     render = ("template", "render", "--template.glob=x", '--template.text={{ template "__alertmanager" . }}')
     assert subprocess.check_output([tmp_path / "amtool", *render], text=True, timeout=60) == "Alertmanager"

@@ -102,9 +102,9 @@ def test_a_page_that_was_open_during_an_upgrade_loads_the_files_of_the_new_versi
     await_answer(node.api.base_url)
     page = visitor.open(node.api.base_url)
     expect(page.locator(".none")).to_have_text("No alerts are firing.")
-    other = 'import { ofAnotherVersion } from "../dom.js"; export const open = ofAnotherVersion;'
+    other = 'import { ofAnotherVersion } from "../common/dom.js"; export const open = ofAnotherVersion;'
     page.route(
-        "**/views/status.js",
+        "**/status/status.js",
         lambda route: route.fulfill(status=status, body=other, content_type="text/javascript"),
         times=1,
     )

@@ -174,7 +174,7 @@ def test_matchers_are_read_as_the_node_reads_them_or_as_they_are_meant_or_not_at
     wanted = {text: by_the_node(text) for text in AS_THE_NODE}
     wanted |= {text: by_the_node(meant) for text, meant in AS_MEANT.items()}
     read = """async (texts) => {
-      const { readMatchers, toSilence } = await import("/page/matchers.js");
+      const { readMatchers, toSilence } = await import("/page/common/matchers.js");
       return texts.map(readMatchers).map(({ matchers, unread }) => (unread ? null : matchers.map(toSilence)));
     }"""
     texts = [*wanted, *NO_MATCHERS]
@@ -284,8 +284,8 @@ LINKS = {
 def test_the_matchers_of_a_link_arrive_all_and_unchanged(node: OurAlertmanager, page: Page) -> None:
     page.goto(node.url)
     read = """async (links) => {
-      const { readAddress } = await import("/page/address.js");
-      const { writeMatcher } = await import("/page/matchers.js");
+      const { readAddress } = await import("/page/common/address.js");
+      const { writeMatcher } = await import("/page/common/matchers.js");
       return links.map((link) => readAddress(`#/silences/new?${link}`).matchers.map(writeMatcher).join(" "));
     }"""
     assert dict(zip(LINKS, page.evaluate(read, list(LINKS)), strict=True)) == LINKS

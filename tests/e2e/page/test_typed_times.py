@@ -14,7 +14,7 @@ from tests.support.reference import OurAlertmanager
 from tests.unit.tool.test_typed_times import TABLE
 
 READ = """async ([now, cases]) => {
-  const { readTime } = await import("/page/typed_times.js");
+  const { readTime } = await import("/page/silence_form/typed_times.js");
   Date.now = () => Date.parse(now);
   return cases.map(([text, side]) => readTime(text, side)).map((one) => (one instanceof Date ? one.getTime() : one));
 }"""

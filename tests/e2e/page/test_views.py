@@ -345,8 +345,8 @@ LINKS = {
 def test_links_are_read_in_all_the_ways_in_which_they_are_written(nodes: Installation, page: Page) -> None:
     page.goto(nodes.url)
     read = """async (links) => {
-      const { readAddress } = await import("/page/address.js");
-      const { writeMatcher } = await import("/page/matchers.js");
+      const { readAddress } = await import("/page/common/address.js");
+      const { writeMatcher } = await import("/page/common/matchers.js");
       return links.map(readAddress).map(({ view, matchers }) => [view, matchers.map(writeMatcher).join(" ")]);
     }"""
     found = dict(zip(LINKS, map(tuple, page.evaluate(read, list(LINKS))), strict=True))

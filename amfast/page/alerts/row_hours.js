@@ -1,0 +1,130 @@
+/**
+ * Draws into each row of a list when its alerts began to fire in the last day. One request serves all rows.
+ */
+
+import { nowMs } from "../common/clock.js";
+import * as api from "../common/api.js";
+import { draw } from "../common/dom.js";
+import { alertCount } from "../common/labels.js";
+import { gapsInWords, unrecordedMs } from "../group/last_day.js";
+import { formatTime } from "../common/times.js";
+
+const [HOURS, HOUR_MS] = [24, 3_600_000];
+const [WIDTH, HEIGHT] = [3, 16];
+/** The node counts for at most this many groups at a time. */
+const GROUPS = 250;
+/** Rows are added over several frames, and the history records once a second. */
+const SETTLE_MS = 1_200;
+/** Counting a large history keeps the nodes busy, so the page waits this many times as long before it asks again. */
+const PATIENCE = 200;
+const [SOONEST_MS, LATEST_MS] = [5_000, 600_000];
+const SWITCHED_OFF = 404;
+
+/** @type {api.HistoryCounts | undefined} */
+let counts;
+/** The answer from which each place was drawn. @type {WeakMap<Element, api.HistoryCounts>} */
+const drawn = new WeakMap();
+/** @type {Element} */
+let list;
+let [isAsking, isOff, nextMs] = [false, false, 0];
+const observer = new MutationObserver(fill);
+
+/**
+ * Call this whenever a list has got an answer.
+ *
+ * @param {Element} shown
+ */
+export function follow(shown) {
+  if (!shown.isConnected) {
+    return;
+  }
+  list = shown;
+  observer.disconnect();
+  observer.observe(list, { childList: true, subtree: true });
+  fill();
+  if (!isAsking && !isOff) {
+    isAsking = true;
+    setTimeout(ask, Math.max(nextMs - nowMs(), SETTLE_MS));
+  }
+}
+
+async function ask() {
+  const group = [...new Set(places().map(idOf))].slice(0, GROUPS);
+  isAsking = false;
+  if (!list.isConnected || document.hidden || group.length === 0) {
+    return;
+  }
+  const beganMs = nowMs();
+  nextMs = beganMs + SOONEST_MS;
+  try {
+    counts = await api.historyCounts({ since: `${HOURS}h`, steps: HOURS, group }, {});
+  } catch (error) {
+    counts = undefined; // Old bars would pass for a quiet hour.
+    isOff = error instanceof api.Failed && error.status === SWITCHED_OFF;
+  }
+  nextMs = Math.max(nextMs, nowMs() + Math.min(PATIENCE * (nowMs() - beganMs), LATEST_MS));
+  fill();
+}
+
+function places() {
+  return [...list.querySelectorAll(".hours")];
+}
+
+/** @param {Element} place */
+function idOf(place) {
+  return place.getAttribute("data-group") ?? "";
+}
+
+function fill() {
+  for (const place of places()) {
+    const hours = counts?.groups[idOf(place)];
+    if (!counts || !hours) {
+      place.replaceChildren();
+    } else if (drawn.get(place) !== counts) {
+      drawn.set(place, counts);
+      place.replaceChildren(bars(hours, counts));
+    }
+  }
+}
+
+/**
+ * A bar for each hour, on a line that spans only the hours of which the history knows.
+ *
+ * @param {number[]} hours
+ * @param {api.HistoryCounts} answer
+ */
+function bars(hours, { since, knownSince, cluster, coverage }) {
+  const unrecorded = unrecordedMs(coverage);
+  const unknown = Math.min(Math.floor((Date.parse(knownSince) - Date.parse(since)) / HOUR_MS), HOURS - 1);
+  const most = Math.max(...hours);
+  const d = hours.map((count, at) => {
+    const height = Math.max((HEIGHT * count) / most, 4);
+    return count > 0 ? `M${at * WIDTH} ${HEIGHT}v-${height.toFixed(1)}h${WIDTH - 0.6}V${HEIGHT}z` : "";
+  });
+  const began = alertCount(hours.reduce((sum, one) => sum + one, 0));
+  const when = knownSince > since ? `since ${formatTime(new Date(knownSince))}` : "in the last day";
+  return draw(
+    "svg",
+    { viewBox: `0 0 ${HOURS * WIDTH} ${HEIGHT}`, preserveAspectRatio: "none" },
+    draw(
+      "title",
+      {},
+      `${cluster?.unasked.some(({ retired }) => !retired) ? "At least " : ""}${began} began to fire ${when}.${gapsInWords(unrecorded)} A bar is an hour.`,
+    ),
+    runsOf(unrecorded.map((gapMs, at) => at >= unknown && gapMs === 0)).map(([from, to]) =>
+      draw("rect", { class: "known", x: from * WIDTH, y: HEIGHT - 1, width: (to - from) * WIDTH, height: 1 }),
+    ),
+    draw("path", { d: d.join("") }),
+  );
+}
+
+/**
+ * Where each run of known hours begins and ends.
+ *
+ * @param {boolean[]} areKnown
+ */
+function runsOf(areKnown) {
+  return areKnown.flatMap((isKnown, at) =>
+    isKnown && !areKnown[at - 1] ? [[at, [...areKnown, false].indexOf(false, at)]] : [],
+  );
+}

@@ -1,0 +1,433 @@
+/**
+ * The requests that several views make, and the types of their answers.
+ */
+
+import { ask, Failed, Unreached } from "./request.js";
+import { matchersFor, writeMatcher } from "./matchers.js";
+
+/** @typedef {import("./matchers.js").Matcher} Matcher */
+/** @typedef {{ active: number, silenced: number, inhibited: number, muted: number, acknowledged?: number }} Counts */
+/** @typedef {keyof Counts} State */
+/** @typedef {Record<string, string>} Texts labels or annotations */
+/**
+ * @typedef {object} Group
+ * @property {string} id
+ * @property {Texts} labels
+ * @property {{ name: string }} receiver
+ * @property {Counts} alerts
+ * @property {string} severity
+ * @property {string} startsAt
+ * @property {Texts} commonLabels
+ * @property {Texts} commonAnnotations
+ * @property {{ labels: Texts, annotations: Texts }} oldest
+ * @property {{ name: string, values: string[] }} [varying]
+ * @property {{ integration: string, reason: string }[]} [undelivered]
+ * @property {{ minAge: string, at: string | null }} [escalation]
+ * @property {{ createdBy: string, since: string, endsAt: string, authors?: string[] }} [acknowledgement]
+ * @property {import("./user.js").Allowed} [allowed] the page adds this where it has asked for the alerts of the user
+ */
+/**
+ * A group with its worst alerts, and how many alerts each silence mutes, or each alert that inhibits others.
+ *
+ * @typedef {Group & { worst: Alert[], silencedBy: Record<string, number>, inhibitedBy: Record<string, number> }} OpenGroup
+ */
+/**
+ * @typedef {object} Summary
+ * @property {Group[]} groups
+ * @property {string | null} next
+ * @property {{ groups: number, alerts: Counts, severities: { severity: string, alerts: Counts }[], unprocessed?: number }} total
+ */
+/**
+ * @typedef {object} Alert
+ * @property {string} fingerprint
+ * @property {Texts} labels
+ * @property {Texts} annotations
+ * @property {string} startsAt
+ * @property {string} endsAt
+ * @property {string} generatorURL
+ * @property {{ state: string, silencedBy: string[], inhibitedBy: string[], mutedBy: string[] }} status
+ */
+/**
+ * @typedef {object} Silence
+ * @property {string} [id]
+ * @property {{ name: string, value: string, isRegex: boolean, isEqual?: boolean }[]} matchers
+ * @property {string} startsAt
+ * @property {string} endsAt
+ * @property {string} createdBy
+ * @property {string} comment
+ * @property {Texts} [annotations]
+ * @property {{ state: string }} [status]
+ * @property {string} [updatedAt]
+ */
+/** @typedef {{ node: string, reason: string, retired?: boolean }} Unasked */
+/** @typedef {{ node: string, asked: string[], unasked: Unasked[] }} Coverage */
+/** @typedef {{ from: string, to: string, reason: string }} Gap a time of which no node has a record */
+/**
+ * @typedef {object} Explained
+ * @property {string[]} sentences
+ * @property {{ id: string | null, nextFlush: string | null, minAge?: string | null, integrations: { sentence: string }[] }[]} groups
+ */
+/**
+ * @typedef {object} Entry
+ * @property {string} id
+ * @property {string} at
+ * @property {string} event
+ * @property {number} total
+ * @property {{ labels: Texts, fingerprint: string }[]} alerts
+ * @property {{ id: string, labels: Texts, receiver: { name: string } }} [group] whom a notification was about
+ * @property {{ name: string, index: number }} [integration]
+ * @property {number} [firing]
+ * @property {number} [resolved]
+ * @property {string} [reason]
+ * @property {string} [error]
+ * @property {string} [warning] what did not work of a notification that was delivered
+ * @property {boolean} [triesAgain]
+ * @property {boolean} [mayHaveArrived]
+ * @property {boolean} [onlyChanges]
+ * @property {boolean} [over]
+ * @property {number} [waitedSeconds]
+ * @property {"sender" | "expiry"} [endedBy]
+ * @property {number} [attempts]
+ * @property {string | null} [node] that acted
+ * @property {boolean} [fromLog]
+ * @property {string} [member] that was lost or has joined
+ * @property {boolean} [changed]
+ * @property {string} [user] who changed a silence, or reloaded
+ * @property {boolean} [automatic] whether the node changed the silence by itself
+ * @property {{ id: string, state: string, createdBy: string, endsAt: string, matchers: string[], acknowledgedAt?: string }} [silence]
+ * @property {{ silence?: string, createdBy?: string, comment?: string, acknowledgedAt?: string, labels?: Texts, timeIntervals?: string[] }} [by]
+ */
+/**
+ * @typedef {object} Wanted
+ * @property {Matcher[]} [matchers]
+ * @property {string[]} [words]
+ * @property {string} [receiver]
+ * @property {Partial<Record<string, boolean>>} [shown]
+ * @property {State[]} [states] of which a group of the summary must have an alert
+ */
+
+export { Failed, Unreached };
+
+/** The statuses for the id of no silence, and for what cannot be one. */
+const UNKNOWN = new Set([404, 422]);
+const LONG = 500;
+
+/**
+ * @param {Wanted} wanted
+ * @param {Record<string, string | number | string[]>} [more]
+ */
+export function query({ matchers = [], words = [], receiver = "", shown = {}, states = [] }, more = {}) {
+  const given = new URLSearchParams();
+  for (const matcher of matchers) {
+    given.append("filter", writeMatcher(matcher));
+  }
+  for (const word of words) {
+    given.append("search", word);
+  }
+  if (receiver) {
+    given.set("receiver", receiver);
+  }
+  for (const [state, isShown] of Object.entries(shown)) {
+    given.set(state, String(isShown));
+  }
+  for (const [name, value] of Object.entries({ state: states, ...more })) {
+    for (const one of [value].flat()) {
+      given.append(name, String(one));
+    }
+  }
+  return given.toString();
+}
+
+/**
+ * A page of the summary of groups, the worst first.
+ *
+ * @param {Wanted} wanted
+ * @param {{ limit?: number, isLive?: boolean }} [page] isLive when the node has reported a change: all pages then get the
+ *   same answer
+ * @returns {Promise<Summary>}
+ */
+export function summary(wanted, { limit = 50, isLive = false } = {}) {
+  return ask(`alerts/groups/summary?${query(wanted, { limit, ...(isLive && { live: "true" }) })}`);
+}
+
+/**
+ * The worst groups, each with so many of its alerts. There may be ten times a hundred of them, or a thousand of one.
+ *
+ * @param {Wanted} wanted
+ * @param {{ limit: number, alerts: number, id?: string, isLive?: boolean }} page
+ * @returns {Promise<{ groups: OpenGroup[], next: string | null }>}
+ */
+export function openGroups(wanted, { limit, alerts, id, isLive }) {
+  const more = { ...(id && { id }), limit, alerts, ...(isLive && { live: "true" }) };
+  return ask(`alerts/groups/summary?${query(wanted, more)}`);
+}
+
+/**
+ * The group with an id and its worst alerts; nothing if none of its alerts is wanted, or none is left.
+ *
+ * @param {string} id
+ * @param {number} alerts how many, up to a thousand
+ * @param {Wanted & { isLive?: boolean }} [wanted]
+ * @returns {Promise<OpenGroup | undefined>}
+ */
+export async function group(id, alerts, { isLive, ...wanted } = {}) {
+  return (await openGroups(wanted, { id, limit: 1, alerts, isLive })).groups[0];
+}
+
+/**
+ * @param {Wanted} wanted
+ * @returns {Promise<Alert[]>}
+ */
+export function alerts(wanted) {
+  return ask(`alerts?${query(wanted)}`);
+}
+
+/**
+ * The labels whose name or value contains a text, or the values of one label: those of the most alerts.
+ *
+ * @param {{ part?: string, name?: string, matchers?: Matcher[], words?: string[], group?: string, limit?: number, shown?: Wanted["shown"] }}
+ *   wanted matchers, words and the id of a group select the alerts
+ * @returns {Promise<{ names: { name: string, alerts: number, values: number }[], labels: { name: string, value: string, alerts: number }[] }>}
+ */
+export function labels({ part = "", name = "", matchers, words, group, limit, shown }) {
+  const more = { part, ...(name && { name }), ...(group && { id: group }), ...(limit && { limit }) };
+  return ask(`alerts/labels?${query({ matchers, words, shown }, more)}`);
+}
+
+/**
+ * The number of alerts that each silence matches, by its id: of all alerts, or of those wanted.
+ *
+ * @param {Wanted} [wanted]
+ * @returns {Promise<Record<string, number>>}
+ */
+export function silenced(wanted = {}) {
+  return ask(`alerts/silenced?${query(wanted)}`);
+}
+
+/** @returns {Promise<Silence[]>} */
+export function silences() {
+  return ask("silences");
+}
+
+/**
+ * @param {string} id
+ * @returns {Promise<Silence>}
+ */
+export async function silence(id) {
+  try {
+    return await ask(`silence/${encodeURIComponent(id)}`);
+  } catch (error) {
+    if (error instanceof Failed && UNKNOWN.has(error.status)) {
+      throw new Failed("There is no such silence. Silences are deleted some days after their end.", error.status);
+    }
+    throw error;
+  }
+}
+
+/**
+ * Make a silence, or change the one with its id. Gives the id that it has then.
+ *
+ * @param {Partial<Silence>} wanted a series needs no times
+ * @returns {Promise<string>}
+ */
+export async function setSilence(wanted) {
+  const headers = { "Content-Type": "application/json" };
+  return (await ask("silences", { method: "POST", headers, body: JSON.stringify(wanted) })).silenceID;
+}
+
+/** @param {string} id */
+export function expire(id) {
+  return ask(`silence/${encodeURIComponent(id)}`, { method: "DELETE" });
+}
+
+/**
+ * @typedef {object} Series of maintenance windows
+ * @property {string} id
+ * @property {string} silenceID of its running or next window
+ * @property {string} [foundBy] the id that was asked for
+ * @property {boolean} [hasEnded] it was ended after its running window
+ * @property {string[]} matchers
+ * @property {string} createdBy
+ * @property {string} comment
+ * @property {string} repeat
+ * @property {string} until
+ * @property {{ startsAt: string, endsAt: string }[]} windows
+ */
+
+/**
+ * @param {number} windows how many of each series, up to 62
+ * @returns {Promise<Series[]>}
+ */
+export function series(windows) {
+  return ask(`series?windows=${windows}`);
+}
+
+/**
+ * The series that has or had a window with this id, if it still mutes.
+ *
+ * @param {string} id
+ */
+export async function seriesWith(id) {
+  /** @type {Series[]} */
+  const listed = await ask(`series?id=${encodeURIComponent(id)}`);
+  // A node of an earlier version lists all series.
+  return listed.find((series) => series.id === id || series.foundBy === id);
+}
+
+/**
+ * Finish the running window of a series, or skip its next one.
+ *
+ * @param {"finish" | "skip"} action
+ * @param {string} id any of the series
+ * @returns {Promise<{ window: { silenceID: string, startsAt: string, endsAt: string }, next?: { startsAt: string } }>}
+ */
+export function changeWindow(action, id) {
+  const headers = { "Content-Type": "application/json" };
+  return ask(`series/${action}`, { method: "POST", headers, body: JSON.stringify({ id }) });
+}
+
+/**
+ * @typedef {object} Acknowledged
+ * @property {string} silenceID
+ * @property {string} endsAt
+ * @property {number} alerts
+ * @property {Record<string, number>} [leftOut]
+ * @property {number} [notAllowed] how many alerts were left out because the rules give them to other people
+ * @property {{ alerts: number, receivers: string[] }} [notNotified]
+ * @property {string[]} [replaces] the other people whose acknowledgements it has replaced
+ */
+
+/**
+ * Acknowledge those of the wanted alerts of a group that nothing mutes.
+ *
+ * @param {string} id
+ * @param {Wanted} wanted
+ * @param {string} createdBy
+ * @param {boolean} isConfirmed whether heartbeats are meant too
+ * @returns {Promise<Acknowledged[]>}
+ */
+export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
+  const shown = { silenced: false, inhibited: false };
+  const selection = query({ matchers, words, shown }, { id, confirm: String(isConfirmed) });
+  const headers = { "Content-Type": "application/json" };
+  return ask(`acknowledgements?${selection}`, { method: "POST", headers, body: JSON.stringify({ createdBy }) });
+}
+
+/**
+ * @param {string} id of a group
+ * @param {Wanted} wanted of its alerts
+ * @param {string} by the name of who does it, which may be empty
+ * @returns {Promise<{ createdBy: string, restores?: string[], notAllowed?: number }[]>} the ended silences
+ */
+export function unacknowledge(id, { matchers, words }, by) {
+  return ask(`acknowledgements?${query({ matchers, words }, { id, by })}`, { method: "DELETE" });
+}
+
+/** @typedef {{ name?: string, signOutURL?: string, hasRules: boolean, may: string[], only: Texts[] }} User */
+
+/** @returns {Promise<User>} */
+export function user() {
+  return ask("user");
+}
+
+/** Have the browser ask for a password. It does so only after a refusal, and an empty silence changes nothing. */
+export async function askForPassword() {
+  await setSilence({}).catch(() => {});
+}
+
+/** @returns {Promise<any>} */
+export function status() {
+  return ask("status");
+}
+
+/** @typedef {{ kind: string, members: string[], text: string }} Finding */
+/**
+ * @typedef {object} Report of a member
+ * @property {number} configHash
+ * @property {{ receiver: string, integration: string, error: string }[]} failingIntegrations
+ * @property {Record<string, string>} notSharingWith why it gets no alerts from these members
+ * @property {number} peerWaitSeconds
+ * @property {string} version
+ */
+/** @typedef {{ name: string, address: string, position: number, answer: string, report: Report | null }} Member */
+/**
+ * @typedef {object} Health
+ * @property {string} name of the node that answers
+ * @property {string} [time]
+ * @property {string} title of the installation
+ * @property {Member[]} members
+ * @property {{ name: string, address: string, state: string, since: string, missing: boolean }[]} absent
+ * @property {Finding[]} problems
+ * @property {Finding[]} unknown
+ * @property {Finding[]} [warnings]
+ */
+
+/** @returns {Promise<Health>} */
+export function health() {
+  return ask("cluster?recent=true");
+}
+
+/**
+ * @typedef {object} Route
+ * @property {string} receiver
+ * @property {string[]} matchers
+ * @property {string[]} groupBy
+ * @property {boolean} continue
+ * @property {boolean} takes whether it takes the alert that was asked about
+ * @property {Route[]} routes
+ */
+
+/**
+ * The routes, and which of them take an alert with these labels.
+ *
+ * @param {Matcher[]} labels
+ * @returns {Promise<Route>}
+ */
+export function routes(labels) {
+  return ask(`routes?${query({ matchers: labels })}`);
+}
+
+/**
+ * When an alert was and will be notified, and why not. Long labels are left out to keep the address short.
+ *
+ * @param {Texts} labels
+ * @returns {Promise<Explained | undefined>}
+ */
+export async function explain(labels) {
+  const matchers = matchersFor(Object.fromEntries(Object.entries(labels).filter(([, value]) => value.length < LONG)));
+  return (await ask(`explain?${query({ matchers }, { limit: 1 })}`)).alerts[0];
+}
+
+/**
+ * What has happened to a group or to some alerts, the newest first.
+ *
+ * @param {{ group?: string, event?: string | string[], since?: string, limit: number, alerts: number }} more
+ * @param {Wanted} [wanted]
+ * @returns {Promise<{ entries: Entry[], next: string | null, cluster?: Coverage, coverage?: { gaps: Gap[] } }>}
+ */
+export function history(more, wanted = {}) {
+  return ask(`history?${query(wanted, more)}`);
+}
+
+/** @typedef {{ alertname: string, fired: number, alerts: number, notifications: number }} Noise */
+/**
+ * @typedef {Record<"fired" | "notified" | "failed" | "muted", number[]>
+ *   & { since: string, until: string, knownSince: string, noisiest: Noise[], groups: Record<string, number[]>, cluster?: Coverage,
+ *   coverage?: { gaps: Gap[] } }} HistoryCounts
+ */
+
+/**
+ * How much has happened in each step of a time, and which alerts have fired most often.
+ *
+ * @param {{ since: string, until?: string, steps: number, group?: string[] }} time and the groups to count alone
+ * @param {Wanted} wanted
+ * @returns {Promise<HistoryCounts>}
+ */
+export function historyCounts(time, wanted) {
+  return ask(`history/counts?${query(wanted, time)}`);
+}
+
+/** @returns {Promise<any[]>} */
+export function receivers() {
+  return ask("receivers");
+}

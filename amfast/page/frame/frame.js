@@ -1,0 +1,177 @@
+/**
+ * What stands above every view: the installation, the user, whether the page is up to date, and whether alerting works.
+ */
+
+import * as api from "../common/api.js";
+import { h, show } from "../common/dom.js";
+import { listen, ROOT, watch } from "./live.js";
+import { formatTime } from "../common/times.js";
+import * as user from "../common/user.js";
+
+/** @typedef {import("../common/api.js").Health} Health */
+
+/** A node that was given no name makes one like this at each start. */
+const RANDOM_NAME = /^[0-9A-Z]{26}$/;
+/** A sentence names so many nodes or receivers. */
+const NAMED = 3;
+
+const part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+const titles = { view: "Alerts", installation: "", count: "" };
+
+/** @param {string} [view] the title of the view, if it has changed */
+export function showTitle(view = titles.view) {
+  titles.view = view;
+  const warning = document.body.classList.contains("stale") && "Out of date";
+  document.title = [warning, warning ? view : titles.count + view, titles.installation].filter(Boolean).join(" · ");
+}
+
+/** @param {string} count what stands before the title of every view while the page is up to date */
+export function showCount(count) {
+  titles.count = count;
+  showTitle();
+}
+
+/** Begin to keep the frame and the views up to date. */
+export function start() {
+  part("installation").textContent = ROOT.replace(/^\w+:\/\/|\/$/g, "");
+  watch((what) => (what === "cluster" || what === "all") && Promise.all([checkHealth(), user.learn()]));
+  listen(showFreshness);
+}
+
+export function showUser() {
+  const words = user.name() ? `Signed in as ${user.name()}` : "Not signed in";
+  const content =
+    user.name() || user.may("silence") ? words : h("button", { id: "sign-in", onclick: signIn }, "Sign in");
+  part("user").replaceChildren(...(user.hasRules() ? [h("span", {}, content)] : []));
+  if (user.signOutUrl()) {
+    part("user").append(h("a", { href: user.signOutUrl() }, "Sign out"));
+  }
+  part("user").title = words;
+}
+
+/** Where anybody may read, nothing else makes the browser ask for a password. */
+async function signIn() {
+  const [{ notice }] = await Promise.all([import("../common/notices.js"), api.askForPassword()]);
+  await user.learn();
+  if (!user.name()) {
+    notice("You are not signed in. If you use single sign-on, open this page at the address of its proxy.");
+  }
+}
+
+/** @param {import("./live.js").Freshness} freshness */
+function showFreshness({ state, sinceMs, failure }) {
+  const words = { live: "Live", updating: "Updating…", stale: "Out of date" }[state];
+  if (part("freshness").textContent !== words) {
+    part("freshness").textContent = words;
+    part("freshness").className = state;
+    document.body.classList.toggle("stale", state === "stale");
+    showTitle();
+  }
+  part("user").hidden = Boolean(failure?.needsLogin);
+  const cause = failure instanceof api.Failed ? failure.message : "The answer of the node cannot be shown.";
+  show(
+    part("outdated"),
+    state === "stale" ? [[failure ? cause : "The node does not answer.", formatTime(new Date(sinceMs))]] : [],
+    () => "outdated",
+    ([why, since]) =>
+      h(
+        "p",
+        { class: "strip" },
+        h("span", {}, h("strong", {}, why), ` This page is from ${since}. Alerts may have fired since.`),
+        failure?.needsLogin && h("button", { onclick: signInAgain }, "Sign in again"),
+      ),
+  );
+}
+
+/** Loading the page again would lose what is typed in a form. This tab takes the new login from another one. */
+function signInAgain() {
+  if (!(document.querySelector("form.silence") && window.open(location.pathname))) {
+    location.reload();
+  }
+}
+
+async function checkHealth() {
+  try {
+    const health = await api.health();
+    const self = health.members.find(({ name }) => name === health.name);
+    if (health.title) {
+      part("installation").textContent = titles.installation = health.title;
+      showTitle();
+    }
+    part("node").textContent = self && health.members.length + health.absent.length > 1 ? shownName(self) : "";
+    const isStarting = health.unknown.some(({ kind, members }) => kind === "settling" && members[0] === health.name);
+    if (health.problems.length > 0) {
+      showTrouble("Alerting has a problem.", headlines(health).join(" "), true);
+    } else {
+      showTrouble(isStarting ? "This node has just started." : "", "It may not have all alerts and silences yet.");
+    }
+  } catch (error) {
+    if (!(error instanceof api.Unreached)) {
+      showTrouble("Whether alerting works is not known.", error instanceof api.Failed ? error.message : "");
+    }
+  }
+}
+
+/**
+ * @param {string} lead empty if all is well
+ * @param {string} text
+ */
+function showTrouble(lead, text, isGrave = false) {
+  show(
+    part("trouble"),
+    lead ? [[lead, text]] : [],
+    () => "trouble",
+    () =>
+      h(
+        "p",
+        { class: isGrave ? "strip" : "strip mild" },
+        h("span", {}, h("strong", {}, lead), " ", text, " ", h("a", { href: "#/status" }, "Details")),
+      ),
+  );
+}
+
+/**
+ * A short sentence for each kind of problem, the gravest first.
+ *
+ * @param {Health} health
+ */
+function headlines(health) {
+  const nodes = new Map(health.members.map((one) => [one.name, shownName(one) || "this node"]));
+  const failing = health.members.flatMap(({ report }) => report?.failingIntegrations ?? []);
+  const lost = health.absent.filter(({ missing }) => missing).map(shownName);
+  /** @type {Record<string, (where: string) => string>} */
+  const sentences = {
+    receiver: () => `Notifications to ${listed(failing.map(({ receiver }) => `"${receiver}"`))} fail.`,
+    backlog: () => "Notifications of new alerts wait for their turn.",
+    lost: () => `The cluster has lost ${listed(lost)}.`,
+    noAnswer: (where) => `There is no answer from ${where}.`,
+    members: () => "The nodes do not all see each other.",
+    reload: (where) => `A reload has failed on ${where}.`,
+    configuration: () => "The nodes have different configurations.",
+    disk: (where) => `Writing to the disk fails on ${where}.`,
+    version: () => "The nodes run different versions.",
+  };
+  const known = Object.entries(sentences).flatMap(([kind, sentence]) => {
+    const found = health.problems.filter((one) => one.kind === kind);
+    const names = found.flatMap(({ members }) => members).map((name) => nodes.get(name) ?? name);
+    return found.length > 0 ? sentence(listed(names)) : [];
+  });
+  return [...known, ...health.problems.filter(({ kind }) => !(kind in sentences)).map(({ text }) => `${text}.`)];
+}
+
+/** @param {string[]} names */
+export function listed(names) {
+  const all = [...new Set(names)];
+  const few = all.length > NAMED + 1 ? [...all.slice(0, NAMED), `${all.length - NAMED} others`] : all;
+  return few.length > 1 ? `${few.slice(0, -1).join(", ")} and ${few.at(-1)}` : few.join();
+}
+
+/**
+ * The name of a node as the history has it: its address if nobody has named it.
+ *
+ * @param {{ name: string, address: string }} node
+ */
+export function shownName({ name, address }) {
+  return !name || RANDOM_NAME.test(name) ? address : name;
+}

@@ -1,0 +1,64 @@
+/**
+ * Shows in the tab's title and icon how many critical alerts nobody has acknowledged.
+ */
+
+import * as api from "../common/api.js";
+import * as frame from "./frame.js";
+import { withCommas } from "../common/labels.js";
+import { together, watch } from "./live.js";
+import { kindOf } from "../common/severity.js";
+
+/** @typedef {import("../common/api.js").Wanted} Wanted */
+
+const MOST_IN_ICON = 99;
+const icon = /** @type {HTMLLinkElement} */ (document.querySelector("link[rel=icon]"));
+const plainIcon = icon.getAttribute("href") ?? "";
+
+/** The filter of the list that was shown last, so that a team counts its own alerts. @type {Wanted} */
+let wanted = {};
+let turn = 0;
+
+/**
+ * Count the alerts of a list's filter. Words and severities are left out of it, as they would hide critical alerts.
+ *
+ * @param {Wanted} filter
+ * @param {import("../common/api.js").Summary} [found] what the list has got for it; nothing if its request has failed
+ */
+export function follow({ matchers = [], words = [], receiver }, found) {
+  wanted = { matchers: matchers.filter(({ name }) => name !== "severity"), receiver };
+  if (found && words.length === 0 && wanted.matchers?.length === matchers.length) {
+    turn++;
+    showCount(found);
+  } else {
+    ask(false);
+  }
+}
+
+/** @param {boolean} isLive */
+async function ask(isLive) {
+  const current = ++turn;
+  const found = await api.summary(wanted, { limit: 1, isLive }).catch(() => undefined);
+  if (current === turn) {
+    showCount(found);
+  }
+}
+
+/** @param {import("../common/api.js").Summary} [found] */
+function showCount(found) {
+  const count = found?.total.severities
+    .filter(({ severity }) => kindOf(severity) === "critical")
+    .reduce((sum, { alerts }) => sum + alerts.active, 0);
+  frame.showCount(count === undefined ? "(?) " : count > 0 ? `(${withCommas(count)}) ` : "");
+  const name = count === undefined ? "unknown" : count > MOST_IN_ICON ? "many" : count;
+  const href = name ? `page/icons/${name}.svg` : plainIcon;
+  if (icon.getAttribute("href") !== href) {
+    icon.setAttribute("href", href);
+  }
+}
+
+const hasList = () => document.querySelector(".view.alerts") !== null;
+const askSoon = together(ask);
+watch((what) => hasList() || what === "cluster" || askSoon(what !== "all"));
+if (!hasList()) {
+  ask(false);
+}

@@ -1,0 +1,121 @@
+/**
+ * The search field for the alerts of one group. Matchers and words that were entered stand beside it, and in the address.
+ */
+
+import { groupAddress } from "../common/address.js";
+import { completing } from "../common/completion.js";
+import { h } from "../common/dom.js";
+import { writeMatcher } from "../common/matchers.js";
+import { readSearch } from "../common/search.js";
+
+/** @typedef {import("../common/matchers.js").Matcher} Matcher */
+/** @typedef {{ matchers: Matcher[], words: string[] }} Wanted */
+
+const PAUSE_MS = 80;
+
+/**
+ * @param {string} id of the group
+ * @param {Wanted} first what was entered before
+ * @param {() => void} onChange
+ * @param {() => string} sorted gives the order of the table, which stands in the address too
+ */
+export function narrowing(id, first, onChange, sorted) {
+  let { matchers, words } = first;
+  /** Words in the field that were not entered yet. @type {string[]} */
+  let typed = [];
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let waiting;
+  const chips = h("span", { class: "chips" });
+  const field = h("input", {
+    type: "search",
+    placeholder: "instance=web-1, or a word",
+    "aria-label": "Find alerts of this group",
+    autocomplete: "off",
+    autocapitalize: "none",
+    spellcheck: "false",
+  });
+  field.addEventListener("input", () => {
+    clearTimeout(waiting);
+    waiting = setTimeout(() => {
+      const { words } = readSearch(field.value); // a matcher counts when it is complete, and that only Enter says
+      if (words.join() !== typed.join()) {
+        typed = words;
+        onChange();
+      }
+    }, PAUSE_MS);
+  });
+  const element = h(
+    "form",
+    { class: "search", role: "search", onsubmit: submit },
+    completing(field, {
+      group: id,
+      among: () => matchers,
+      choose: (matcher) => add({ matchers: [matcher], words: readSearch(field.value).words }),
+    }),
+    chips,
+  );
+  showChips();
+  return {
+    element,
+    add,
+    written,
+    writeAddress,
+    wanted: () => ({ matchers, words: [...words, ...typed] }),
+    focus: () => field.focus(),
+  };
+
+  /** What was entered, and all that is still in the field. */
+  function written() {
+    const more = readSearch(field.value);
+    return { matchers: [...matchers, ...more.matchers], words: [...words, ...more.words] };
+  }
+
+  /** @param {Event} event */
+  function submit(event) {
+    event.preventDefault();
+    add(readSearch(field.value));
+  }
+
+  /** @param {{ matchers: Matcher[], words?: string[] }} more */
+  function add(more) {
+    clearTimeout(waiting);
+    typed = [];
+    field.value = "";
+    field.dispatchEvent(new Event("input")); // closes the suggestions
+    change({ matchers: [...matchers, ...more.matchers], words: [...words, ...(more.words ?? [])] });
+  }
+
+  /** @param {Wanted} wanted */
+  function change(wanted) {
+    ({ matchers, words } = wanted);
+    writeAddress();
+    showChips();
+    onChange();
+  }
+
+  /** The address serves to come back, and to show the search to others. */
+  function writeAddress() {
+    history.replaceState(null, "", groupAddress(id, { matchers, words, sort: sorted() }));
+  }
+
+  function showChips() {
+    chips.replaceChildren(
+      ...matchers.map((one) =>
+        chip(writeMatcher(one), () => ({ matchers: matchers.filter((other) => other !== one), words })),
+      ),
+      ...words.map((one) => chip(one, () => ({ matchers, words: words.filter((other) => other !== one) }))),
+    );
+  }
+
+  /**
+   * @param {string} text
+   * @param {() => Wanted} without
+   */
+  function chip(text, without) {
+    const onclick = () => {
+      change(without());
+      field.focus();
+    };
+    return h("button", { type: "button", class: "chip", "aria-label": `Without ${text}`, onclick }, text, " ×");
+  }
+}

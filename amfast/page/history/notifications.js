@@ -1,0 +1,332 @@
+/**
+ * Shows when a group was and will be notified, what prevents it, and what has happened to the group.
+ */
+
+import { nowMs } from "../common/clock.js";
+import * as api from "../common/api.js";
+import { h, show, withLinks } from "../common/dom.js";
+import { alertCount, besides, labelList, nameOf } from "../common/labels.js";
+import { formatTime, utc } from "../common/times.js";
+
+/** @typedef {import("../common/api.js").Alert} Alert */
+/** @typedef {import("../common/api.js").OpenGroup} OpenGroup */
+/** @typedef {import("../common/api.js").Texts} Texts */
+/** @typedef {import("../common/api.js").Entry} Entry */
+/** @typedef {import("../common/dom.js").Child} Child */
+/** @typedef {{ last: Entry, first: Entry, attempts: number }} Run */
+
+const PAGE = 40;
+/** If there are more alerts than this, they are only counted. */
+const NAMED = 3;
+const BURST_MS = 60_000;
+/** Every node records these events, so it says nothing which of them did so first. */
+export const SEEN_BY_ALL = ["fired", "ended", "silenced", "inhibited", "muted"];
+const TIME = /(\d{4}-\d\d-\d\dT[\d:.]+Z)/;
+/** A flush may just miss the time of a repeat, which is then notified with the next flush. */
+const EITHER_TIME = new RegExp(`${TIME.source} or ${TIME.source}`, "g");
+const [SOONEST_MS, LATEST_MS, FLUSH_MS] = [5_000, 60_000, 2_000];
+/** Explaining so many alerts takes a node a while, and one more alert seldom changes the answer. */
+const [LARGE, SOONEST_OF_LARGE_MS] = [1_000, 30_000];
+
+/**
+ * Two sections that keep themselves up to date for as long as they are on the page.
+ *
+ * @param {string} id of the group
+ */
+export function notificationSections(id) {
+  const sentences = h("ul", { class: "explanation" });
+  const entries = h("ul", { class: "history" });
+  const more = h("button", { class: "more", onclick: showMore }, "Show more");
+  const reasons = h("section", { hidden: true }, h("h2", {}, "Notifications"), sentences);
+  const gaps = h("div");
+  const history = h("section", { hidden: true }, h("h2", {}, "History"), gaps, entries, more);
+  let count = PAGE;
+  let askedMs = 0;
+  /** @type {Alert[]} */
+  let alerts = [];
+  /** @type {Texts} */
+  let labels = {};
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let waiting;
+  return { reasons, history, update };
+
+  /**
+   * Ask the node about the alerts of the group, but not too often while more of them arrive.
+   *
+   * @param {OpenGroup | undefined} group
+   */
+  function update(group) {
+    const current = group?.worst ?? [];
+    const isLarge = group !== undefined && group.alerts.active > LARGE;
+    const isSame = isLarge || current.map(stateOf).join() === alerts.map(stateOf).join();
+    alerts = current;
+    labels = group?.commonLabels ?? {};
+    if (!isSame || nowMs() - askedMs >= (isLarge ? SOONEST_OF_LARGE_MS : SOONEST_MS)) {
+      ask();
+    }
+  }
+
+  async function ask() {
+    askedMs = nowMs();
+    // If one request fails, the rest of the view still works.
+    const [flushMs] = await Promise.all([explain().catch(unexplained), look().catch(unlooked)]);
+    clearTimeout(waiting);
+    waiting = setTimeout(
+      () => reasons.isConnected && ask(),
+      Math.min(Math.max(flushMs - nowMs() + FLUSH_MS, SOONEST_MS) || LATEST_MS, LATEST_MS),
+    );
+  }
+
+  /** @param {Error} error */
+  function unexplained(error) {
+    sentences.replaceChildren(h("li", { class: "problem" }, `It is not known who was notified. ${error.message}`));
+    reasons.hidden = false;
+    return Number.NaN;
+  }
+
+  /** @param {Error} error */
+  function unlooked(error) {
+    gaps.replaceChildren(h("p", { class: "facts" }, `The history cannot be shown: ${error.message}`));
+    history.hidden = false;
+    more.hidden = true;
+  }
+
+  /** Gives the time at which the answer may change. */
+  async function explain() {
+    const alert = alerts.find((one) => one.status.state === "active") ?? alerts[0];
+    const explained = alert && (await api.explain(alert.labels));
+    // A receiver with a minimum age has a group of its own, but says when this one escalates.
+    const others = explained?.groups.filter((group) => group.id !== id && !group.minAge) ?? [];
+    const elsewhere = others.flatMap((group) => group.integrations.map(({ sentence }) => sentence));
+    const lines = explained?.sentences.filter((sentence) => !elsewhere.includes(sentence)) ?? [];
+    show(
+      sentences,
+      lines.map((text) => ({ text, zone: formatTime(new Date(0)) })),
+      ({ text }) => text,
+      ({ text }) => h("li", {}, withTimes(text)),
+    );
+    reasons.hidden = lines.length === 0;
+    return Date.parse(explained?.groups.find((group) => group.id === id)?.nextFlush ?? "");
+  }
+
+  async function look() {
+    const found = await api.history({ group: id, limit: count, alerts: NAMED });
+    const { asked = [], unasked = [] } = found.cluster ?? {};
+    showUnasked(gaps, unasked);
+    show(
+      entries,
+      runs(bursts(found.entries)),
+      ({ first }) => first.id,
+      (run) => line(run, labels, asked.length + unasked.length > 1),
+    );
+    history.hidden = found.entries.length === 0 && unasked.length === 0;
+    more.hidden = found.next === null;
+  }
+
+  function showMore() {
+    count *= 4;
+    look();
+  }
+}
+
+/**
+ * Name the members whose knowledge an answer lacks.
+ *
+ * @param {HTMLElement} place
+ * @param {import("../common/api.js").Unasked[]} unasked
+ */
+export function showUnasked(place, unasked) {
+  show(
+    place,
+    unasked.filter(({ retired }) => !retired),
+    ({ node }) => node,
+    ({ node, reason }) => h("p", { class: "facts" }, `${node} could not be asked: `, withTimes(reason)),
+  );
+}
+
+/** @param {Alert} alert */
+function stateOf({ fingerprint, status }) {
+  return `${fingerprint} ${status.state}`;
+}
+
+/**
+ * A sentence with its times in the user's time zone. Two that are the same to the minute become one.
+ *
+ * @param {string} text
+ * @returns {Child[]}
+ */
+export function withTimes(text) {
+  const once = text.replace(EITHER_TIME, (both, one, other) =>
+    formatTime(new Date(one)) === formatTime(new Date(other)) ? other : both,
+  );
+  return once.split(TIME).flatMap((part, place) => (place % 2 ? time(part) : withLinks(part)));
+}
+
+/** @param {string} text */
+export function time(text) {
+  const at = new Date(text);
+  return h("time", { datetime: text, title: utc(at) }, formatTime(at));
+}
+
+/**
+ * Join the many entries in which a storm of alerts begins or ends within a minute. Few alerts keep their names.
+ *
+ * @param {Entry[]} entries of one group, the newest first
+ */
+function bursts(entries) {
+  /** @type {Entry[]} */
+  const found = [];
+  for (const entry of entries) {
+    const later = found.at(-1);
+    const isAlike = later?.event === entry.event && ["fired", "ended"].includes(entry.event);
+    if (
+      isAlike &&
+      Math.max(later.total, entry.total) > NAMED &&
+      Date.parse(later.at) - Date.parse(entry.at) < BURST_MS
+    ) {
+      later.total += entry.total;
+    } else {
+      found.push({ ...entry });
+    }
+  }
+  return found;
+}
+
+/**
+ * Join attempts that have failed in the same way, one after the other, into one entry.
+ *
+ * An entry counts the attempts of its notification so far. So the latest entry counts, and each that was given up.
+ *
+ * @param {Entry[]} entries
+ */
+export function runs(entries) {
+  /** @type {Run[]} */
+  const found = [];
+  for (const entry of entries) {
+    const run = found.at(-1);
+    if (run && entry.event === "failed" && wayOf(run.last) === wayOf(entry)) {
+      run.first = entry;
+      run.attempts += entry.triesAgain ? 0 : (entry.attempts ?? 0);
+    } else {
+      found.push({ last: entry, first: entry, attempts: entry.event === "failed" ? (entry.attempts ?? 1) : 1 });
+    }
+  }
+  return found;
+}
+
+/** @param {Entry} entry */
+function wayOf({ event, group, integration, error, node }) {
+  return JSON.stringify([event, group?.id, integration, error, node]);
+}
+
+/**
+ * @param {Run} run
+ * @param {Texts} labels that all alerts of the group have
+ * @param {boolean} namesNodes
+ */
+function line({ last: entry, first, attempts }, labels, namesNodes) {
+  const node = namesNodes && !SEEN_BY_ALL.includes(entry.event) && entry.node;
+  const few = entry.alerts.length === entry.total && entry.total <= NAMED ? entry.alerts : [];
+  const own = few.map((one) => besides(one.labels, labels)).filter((one) => Object.keys(one).length > 0);
+  return h(
+    "li",
+    { class: entry.event },
+    time(entry.at),
+    " ",
+    h(
+      "span",
+      {},
+      words(entry),
+      attempts > 1 && [
+        ` (${entry.triesAgain ? "at least " : ""}${attempts} attempts`,
+        ...(first === entry ? [] : [" since ", time(first.at)]),
+        ")",
+      ],
+      node && ` · ${node}`,
+      own.flatMap((one) => [" ", labelList(one, [])]),
+    ),
+  );
+}
+
+/**
+ * @param {Entry} entry
+ * @returns {Child[]}
+ */
+export function words(entry) {
+  const { event, total, by = {}, integration } = entry;
+  const alerts = `${alertCount(total)}${entry.over ? ", over by then," : ""}`;
+  const receiver = integration ? `${integration.name}[${integration.index}]` : "";
+  switch (event) {
+    case "fired":
+      return [`${alerts} fired`];
+    case "ended":
+      return [
+        entry.endedBy === "expiry" ? `${alerts} expired, without a resolution from the sender` : `${alerts} ended`,
+      ];
+    case "notified": {
+      const states = [entry.firing && `${entry.firing} firing`, entry.resolved && `${entry.resolved} resolved`];
+      const why = entry.fromLog ? "from the notification log" : entry.reason;
+      const attempt = entry.attempts ? `, at attempt ${entry.attempts}` : "";
+      const waited = entry.waitedSeconds ? `, after ${entry.waitedSeconds} s in line` : "";
+      const listed = entry.onlyChanges ? ", it listed only those that had changed" : "";
+      return [
+        `${receiver} was notified: ${states.filter(Boolean).join(", ")} (${why}${attempt}${waited}${listed})`,
+        ...(entry.warning ? [", but not all of it worked: ", h("span", { class: "problem" }, entry.warning)] : []),
+      ];
+    }
+    case "failed":
+      return [
+        `${receiver} could not be notified: `,
+        h("span", { class: "problem" }, entry.error),
+        entry.mayHaveArrived ? " (an attempt without an answer may have arrived)" : "",
+        entry.triesAgain ? ", it is tried again" : "",
+      ];
+    case "silenced":
+      return [
+        `${alerts} ${by.acknowledgedAt ? "acknowledged" : "silenced"} by `,
+        h("a", { href: `#/silences/${by.silence}` }, by.createdBy || "somebody"),
+        by.comment && ": ",
+        ...withLinks(by.comment ?? ""),
+      ];
+    case "inhibited":
+      return [`${alerts} inhibited by ${nameOf(by.labels ?? {})}`];
+    case "muted":
+      return [`${total ? `${alerts} ` : ""}muted by the time interval ${(by.timeIntervals ?? []).join(", ")}`];
+    default:
+      return wordsAround(entry);
+  }
+}
+
+/**
+ * What has happened to silences and nodes while the group had alerts.
+ *
+ * @param {Entry} entry
+ * @returns {Child[]}
+ */
+function wordsAround({ event, silence, error, changed, member, user, automatic }) {
+  const by = user ? ` by ${user}` : "";
+  if (silence) {
+    const isTaken = Boolean(silence.acknowledgedAt);
+    const name = `the ${isTaken ? "acknowledgement" : "silence"} of ${silence.createdBy || "somebody"}`;
+    const link = h("a", { href: `#/silences/${silence.id}` }, name);
+    if (silence.state !== "expired") {
+      const who = automatic ? " by the node, as the next window of its series" : user !== silence.createdBy && by;
+      return [link, " was set until ", time(silence.endsAt), who];
+    }
+    return automatic
+      ? [link, ` was ended by the node, as its ${isTaken ? "alerts are" : "series is"} over`]
+      : [link, isTaken && user ? " was taken back" : " was ended", by];
+  }
+  const texts = new Map([
+    ["started", "the node started"],
+    ["stopped", "the node stopped"],
+    [
+      "reloaded",
+      error ? `a reload${by} failed: ${error}` : `${changed ? "another" : "the same"} configuration was loaded${by}`,
+    ],
+    ["lost", `the member ${member} was lost`],
+    ["joined", `the member ${member} joined`],
+    ["damaged", "the history was damaged, and entries may be missing"],
+  ]);
+  return [texts.get(event) ?? event];
+}

@@ -1,0 +1,269 @@
+/**
+ * The form to make or change a silence. It shows which alerts the silence covers before it is sent.
+ */
+
+import { nowMs } from "../common/clock.js";
+import * as api from "../common/api.js";
+import { completing } from "../common/completion.js";
+import { coverage } from "../silences/coverage.js";
+import { h } from "../common/dom.js";
+import { fromSilence, readMatchers, toSilence, writeMatcher, writeMatchers } from "../common/matchers.js";
+import { recall, remember } from "../common/memory.js";
+import { messageFor } from "./messages.js";
+import { save } from "./saving.js";
+import { silenceTimes } from "./silence_times.js";
+import * as user from "../common/user.js";
+import { questionAboutScope, scopeChoice, withOwnScope } from "./scope_choice.js";
+
+/** @typedef {import("../common/address.js").Address} Address */
+/** @typedef {import("../common/matchers.js").Matcher} Matcher */
+
+/** Alertmanager's page uses the same key, so nobody has to type their name again. */
+const AUTHOR = "defaultCreator";
+/** What a change of a series' window does, by its state. @type {Record<string, string>} */
+const OF_WINDOW = {
+  active: "This is the running window of a series. Another end or comment holds for this window only.",
+  pending: "This is the next window of a series. A change holds for all coming windows.",
+};
+
+/**
+ * @param {HTMLElement} place
+ * @param {Address} address
+ */
+export async function open(place, address) {
+  const [known] = await Promise.all([address.view === "edit" ? api.silence(address.id) : undefined, user.firstAnswer]);
+  /** The silence that is changed. One that has ended is only the pattern of another. */
+  const old = known?.status?.state === "expired" ? undefined : known;
+  let matchers = known ? known.matchers.map(fromSilence) : address.matchers;
+  if (!old) {
+    matchers = await withOwnScope(matchers);
+  }
+
+  const chips = h("p", { class: "chips" });
+  const field = h("input", {
+    type: "text",
+    placeholder: 'instance="db-1"',
+    "aria-label": "Another matcher",
+    autocomplete: "off",
+    autocapitalize: "none",
+    spellcheck: "false",
+  });
+  const message = messageFor(field);
+  const covers = coverage(matchers, address.from, old);
+  const isPlanned = address.id === "plan";
+  const when = silenceTimes(old, isPlanned);
+  const author = h("input", {
+    type: "text",
+    required: true,
+    pattern: ".*\\S.*", // blanks are no name
+    title: "So that others know whom to ask",
+    autocomplete: "name",
+  });
+  const naming = h("p", {}, h("label", {}, "Your name ", author));
+  const limits = h("p", { class: "limits" });
+  const scopes = scopeChoice(
+    () => matchers,
+    (chosen) => {
+      matchers = chosen;
+      showMatchers();
+    },
+  );
+  const why = address.comment || (isPlanned ? "Maintenance" : "I am on it");
+  const comment = h("textarea", { rows: 2 }, known?.comment ?? why);
+  const send = h("button", { type: "submit", class: "main" }, old ? "Save" : "Silence");
+  const problem = h("p", { class: "problem", role: "alert", hidden: true });
+
+  const form = h(
+    "form",
+    { class: "silence", onsubmit: submit },
+    address.unused.length > 0 && consent(address.unused),
+    old?.annotations?.amfast_repeat && h("p", { class: "facts" }, OF_WINDOW[old.status?.state ?? ""]),
+    chips,
+    scopes.element,
+    message.element, // above the field, because suggestions cover what is below
+    h(
+      "p",
+      { class: "adding" },
+      completing(field, { choose: take, among: () => (covers.isEmpty() ? [] : matchers) }),
+      h("button", { type: "button", onclick: add }, "Add"),
+    ),
+    covers.element,
+    when.element,
+    naming,
+    h("p", {}, h("label", {}, "Why ", comment)),
+    problem,
+    h("p", {}, send),
+  );
+  place.append(h("h1", {}, old ? "Edit silence" : "Silence"), limits, form);
+  showRules();
+
+  field.addEventListener("keydown", (event) => {
+    if (event.key === "Enter" && field.value) {
+      event.preventDefault();
+      add();
+    }
+  });
+  field.addEventListener("input", () => covers.change(matchers, readMatchers(field.value)));
+  // Without this part the silence would cover more than the link means, so the user has to correct or delete it.
+  field.value = address.unread.replaceAll("\n", "\\n");
+  showMatchers();
+  if (address.unread) {
+    const { advice } = readMatchers(field.value);
+    message.show(`This part of the link cannot be read: ${address.unread}\n${advice} Correct or delete it below.`);
+  }
+  return { title: "Silence", refresh, showTimes: when.showTimes, showRules };
+
+  /** What was typed stays, also while the form is hidden. */
+  function showRules() {
+    const isAllowed = old ? user.mayChange(old) : user.may("silence");
+    [form.hidden, limits.hidden] = [!isAllowed, isAllowed];
+    limits.textContent = isAllowed ? "" : user.limits("change only silences");
+    naming.hidden = author.disabled = !user.may("name_author");
+    author.defaultValue = old?.createdBy || user.name() || recall(AUTHOR) || known?.createdBy || "";
+    scopes.update();
+  }
+
+  /** @param {string} what */
+  function refresh(what) {
+    if (what === "alerts" || what === "all") {
+      covers.count(matchers, readMatchers(field.value));
+    } else if (what === "minute") {
+      when.follow();
+    }
+  }
+
+  /** The matchers that were added and those in the field. If its text cannot be read, the field says why. */
+  function allMatchers() {
+    const { matchers: typed, unread, advice } = readMatchers(field.value);
+    if (unread) {
+      message.refuse(`This cannot be read: ${unread}\n${advice}`);
+      return undefined;
+    }
+    const all = [...matchers, ...typed];
+    if (all.length === 0) {
+      message.refuse('A silence needs a matcher, such as instance="db-1".');
+      return undefined;
+    }
+    return [...new Map(all.map((one) => [writeMatcher(one), one])).values()];
+  }
+
+  function add() {
+    const all = allMatchers();
+    if (all) {
+      matchers = all;
+      field.value = "";
+      showMatchers();
+    }
+  }
+
+  /** @param {Matcher} matcher */
+  function take(matcher) {
+    matchers = [...matchers, matcher];
+    showMatchers();
+  }
+
+  function showMatchers() {
+    message.clear();
+    scopes.update();
+    chips.replaceChildren(
+      ...matchers.map((matcher) =>
+        h(
+          "button",
+          {
+            type: "button",
+            class: "chip",
+            "aria-label": `Without ${writeMatcher(matcher)}`,
+            onclick() {
+              matchers = matchers.filter((one) => one !== matcher);
+              showMatchers();
+            },
+          },
+          writeMatcher(matcher),
+          " ×",
+        ),
+      ),
+    );
+    covers.change(matchers, readMatchers(field.value));
+  }
+
+  /** @param {Event} event */
+  async function submit(event) {
+    event.preventDefault();
+    problem.hidden = true;
+    const all = allMatchers();
+    if (all && !user.maySilence(all)) {
+      message.refuse(`This silence needs ${user.writeScopes()}.`);
+      return;
+    }
+    const times = all && when.take();
+    if (!all || !times) {
+      return;
+    }
+    const question = old
+      ? old.annotations?.amfast_repeat && questionAboutSeries(old, all, Boolean(times.repeats))
+      : questionAboutScope(all);
+    if (question && !confirm(question)) {
+      return;
+    }
+    const here = location.hash;
+    send.disabled = true;
+    try {
+      const createdBy = author.disabled ? old?.createdBy || user.author() : author.value;
+      const fields = { matchers: all.map(toSilence), createdBy, comment: comment.value };
+      const id = await save(fields, times, known);
+      // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
+      if (!author.disabled && author.value !== known?.createdBy) {
+        remember(AUTHOR, author.value);
+      }
+      if (location.hash === here) {
+        // The list of alerts shows nothing of a silence that begins later.
+        const isNow = times.times && Date.parse(times.times.startsAt) <= nowMs();
+        location.hash = old || !isNow || history.length < 2 ? `#/silences/${id}` : "#/alerts";
+      }
+    } catch (error) {
+      const text = error instanceof Error ? error.message : "That did not work.";
+      if (text.includes("matcher")) {
+        message.refuse(text); // only the node can judge a regular expression
+      } else if (times.repeats && /amfast_repeat|no window is left/.test(text)) {
+        when.refuse(text);
+      } else {
+        problem.hidden = false;
+        problem.textContent = text;
+      }
+      send.disabled = false;
+    }
+  }
+}
+
+/**
+ * Keeps the form from being sent until the user agrees to a silence without these parts of its address.
+ *
+ * @param {string[]} unused
+ */
+function consent(unused) {
+  const text = `The silence will not have ${unused.join(", ")}. It has only the matchers and the end below.`;
+  return h(
+    "div",
+    {},
+    h("p", { class: "problem", role: "alert" }, text),
+    h("p", {}, h("label", {}, h("input", { type: "checkbox", required: true }), " Go on without that")),
+  );
+}
+
+/**
+ * What to ask before a change that looks as if it were for one window, and is for the whole series.
+ *
+ * @param {import("../common/api.js").Silence} known the window that is changed
+ * @param {Matcher[]} matchers
+ * @param {boolean} repeats whether the form still has a schedule
+ */
+function questionAboutSeries(known, matchers, repeats) {
+  if (repeats) {
+    return "";
+  }
+  if (known.status?.state === "pending") {
+    return "This ends the series, and leaves a single silence. To move one window, skip it and add a silence. End the series?";
+  }
+  const isSame = writeMatchers(matchers) === writeMatchers(known.matchers.map(fromSilence));
+  return isSame ? "" : "Other matchers hold for all coming windows too. For this one alone, add a silence. Change all?";
+}

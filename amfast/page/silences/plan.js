@@ -1,0 +1,151 @@
+/**
+ * The week ahead: planned silences and the windows of series, as bars over the hours of each day.
+ */
+
+import { nowMs } from "../common/clock.js";
+import * as api from "../common/api.js";
+import { midnight, writer } from "../common/days.js";
+import { draw, h, show } from "../common/dom.js";
+import { fromSilence, writeMatcher } from "../common/matchers.js";
+import { seriesId } from "./repetition.js";
+import * as user from "../common/user.js";
+
+/** @typedef {{ id: string, from: number, to: number, comment: string, matchers: string[], repeats: boolean }} Window */
+/** @typedef {{ from: number, to: number, windows: Window[], more: number, now: number }} Day */
+
+const DAYS = 7;
+/** The node names 62 windows of a series at most. */
+const WEEKS = 8;
+/** A day shows so many windows. */
+const MOST = 20;
+const HOURS = [0, 6, 12, 18];
+const LANE = 22;
+
+/**
+ * @param {HTMLElement} place
+ * @param {import("../common/address.js").Address} address whose id says how many weeks ahead
+ */
+export async function open(place, address) {
+  const week = Math.min(Math.max(Number.parseInt(address.id, 10) || 0, 0), WEEKS - 1);
+  const date = writer({ weekday: "short", day: "numeric", month: "short" });
+  const clock = writer({ hour: "2-digit", minute: "2-digit" });
+  const days = h("ol", { class: "week" });
+  const others = h("p", { class: "facts" });
+  const step = (/** @type {number} */ to, /** @type {string} */ text) =>
+    to >= 0 && to < WEEKS && h("a", { class: "button", href: to > 0 ? `#/plan/${to}` : "#/plan" }, text);
+  place.append(
+    h("h1", {}, "Planned silences"),
+    h(
+      "p",
+      { class: "actions" },
+      user.may("silence") && h("a", { class: "button main", href: "#/silences/plan" }, "Plan a silence"),
+      step(week - 1, "Week before"),
+      step(week + 1, "Week after"),
+    ),
+    days,
+    others,
+  );
+  await refresh();
+  return { title: "Planned silences", refresh };
+
+  async function refresh(what = "all") {
+    if (what === "alerts" || what === "cluster") {
+      return;
+    }
+    const [silences, series] = await Promise.all([api.silences(), api.series((week + 1) * DAYS + 2)]);
+    const all = windowsOf(silences, series);
+    const now = nowMs();
+    const shown = Array.from({ length: DAYS }, (_, count) => {
+      const [from, to] = [0, 1].map((more) => midnight(now, week * DAYS + count + more));
+      const windows = all.filter((one) => one.from < to && one.to > from);
+      return { from, to, windows: windows.slice(0, MOST), more: windows.length - MOST, now: from <= now ? now : 0 };
+    });
+    show(days, shown, ({ from }) => String(from), day);
+    const listed = new Set(series.map(({ silenceID }) => silenceID));
+    const holding = silences.filter(({ id = "", status }) => status?.state === "active" && !listed.has(id)).length;
+    const text = holding === 1 ? "1 other silence that holds now" : `${holding} other silences that hold now`;
+    others.replaceChildren(
+      "Not shown: ",
+      ...(holding > 0 ? [h("a", { href: "#/silences" }, text), ", and "] : []),
+      "the time intervals of the configuration.",
+    );
+  }
+
+  /** @param {Day} one */
+  function day(one) {
+    const time = (/** @type {number} */ ms) => (ms < one.from || ms > one.to ? `${date(ms)}, ${clock(ms)}` : clock(ms));
+    const lines = one.windows.map(({ id, from, to, comment, matchers, repeats }) =>
+      h(
+        "li",
+        {},
+        h("a", { href: `#/silences/${id}` }, `${time(from)} to ${time(to)}`),
+        h("span", {}, comment),
+        matchers.map((matcher) => h("span", { class: "label" }, matcher)),
+        repeats && h("span", { class: "repeats" }, "repeats"),
+      ),
+    );
+    return h(
+      "li",
+      {},
+      h("h2", {}, date(one.from), one.now > 0 && h("small", {}, " today")),
+      bars(one),
+      h("ul", {}, lines, one.more > 0 && h("li", {}, `and ${one.more} more`)),
+    );
+  }
+}
+
+/**
+ * @param {import("../common/api.js").Silence[]} silences
+ * @param {import("../common/api.js").Series[]} series
+ * @returns {Window[]} the earliest first
+ */
+function windowsOf(silences, series) {
+  const known = new Set(series.flatMap(({ id, silenceID }) => [id, silenceID]));
+  const single = silences
+    .filter(({ id = "", status }) => status?.state === "pending" && !known.has(id))
+    .filter((silence) => !known.has(seriesId(silence)))
+    .map((one) => ({ ...one, matchers: one.matchers.map(fromSilence).map(writeMatcher), repeats: false }));
+  const repeated = series.flatMap((one) =>
+    one.windows.map((times) => ({ ...one, ...times, id: one.silenceID, repeats: true })),
+  );
+  return [...single, ...repeated]
+    .map(({ id = "", startsAt, endsAt, comment, matchers, repeats }) => ({
+      id,
+      comment,
+      matchers,
+      repeats,
+      from: Date.parse(startsAt),
+      to: Date.parse(endsAt),
+    }))
+    .sort((one, other) => one.from - other.from);
+}
+
+/**
+ * The hours of a day with a bar for each window. Those that overlap get lanes of their own.
+ *
+ * @param {Day} day
+ */
+function bars({ from, to, windows, now }) {
+  const at = (/** @type {number} */ ms) => (100 * (Math.min(Math.max(ms, from), to) - from)) / (to - from);
+  /** Until when each lane is taken. */
+  const lanes = [0];
+  const drawn = windows.map((one) => {
+    const free = lanes.findIndex((until) => until <= one.from);
+    const lane = free < 0 ? lanes.length : free;
+    lanes[lane] = one.to;
+    const size = { x: `${at(one.from)}%`, width: `${Math.max(at(one.to) - at(one.from), 0.5)}%`, height: LANE - 4 };
+    const bar = draw("rect", { ...size, y: LANE * (lane + 1) - 2, rx: 3, class: one.repeats ? "again" : "once" });
+    return draw("a", { href: `#/silences/${one.id}`, tabindex: -1 }, draw("title", {}, one.comment), bar);
+  });
+  const hours = HOURS.flatMap((hour) => {
+    const x = `${hour / 0.24}%`;
+    return [draw("line", { x1: x, x2: x, y1: 0, y2: "100%" }), draw("text", { x, dx: 4, y: 13 }, `${hour}:00`)];
+  });
+  return draw(
+    "svg",
+    { height: LANE * (lanes.length + 1), "aria-hidden": "true" }, // the list below says the same
+    now > 0 && draw("rect", { class: "past", width: `${at(now)}%`, height: "100%" }),
+    hours,
+    drawn,
+  );
+}
