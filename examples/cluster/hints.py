@@ -35,6 +35,13 @@ of which the part that matters is:
 
 Ctrl-C stops everything.
 """
+_DEMO = """
+Five teams are having a bad night. Open any of the three nodes in a browser:
+{nodes}
+
+The pager of payments is down, the alerts of db escalate within seconds, and SearchLatencyHigh flaps.
+docs/page.md is a tour of what you see. Ctrl-C stops everything.
+"""
 _SHARED = "The alert Hello was posted to am1 alone, and all three nodes list it. Open their pages to see it."
 _NOT_SHARED = (
     "The alert Hello was posted to am1 alone, and is not listed by {names}. The status page says why."
@@ -45,12 +52,21 @@ def text(nodes: dict[str, tuple[str, int]], lacking: list[str]) -> str:
     """The hints. ``nodes`` gives address and process id by name, and ``lacking`` names those without the alert."""
     now_s = time.time()
     return _TEXT.format(
-        nodes="\n".join(f"  {name}  {url}  PID {pid}" for name, (url, pid) in nodes.items()),
+        nodes=_listed(nodes),
         shared=_NOT_SHARED.format(names=" and ".join(lacking)) if lacking else _SHARED,
         now=_utc(now_s),
         later=_utc(now_s + 3600),
         pid=next(pid for _, pid in nodes.values()),
     )
+
+
+def demo_text(nodes: dict[str, tuple[str, int]]) -> str:
+    """The hints for the demo."""
+    return _DEMO.format(nodes=_listed(nodes))
+
+
+def _listed(nodes: dict[str, tuple[str, int]]) -> str:
+    return "\n".join(f"  {name}  {url}  PID {pid}" for name, (url, pid) in nodes.items())
 
 
 def _utc(time_s: float) -> str:

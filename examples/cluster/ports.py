@@ -1,11 +1,21 @@
 """Which ports are free, and which process holds one that is not."""
 
 import contextlib
+import itertools
+import random
 import socket
 from collections.abc import Iterable
 from pathlib import Path
 
 _LISTENING = "0A"
+_UNRESERVED = range(20_000, 30_000)  # Linux gives higher ports to outgoing connections.
+
+
+def free(count: int) -> list[int]:
+    """Ports that are free for TCP and UDP. They are random, so that clusters that start together get others."""
+    shuffled = random.sample(_UNRESERVED, len(_UNRESERVED))
+    usable = (port for port in shuffled if _is_free("tcp", port) and _is_free("udp", port))
+    return list(itertools.islice(usable, count))
 
 
 def taken(ports: Iterable[tuple[str, int]]) -> list[str]:

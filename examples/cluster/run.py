@@ -1,6 +1,7 @@
 """Three nodes on this machine that share alerts and silences and agree on who notifies, and a sink that prints.
 
-Arguments are passed on to every node, for instance ``--log.level=info``. Ctrl-C stops everything.
+``--demo`` shows a bad night of five teams, on free ports. Other arguments are passed on to every node, for instance
+``--log.level=info``. Ctrl-C stops everything.
 """
 
 import asyncio
@@ -9,14 +10,17 @@ import shlex
 import shutil
 import signal
 import sys
+import tempfile
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parent))
 
+import demo
 import hello
 import hints
 import ports
@@ -43,33 +47,48 @@ class Node:
 NODES = (Node("am1", 9093, 8001), Node("am2", 9094, 8002), Node("am3", 9095, 8003))
 
 
+@dataclass(frozen=True)
+class Cluster:
+    """How the nodes are started. Relative paths begin at the top of the checkout."""
+
+    arguments: list[str]
+    nodes: tuple[Node, ...] = NODES
+    config_file: Path = Path("examples/cluster/alertmanager.yml")
+    data_folder: Path = Path(".cluster")
+    log_level: str = "warn"
+
+
+Running = dict[str, tuple[str, int]]
+"""The address and the process id of each node, by its name."""
+
+
 def tell(who: str, text: str) -> None:
     """Print one line, with the time and who it is about."""
     print(f"{time.strftime('%H:%M:%S')} {who:7} {text}", flush=True)
 
 
-def command(node: Node, extra: list[str]) -> list[str]:
+def command(node: Node, cluster: Cluster) -> list[str]:
     """The command line that starts ``node``, relative to the top of the checkout."""
-    quiet = [] if any(argument.startswith("--log.level") for argument in extra) else ["--log.level=warn"]
+    has_log_level = any(argument.startswith("--log.level") for argument in cluster.arguments)
     return [
         sys.executable,
         *("-m", "amfast"),
-        "--config.file=examples/cluster/alertmanager.yml",
-        f"--storage.path=.cluster/{node.name}",
+        f"--config.file={cluster.config_file}",
+        f"--storage.path={cluster.data_folder / node.name}",
         f"--web.listen-address=127.0.0.1:{node.web_port}",
         f"--web.external-url={node.url}",
         f"--cluster.listen-address=127.0.0.1:{node.gossip_port}",
         f"--cluster.peer-name={node.name}",
-        *(f"--cluster.peer=127.0.0.1:{other.gossip_port}" for other in NODES if other is not node),
-        *quiet,
-        *extra,
+        *(f"--cluster.peer=127.0.0.1:{other.gossip_port}" for other in cluster.nodes if other is not node),
+        *([] if has_log_level else [f"--log.level={cluster.log_level}"]),
+        *cluster.arguments,
     ]
 
 
-async def start(node: Node, extra: list[str]) -> asyncio.subprocess.Process:
+async def start(node: Node, cluster: Cluster) -> asyncio.subprocess.Process:
     """Start a node in a session of its own: Ctrl-C is for this program, which then stops the node."""
     return await asyncio.create_subprocess_exec(
-        *command(node, extra),
+        *command(node, cluster),
         cwd=ROOT,
         stdin=asyncio.subprocess.DEVNULL,
         stdout=asyncio.subprocess.PIPE,
@@ -80,7 +99,7 @@ async def start(node: Node, extra: list[str]) -> asyncio.subprocess.Process:
 
 
 async def watch(
-    node: Node, process: asyncio.subprocess.Process, extra: list[str], stopping: asyncio.Event
+    node: Node, process: asyncio.subprocess.Process, cluster: Cluster, stopping: asyncio.Event
 ) -> None:
     """Print what the node logs, and that it ended if nobody here asked it to."""
     assert process.stdout is not None  # noqa: S101 - for the type checker: start() asked for a pipe
@@ -91,7 +110,7 @@ async def watch(
     if not stopping.is_set():
         how = f"by {signal.Signals(-status).name}" if status < 0 else f"with status {status}"
         tell(node.name, f"has ended {how}. To start it again, in another terminal:")
-        tell(node.name, shlex.join(["cd", str(ROOT)]) + " && " + shlex.join(command(node, extra)))
+        tell(node.name, shlex.join(["cd", str(ROOT)]) + " && " + shlex.join(command(node, cluster)))
 
 
 def _is_ready(node: Node) -> bool:
@@ -128,18 +147,34 @@ async def stop(node: Node, process: asyncio.subprocess.Process) -> None:
         tell(node.name, f"did not stop within {STOP_SECONDS} s and was killed")
 
 
-async def run(extra: list[str]) -> int:
+async def say_hello(nodes: Running) -> None:
+    lacking = await hello.spread({name: url for name, (url, _) in nodes.items()})
+    print(hints.text(nodes, lacking), flush=True)
+
+
+async def play_night(nodes: Running) -> None:
+    urls = [url for url, _ in nodes.values()]
+    tell("demo", "posting the alerts, and waiting about ten seconds for the first notifications")
+    try:
+        await asyncio.to_thread(demo.begin, urls[0])
+    except OSError as error:
+        tell("demo", f"the night is incomplete: {error}")
+    print(hints.demo_text(nodes), flush=True)
+    await demo.flap(urls)
+
+
+async def run(cluster: Cluster, show: Callable[[Running], Coroutine[None, None, None]]) -> int:
+    """Run the nodes until a signal comes, and ``show`` once they are ready."""
     stopping = asyncio.Event()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         asyncio.get_running_loop().add_signal_handler(number, stopping.set)
-    server = sink.start(SINK_PORT, {node.url: node.name for node in NODES}, lambda text: tell("sink", text))
     processes: dict[Node, asyncio.subprocess.Process] = {}
     watchers: list[asyncio.Task[None]] = []
     interrupted = asyncio.create_task(stopping.wait())
     try:
-        for node in NODES:
-            processes[node] = await start(node, extra)
-            watchers.append(asyncio.create_task(watch(node, processes[node], extra, stopping)))
+        for node in cluster.nodes:
+            processes[node] = await start(node, cluster)
+            watchers.append(asyncio.create_task(watch(node, processes[node], cluster, stopping)))
         starting = asyncio.create_task(ready(processes))
         await asyncio.wait({starting, interrupted}, return_when=asyncio.FIRST_COMPLETED)
         if not starting.done():
@@ -148,11 +183,11 @@ async def run(extra: list[str]) -> int:
             tell("cluster", "not every node started; see the lines above")
             return 1
         else:
-            lacking = await hello.spread({node.name: node.url for node in NODES})
-            nodes = {node.name: (node.url, processes[node].pid) for node in NODES}
-            print(hints.text(nodes, lacking), flush=True)
+            running = {node.name: (node.url, process.pid) for node, process in processes.items()}
+            showing = asyncio.create_task(show(running))
             ended = asyncio.gather(*watchers)
             await asyncio.wait({ended, interrupted}, return_when=asyncio.FIRST_COMPLETED)
+            showing.cancel()
             if not stopping.is_set():
                 tell("cluster", "no node is left")
                 return 1
@@ -162,12 +197,28 @@ async def run(extra: list[str]) -> int:
         tell("cluster", "stopping")
         await asyncio.gather(*(stop(node, process) for node, process in processes.items()))
         await asyncio.gather(*watchers)
+
+
+def run_demo(arguments: list[str]) -> int:
+    """Run on free ports and in a temporary folder, so that several demos can run side by side."""
+    free_ports = iter(ports.free(2 * len(NODES)))
+    nodes = tuple(Node(node.name, next(free_ports), next(free_ports)) for node in NODES)
+    # Hundreds of notified alerts and the warnings about the failing pager would push the addresses off the screen.
+    with (
+        sink.start(0, {}, lambda _: None) as server,
+        tempfile.TemporaryDirectory(prefix="amfast-demo-") as folder,
+    ):
+        config_file = Path(folder, "alertmanager.yml")
+        config_file.write_text(demo.config(server.server_port))
+        arguments = [f"--config.extra={demo.EXTRA_FILE}", *arguments]
+        status = asyncio.run(run(Cluster(arguments, nodes, config_file, Path(folder), "error"), play_night))
         server.shutdown()
-        server.server_close()
-        tell("cluster", "everything is stopped; the nodes' data stays in .cluster/ until the next start")
+    tell("cluster", "everything is stopped, and the demo's data is removed")
+    return status
 
 
-def main() -> int:
+def run_empty(arguments: list[str]) -> int:
+    """Run on the ports that prometheus.yml and the hints name."""
     needed = [("tcp", SINK_PORT)]
     for node in NODES:
         needed += [("tcp", node.web_port), ("tcp", node.gossip_port), ("udp", node.gossip_port)]
@@ -178,7 +229,18 @@ def main() -> int:
     # Each run starts empty, so that no notification is withheld for what an earlier one sent.
     for node in NODES:
         shutil.rmtree(ROOT / ".cluster" / node.name, ignore_errors=True)
-    return asyncio.run(run(sys.argv[1:]))
+    with sink.start(
+        SINK_PORT, {node.url: node.name for node in NODES}, lambda text: tell("sink", text)
+    ) as server:
+        status = asyncio.run(run(Cluster(arguments), say_hello))
+        server.shutdown()
+    tell("cluster", "everything is stopped; the nodes' data stays in .cluster/ until the next start")
+    return status
+
+
+def main() -> int:
+    arguments = [argument for argument in sys.argv[1:] if argument != "--demo"]
+    return run_demo(arguments) if "--demo" in sys.argv else run_empty(arguments)
 
 
 if __name__ == "__main__":

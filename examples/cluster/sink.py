@@ -1,6 +1,7 @@
 """A webhook receiver that prints each alert it is told about, one readable line each.
 
-As a program it listens on port 5001 of 127.0.0.1, or of the address that is its argument.
+As a program it listens on port 5001 of 127.0.0.1, or of the address that is its argument. At the path ``/down``
+it plays a service that has failed.
 """
 
 import json
@@ -47,9 +48,12 @@ def start(
                 self.send_response(400)
                 self.close_connection = True
             else:
-                for line in lines:
-                    tell(line)
-                self.send_response(200)
+                if self.path == "/down":
+                    self.send_response(503)
+                else:
+                    for line in lines:
+                        tell(line)
+                    self.send_response(200)
             self.send_header("Content-Length", "0")
             self.end_headers()
 

@@ -47,3 +47,19 @@ def test_an_alert_that_is_posted_to_one_node_is_on_all_three_and_the_user_reads_
     finally:
         status = example.terminate()
     assert status == 0
+
+
+@pytest.mark.usefixtures("network")
+def test_the_demo_has_its_night_on_all_three_nodes(programs: Programs) -> None:
+    command = [sys.executable, str(EXAMPLE / "run.py"), "--demo", "--cluster.gossip-interval=25ms"]
+    example = programs.start("demo", command)
+    try:
+        eventually(
+            lambda: "Ctrl-C stops everything" in example.log_tail, "the hints are printed", within_s=60
+        )
+        assert "incomplete" not in example.log_tail
+        nodes = [Api(url) for url in re.findall(r"am\d  (\S+)  PID", example.log_tail)]
+        eventually(lambda: [len(node.alerts()) for node in nodes] == [340] * 3, "all nodes list the night")
+    finally:
+        status = example.terminate()
+    assert status == 0

@@ -1,0 +1,117 @@
+"""What fires in the night of the demo, and what people have done about it."""
+
+import hashlib
+from datetime import datetime, timedelta
+from typing import Any, NamedTuple
+
+
+class Problem(NamedTuple):
+    """The alerts of one rule. They differ in ``label``, whose value stands for ``{}`` in the summary."""
+
+    name: str
+    team: str
+    severity: str
+    age_minutes: int
+    summary: str
+    label: str
+    values: list[str]
+
+    def alerts(self, now: datetime, lasting: timedelta = timedelta(weeks=1)) -> list[dict[str, Any]]:
+        """Its alerts, as Prometheus would post them."""
+        labels = {"alertname": self.name, "team": self.team, "severity": self.severity, **_EXTERNAL_LABELS}
+        if self.label == "pod":
+            labels |= {"namespace": self.team, "job": "kube-state-metrics"}
+        return [
+            {
+                "labels": labels | {self.label: value},
+                "annotations": {
+                    "summary": self.summary.format(value),
+                    "runbook_url": f"https://runbooks.example.org/{self.name}",
+                },
+                "startsAt": (now - timedelta(minutes=self.age_minutes, seconds=-number)).isoformat(),
+                "endsAt": (now + lasting).isoformat(),
+                "generatorURL": "https://prometheus.example.org/graph?g0.expr=ALERTS",
+            }
+            for number, value in enumerate(self.values)
+        ]
+
+
+def _hosts(role: str, count: int) -> list[str]:
+    return [f"{role}-{number + 1}" for number in range(count)]
+
+
+def _pods(deployment: str, count: int) -> list[str]:
+    digests = (hashlib.sha256(name.encode()).hexdigest() for name in _hosts(deployment, count))
+    return [f"{deployment}-7d9f8b6c4-{digest[:5]}" for digest in digests]
+
+
+_EXTERNAL_LABELS = {"cluster": "eu-west", "env": "production", "prometheus": "monitoring/k8s"}
+
+# fmt: off
+FLAPPING = Problem("SearchLatencyHigh", "search", "critical", 0,
+                   "One search in a hundred takes more than 2 s", "service", ["search-api"])
+PROBLEMS = [
+    FLAPPING,
+    Problem("PaymentsFailing", "payments", "critical", 6,
+            "14 % of card payments fail", "provider", ["cards-eu"]),
+    Problem("PostgresDown", "db", "critical", 24,
+            "Postgres on {} does not answer", "instance", ["orders-db-1"]),
+    Problem("ReplicationStopped", "db", "critical", 22,
+            "{} gets nothing from its primary", "instance", _hosts("replica", 2)),
+    Problem("KubePodCrashLooping", "shop", "critical", 19,
+            "Pod is crash looping", "pod", _pods("cart", 80) + _pods("checkout", 50)),
+    Problem("HighErrorRate", "shop", "critical", 17,
+            "9 % of requests to {} fail", "service", ["checkout", "cart"]),
+    Problem("KubeNodeNotReady", "infra", "critical", 41,
+            "{} has not been ready for 15 minutes", "node", _hosts("worker", 3)),
+    Problem("SearchClusterRed", "search", "critical", 53,
+            "The index {} lacks a primary shard", "index", ["products"]),
+    Problem("IngressErrors", "infra", "critical", 12,
+            "{} answers 6 % of requests with status 502", "instance", _hosts("edge", 2)),
+    Problem("KubePodNotReady", "shop", "warning", 15,
+            "Pod has not been ready for 15 minutes", "pod", _pods("storefront", 48)),
+    Problem("KubeHpaMaxedOut", "shop", "warning", 11,
+            "{} runs with as many replicas as it may", "deployment", ["storefront", "catalog"]),
+    Problem("OrderQueueGrowing", "shop", "warning", 14,
+            "More than 10,000 messages wait in {}", "queue", ["orders", "invoices", "mails"]),
+    Problem("RefundsDelayed", "payments", "warning", 9,
+            "Refunds wait for more than 10 minutes", "queue", ["refunds"]),
+    Problem("KafkaConsumerLag", "payments", "warning", 16,
+            "The ledger is 5 minutes behind", "partition", _hosts("ledger", 24)),
+    Problem("TooManyConnections", "db", "warning", 21,
+            "{} uses 95 % of its connections", "instance", _hosts("pgbouncer", 4)),
+    Problem("SlowQueries", "db", "warning", 20,
+            "Queries on {} take three times as long as usual", "instance", _hosts("stock-db", 3)),
+    Problem("DiskBusy", "db", "warning", 28,
+            "The disk of {} is busy all the time", "instance", _hosts("backup", 4)),
+    Problem("IndexingLag", "search", "warning", 48,
+            "{} is 20 minutes behind", "instance", _hosts("indexer", 6)),
+    Problem("HeapNearlyFull", "search", "warning", 130,
+            "The heap of {} is 92 % full", "instance", _hosts("search", 9)),
+    Problem("TargetDown", "infra", "warning", 39,
+            "Prometheus cannot reach {}", "instance", _hosts("exporter", 27)),
+    Problem("DiskWillFill", "infra", "warning", 190,
+            "The disk of {} is full in 9 hours", "instance", _hosts("logs", 6)),
+    Problem("ClockSkew", "infra", "warning", 310,
+            "The clock of {} is 0.4 s off", "instance", _hosts("build", 12)),
+    Problem("MemoryPressure", "infra", "warning", 33,
+            "{} has less than 5 % of its memory left", "node", _hosts("batch", 14)),
+    Problem("CPUThrottlingHigh", "search", "info", 260,
+            "Pod is throttled a third of the time", "pod", _pods("ranker", 32)),
+    Problem("CertificateExpires", "infra", "info", 440,
+            "The certificate of {} has 13 days left", "host", ["shop.example.org"]),
+    Problem("Watchdog", "infra", "none", 9000,
+            "This alert always fires, to show that alerting works", "job", ["prometheus"]),
+]
+# fmt: on
+
+# These have the name of the alerts, the author and the comment.
+ACKNOWLEDGEMENTS = [
+    ("KubePodCrashLooping", "ada", "Rolling back release 4.12"),
+    ("SearchClusterRed", "bo", "Restoring the shard from a snapshot"),
+]
+SILENCES = [
+    ("DiskWillFill", "cy", "Bigger disks come in the morning"),
+    ("ClockSkew", "dee", "The build hosts move to the new time server"),
+]
+MAINTENANCE = ("DiskBusy", "eli", "Daily backup")
