@@ -14,13 +14,11 @@ from amfast.matching.matcher_index import needs_of
 from amfast.matching.samples import samples
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, format_labels
-from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
+from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL, USUAL_HEARTBEATS
 from amfast.oncall.heartbeats import missing_labels
 
-_USUAL_HEARTBEATS: Final = ("Watchdog", "DeadMansSwitch")
-"""kube-prometheus and its predecessor give these names to the alert that always fires."""
 _WATCHDOG: Final = {"alertname": "Watchdog", "severity": "none"}
-_WITHOUT_SEVERITY: Final = (*_USUAL_HEARTBEATS, "InfoInhibitor")
+_WITHOUT_SEVERITY: Final = (*USUAL_HEARTBEATS, "InfoInhibitor")
 """The usual rule sets give these alerts the severity ``none``, so one with another severity is no sample."""
 _SAMPLES_MAX: Final = 100
 """So many alerts are routed for each route to a lead. A reload has to stay quick with hundreds of teams."""
@@ -260,7 +258,7 @@ class SafetyNets:
     def _find_heartbeat_routes(self) -> list[Route]:
         """Take the routes that ask for a heartbeat's name, and those that its likely labels lead to."""
         likely = [_likely_labels(expectation.matchers) for expectation in self._config.extra.expect]
-        names = {*_USUAL_HEARTBEATS, *(labels["alertname"] for labels in likely if "alertname" in labels)}
+        names = {*USUAL_HEARTBEATS, *(labels["alertname"] for labels in likely if "alertname" in labels)}
         # The usual rule gives the heartbeat labels that routes may ask for, although ``expect`` does not name them.
         likely += [_WATCHDOG | labels for labels in likely if labels.get("alertname") in (None, "Watchdog")]
         named = [route for route in self._root.walk() if _asks_for(route.matchers, names)]

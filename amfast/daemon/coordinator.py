@@ -386,6 +386,7 @@ class Coordinator:
             self._leaving.append(parts.queries.dispatcher)
         parts.queries.dispatcher = dispatcher
         parts.queries.intervals = intervals
+        parts.queries.expected = [expectation.matchers for expectation in new.config.extra.expect]
         parts.store.place = dispatcher.place
         parts.store.record(None if parts.context.recording.record is None else dispatcher.record)
         dispatcher.begin()

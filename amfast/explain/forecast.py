@@ -94,14 +94,15 @@ class Forecast:
         is_given_up = len(self._flushes) >= self._flushes_max and self._next_ns is not None
         return self._flushes[-1].at_ns if is_given_up else None
 
-    async def first_firing_ns(self) -> int | None:
-        """The time of the first notification that has any alert as firing; None if none is due."""
+    async def first_firing_ns(self, alert_hash: int | None = None) -> int | None:
+        """The time of the first notification that has this alert as firing, or else any; None if none is due."""
         for number in range(self._flushes_max):
             if number == len(self._flushes) and not await self._flush():
                 break
             at_ns, notifications, _ = self._flushes[number]
-            if any(notification and notification.firing for notification in notifications):
-                return at_ns
+            for notification in filter(None, notifications):
+                if notification.firing and (alert_hash is None or alert_hash in notification.firing):
+                    return at_ns
         return None
 
     async def _flush(self) -> bool:

@@ -40,6 +40,8 @@ class OldestAlerts:
     min_age_ns: int
     readings_key: Key
     clock: Clock
+    kept_hash: int | None = None
+    """This alert is chosen in any case."""
 
     async def __call__(self, alerts: Alerts, dry_log: NotificationLog) -> Alerts:
         if len(alerts) <= FEW:
@@ -52,7 +54,9 @@ class OldestAlerts:
             latest_ns = max(filter((oldest_ns + spacing_ns(self.min_age_ns)).__ge__, alike))
             positions += {alike[oldest_ns], alike[latest_ns]}
             await self.clock.pause()
-        for position in sorted(positions, reverse=True):
+        if self.kept_hash is not None and self.kept_hash in firing.hashes:
+            positions.append(firing.hashes.index(self.kept_hash))
+        for position in sorted(set(positions), reverse=True):
             del others[position]
         chosen = firing.without(others)
         if readings:  # Each flush would otherwise read and write those of all alerts.

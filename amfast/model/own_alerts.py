@@ -7,6 +7,8 @@ from amfast.model.labels import Labels
 HEARTBEAT_MISSING: Final = "HeartbeatMissing"
 EXPECT_LABEL: Final = "expect"
 """This label of ``HeartbeatMissing`` has the name of the entry of ``expect``."""
+USUAL_HEARTBEATS: Final = ("Watchdog", "DeadMansSwitch")
+"""kube-prometheus and its predecessor give these names to the alert that always fires."""
 SILENCE_ENDS_SOON: Final = "SilenceEndsSoon"
 SILENCE_LABEL: Final = "silence_id"
 """This label of ``SilenceEndsSoon`` has the id of the silence."""

@@ -109,6 +109,11 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     )
 
 
+def outage_changes(nflog: NotificationLog, receiver: str) -> int:
+    """A number that grows when any node begins or ends an outage of a receiver's integrations."""
+    return nflog.changes_of(receiver + _OUTAGE)
+
+
 def outage_of_entry(entry: EntryFields) -> Key | None:
     """The key that names the outage of an entry; None for the entry of a group."""
     is_outage = entry[0] == ALL_GROUPS and entry.receiver.endswith(_OUTAGE)

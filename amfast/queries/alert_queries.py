@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Awaitable, Callable, Generator, Iterator, Sequence
+from dataclasses import dataclass
 from functools import cache, lru_cache, partial
 from typing import Final, TypeVar, cast
 
@@ -17,6 +16,7 @@ from amfast._ext.matching.pair_cache import Condition, UndecidedError
 from amfast.alerts.store import AlertStore
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
+from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
@@ -25,8 +25,10 @@ from amfast.mute.intervals import NamedIntervals
 from amfast.queries.alert_counts import as_json, count_alerts, count_by_silence, count_labels, label_sets
 from amfast.queries.group_delivery import GroupDeliveries, deliveries_state
 from amfast.queries.group_summary import Sources, summarize
+from amfast.queries.heartbeats import heartbeat_rows
 from amfast.queries.list_searches import EQUALITIES, ListSearches, condition_of
 from amfast.queries.mutes import Mutes
+from amfast.queries.summary_cache import SUMMARY_KEPT_US, SummaryCache
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, batches, completed, in_steps
 from amfast.web.message import Part
@@ -36,34 +38,12 @@ T = TypeVar("T")
 
 CONDITIONS_REMEMBERED: Final = 16
 """This many filter conditions are cached for dashboards. Each takes a byte for every alert and label pair."""
-SUMMARIES_KEPT: Final = 32
-SUMMARY_KEPT_US: Final = 10_000_000
-"""A summary is reused for the same query for this long.
-
-A thousand open pages ask all the time, also without a change.
-"""
 MINUTE_NS: Final = 60_000_000_000
 HASH_MAX: Final = (1 << 64) - 1
 NO_LABELS: Final = b'{"names":[],"labels":[]}\n'
 
 Counted = dict[tuple[str, ...], tuple[int, ...]]
 """The numbers of active, suppressed and unprocessed alerts, by the values of the metric's further labels."""
-
-
-@dataclass(slots=True)
-class _Summary:
-    """The answer to one query. One client's request computes it, and the others wait for it."""
-
-    lock: asyncio.Lock = field(default_factory=asyncio.Lock)
-    begun: int = 0
-    """This counts the answers that were begun, including one that is being computed."""
-    number: int = 0
-    """The number of the answer that is kept."""
-    state: object = None
-    """The state of alerts and silences before the answer was made."""
-    at_us: int = 0
-    answer: bytes = b""
-    passing: Passing = field(default_factory=Passing)
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,11 +77,11 @@ class AlertQueries:
         self._word = lru_cache(CONDITIONS_REMEMBERED)(TextSearch)
         self.dispatcher: Dispatcher | None = None
         self.intervals = NamedIntervals(())
+        self.expected: Sequence[Sequence[Matcher]] = ()
+        """The matchers of each heartbeat under ``expect``."""
         self._keys_in_metrics = keys_in_metrics
         self._counted: Counted | None = None
-        self._summaries: dict[str, _Summary] = {}
-        """The latest answers are kept by query, with the most recently requested one last."""
-        self._summing = asyncio.Lock()
+        self._summaries = SummaryCache(self._state, clock)
         self._deliveries = GroupDeliveries(mutes, clock)
         self._alert_states = AlertStates(store.places, rank_of)
         """All summaries share these states of the alerts."""
@@ -109,9 +89,7 @@ class AlertQueries:
         """The shared states are valid for this dispatcher and this state of alerts and silences."""
         self._states_at_us = 0
         self._unprocessed = 0
-        self._last_state: tuple[int, object] = 0, None
-        """This has when the state of alerts and silences was last computed, and what it was."""
-        self._announced_us = 0
+        self._heartbeats = b""
 
     @property
     def is_loaded(self) -> bool:
@@ -210,74 +188,25 @@ class AlertQueries:
     def alerts_state(self) -> object:
         """Return a value that changes when alerts fire, resolve, escalate, are inhibited or fail to be notified."""
         deliveries = deliveries_state(self.dispatcher) if self.dispatcher else None
-        return firing_checksum(self._store.table, self._clock.now_ns()), self.mutes.inhibitions, deliveries
-
-    def note_announced(self, since_us: int) -> None:
-        """Record that live clients have been sent the changes up to this monotonic time."""
-        self._announced_us = since_us
+        firing = firing_checksum(self._store.table, self._clock.now_ns())
+        return firing, self.mutes.inhibitions, deliveries, self._store.places.epoch
 
     async def summary(
         self, wanted: AlertFilter, page: Page, query: str | None = None, *, is_live: bool = False
     ) -> bytes:
         """Return a page of the summary of groups, the worst first.
 
-        After a change, all clients that show the same page request it at once, and those with the same ``query`` share
-        one answer. A client that ``is_live`` gets an event for every change, so any answer that was begun after the
-        last event is new enough for it.
+        Clients with the same ``query`` share one answer. One that ``is_live`` may wait a moment for others.
         """
-        if query is None:
-            return await self._summarized(wanted, page)
-        kept = self._summaries[query] = self._summaries.pop(query) if query in self._summaries else _Summary()
-        if len(self._summaries) > SUMMARIES_KEPT:
-            del self._summaries[next(iter(self._summaries))]
-        begun = kept.begun
-        async with kept.lock:
-            if kept.number > begun:  # Another request has computed it meanwhile.
-                return kept.answer
-            now_us = self._clock.monotonic_us()
-            if (
-                is_live
-                and kept.number
-                and kept.at_us >= self._announced_us
-                and now_us - kept.at_us < SUMMARY_KEPT_US
-            ):
-                return kept.answer
-            state = self._state(is_live=is_live)
-            if kept.state != state or now_us - kept.at_us >= SUMMARY_KEPT_US:
-                kept.begun = number = kept.begun + 1
-                answer = await self._summarized(wanted, page, kept.passing, state)
-                kept.number, kept.state, kept.at_us, kept.answer = number, state, now_us, answer
-            return kept.answer
 
-    def _state(self, *, is_live: bool) -> object:
-        """Return a value that changes when a summary may change, except by annotations and time intervals.
+        def summarized(passing: Passing | None, state: object) -> Awaitable[bytes]:
+            return self._worked_out(wanted, partial(self._summary_steps, page, passing, state))
 
-        For a client that ``is_live``, any value that was computed after the last event is reused.
-        """
-        now_us = self._clock.monotonic_us()
-        found_us, state = self._last_state
-        if (
-            is_live
-            and state is not None
-            and found_us >= self._announced_us
-            and now_us - found_us < SUMMARY_KEPT_US
-        ):
-            return state
-        state = (
-            self.alerts_state(),
-            self.mutes.silences_version,
-            self.mutes.silences_steady_until_ns(),
-            self._store.places.epoch,
-        )
-        self._last_state = now_us, state
-        return state
+        return await self._summaries.answer(query, summarized, is_live=is_live)
 
-    async def _summarized(
-        self, wanted: AlertFilter, page: Page, passing: Passing | None = None, state: object = None
-    ) -> bytes:
-        """Compute one summary at a time, because each takes memory in proportion to all alerts."""
-        async with self._summing:
-            return await self._worked_out(wanted, partial(self._summary_steps, page, passing, state))
+    def _state(self) -> object:
+        """Return a value that changes when a summary may change, except by annotations and time intervals."""
+        return self.alerts_state(), self.mutes.silences_version, self.mutes.silences_steady_until_ns()
 
     def _summary_steps(
         self, page: Page, passing: Passing | None, state: object, query: _Query
@@ -291,21 +220,14 @@ class AlertQueries:
             listing = self._listing(_Query(AlertFilter(), [], query.searches))
             while not self._alert_states.look(listing):
                 yield None
+            self._heartbeats = yield from heartbeat_rows(self._store.table, self.expected)
             self._states_of, self._states_at_us = states_of, now_us
             self._unprocessed = len(query.searches.unknown) if query.searches else 0
-        groups: Iterable[Group] = self.dispatcher.groups() if self.dispatcher else []
-        if wanted.group_id:
-            found = yield from self._find(wanted.group_id)
-            groups = [found] if found else []
-        listing, dispatcher = self._listing(query), self.dispatcher
         sources = Sources(
-            self.mutes.silences,
-            partial(self._deliveries.of, dispatcher),
-            self._unprocessed,
+            self.dispatcher, self.mutes.silences, self._deliveries, self._heartbeats, self._unprocessed
         )
-        return (
-            yield from summarize(listing, self._alert_states, groups, wanted, page, passing, sources=sources)
-        )
+        listing = self._listing(query)
+        return (yield from summarize(listing, self._alert_states, wanted, page, passing, sources=sources))
 
     async def labels(self, wanted: AlertFilter, asked: LabelsAsked) -> bytes:
         """Count the labels of alerts, for suggestions."""

@@ -15,12 +15,14 @@ from amfast.model.timestamp import Time, format_ms
 from amfast.notify.ages import key_of_readings
 from amfast.notify.attempts import UNANSWERED_US
 from amfast.notify.delivery import Delivery
+from amfast.notify.failure_log import outage_changes
 from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline
 from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 
 _ERROR_CHARS_MAX: Final = 300
+_FORECASTS_KEPT: Final = 1000
 
 
 class ActiveAlerts(NamedTuple):
@@ -39,7 +41,9 @@ class GroupDeliveries:
     def __init__(self, mutes: Mutes, clock: Clock) -> None:
         self._mutes = mutes
         self._clock = clock
-        self._escalations: WeakKeyDictionary[Group, tuple[object, int | None]] = WeakKeyDictionary()
+        self._escalations: WeakKeyDictionary[Group, tuple[object, dict[object, int | None]]] = (
+            WeakKeyDictionary()
+        )
 
     def of(
         self, dispatcher: Dispatcher | None, group: Group, active: ActiveAlerts
@@ -56,27 +60,32 @@ class GroupDeliveries:
             # A quiet route counts no alert as active, but they age while a relief is on duty.
             is_ageing = active.number or (group.members.muted_by and group.pager.rota.reliefs)
             for twin in _with_twins(dispatcher, group) if is_ageing else ():
-                times_ns.append((yield from self._escalation_ns(pipeline, twin, active)))  # noqa: PERF401 - it yields
+                times_ns.append((yield from self.escalation_ns(pipeline, twin, active)))  # noqa: PERF401 - it yields
             at_ns = min(filter(None, times_ns), default=None)
             at = None if at_ns is None else format_ms(Time(at_ns))
             members["escalation"] = {"minAge": format_duration(pipeline.min_age_ns), "at": at}
         return members
 
-    def _escalation_ns(
-        self, pipeline: Pipeline, group: Group, active: ActiveAlerts
+    def escalation_ns(
+        self, pipeline: Pipeline, group: Group, active: ActiveAlerts, alert_hash: int | None = None
     ) -> Generator[object, None, int | None]:
-        state = group.flushed_us, group.due_us, group.is_flushing, active, self._mutes.silences_version
+        """Forecast when one alert of a group escalates, or else the first of them."""
+        state = group.flushed_us, group.due_us, group.is_flushing, self._mutes.silences_version
+        known_state, times_ns = self._escalations.get(group, (None, {}))
+        if known_state != state or len(times_ns) > _FORECASTS_KEPT:
+            times_ns = {}
+            self._escalations[group] = state, times_ns
 
         async def forecast() -> None:
-            oldest = self._oldest_alerts(pipeline, group)
+            oldest = self._oldest_alerts(pipeline, group, alert_hash)
             coming = Forecast(group, pipeline, self._clock, self._clock.now_ns(), choose=oldest)
-            self._escalations[group] = state, await coming.first_firing_ns()
+            times_ns[active, alert_hash] = await coming.first_firing_ns(alert_hash)
 
-        if group not in self._escalations or self._escalations[group][0] != state:
+        if (active, alert_hash) not in times_ns:
             yield forecast
-        return self._escalations[group][1]
+        return times_ns[active, alert_hash]
 
-    def _oldest_alerts(self, pipeline: Pipeline, group: Group) -> OldestAlerts:
+    def _oldest_alerts(self, pipeline: Pipeline, group: Group, alert_hash: int | None) -> OldestAlerts:
         mutes = self._mutes
         return OldestAlerts(
             silences=mutes.silences,
@@ -86,6 +95,7 @@ class GroupDeliveries:
             min_age_ns=pipeline.min_age_ns,
             readings_key=key_of_readings(group.key, group.members.receiver),
             clock=self._clock,
+            kept_hash=alert_hash,
         )
 
 
@@ -113,31 +123,42 @@ def _key(group: Group, delivery: Delivery) -> Key:
 
 
 def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int]:
-    """Return a value that changes when notifications begin or cease to fail, and when any node escalates."""
-    failing = escalations = 0
+    """Return a value that changes when notifications begin or cease to fail, and when any node notifies."""
+    failing = logged = 0
     for receiver, pipeline in dispatcher.pipelines().items():
         if isinstance(pipeline, Pipeline):
+            nflog = pipeline.context.nflog
             failing += sum(delivery.attempts.failing_count for delivery in pipeline.deliveries)
-            escalations += pipeline.context.nflog.changes_of(receiver) if pipeline.min_age_ns else 0
-    return failing, escalations
+            logged += nflog.changes_of(receiver) + outage_changes(nflog, receiver)
+            for delivery in pipeline.fallback.deliveries if pipeline.fallback else ():
+                logged += nflog.changes_of(delivery.logged_as)
+    return failing, logged
 
 
 def _undelivered(pipeline: Pipeline, group: Group) -> Iterator[dict[str, str]]:
-    if group.flushed_us is None or not (group.is_flushing or group.has_failed):
-        return
-    clock, nflog = pipeline.context.clock, pipeline.context.nflog
-    now_us = clock.monotonic_us()
-    flushed_for_us = now_us - group.flushed_us
     for delivery in pipeline.deliveries:
-        key = _key(group, delivery)
-        entry = nflog.peek(key)
-        if entry is not None and nflog.age_ns(key, entry, clock.now_ns()) <= flushed_for_us * 1000:
-            continue  # This node or a peer has delivered it since the flush began.
-        outgoing, waiting = delivery.outgoing(key), pipeline.context.outbox.waiting.get(key)
-        is_in_line = outgoing is not None and outgoing.is_in_line
-        is_held = is_in_line and waiting is not None and now_us - waiting.since_us >= UNANSWERED_US
-        if reason := _reason(delivery, group, now_us, is_held=is_held):
-            yield {"integration": f"{key[2]}[{key[3]}]", "reason": reason[:_ERROR_CHARS_MAX]}
+        if reason := why_late(pipeline, group, delivery):
+            yield as_undelivered(delivery, reason)
+
+
+def as_undelivered(delivery: Delivery, reason: str) -> dict[str, str]:
+    integration = delivery.integration
+    return {"integration": f"{integration.kind}[{integration.index}]", "reason": reason[:_ERROR_CHARS_MAX]}
+
+
+def why_late(pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
+    """Say why this node's notification of a group has not arrived; empty if none is late."""
+    if group.flushed_us is None or not (group.is_flushing or group.has_failed):
+        return ""
+    clock, nflog = pipeline.context.clock, pipeline.context.nflog
+    now_us, key = clock.monotonic_us(), _key(group, delivery)
+    entry = nflog.peek(key)
+    if entry is not None and nflog.age_ns(key, entry, clock.now_ns()) <= (now_us - group.flushed_us) * 1000:
+        return ""  # This node or a peer has delivered it since the flush began.
+    outgoing, waiting = delivery.outgoing(key), pipeline.context.outbox.waiting.get(key)
+    is_in_line = outgoing is not None and outgoing.is_in_line
+    is_held = is_in_line and waiting is not None and now_us - waiting.since_us >= UNANSWERED_US
+    return _reason(delivery, group, now_us, is_held=is_held)
 
 
 def _reason(delivery: Delivery, group: Group, now_us: int, *, is_held: bool) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from functools import lru_cache
+from heapq import heappop, heappush
 from typing import Final, NamedTuple
 
 from amfast._ext.alerts.grouping import Members
@@ -14,18 +15,19 @@ from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.summary import Summary
 from amfast._ext.listing.worst_alerts import WorstAlerts
 from amfast._ext.messages.message import json_labels, json_text
+from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.model.json_text import encode_for_html
 from amfast.model.severity import rank_of
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time, format_ms
 from amfast.mute.silences import Silences
-from amfast.queries.group_delivery import ActiveAlerts
-from amfast.runtime.slices import STEP_ITEMS
+from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries
+from amfast.queries.incident_rows import IncidentRow, incident_rows
+from amfast.queries.incident_stories import Stage, Stories
+from amfast.runtime.slices import STEP_ITEMS, emptying
 from amfast.web.ports import STATES, AlertFilter, GroupPlace, Page
 
-_HELD: Final = 1000
-"""Once this many groups beyond a page have been collected, all but the worst are dropped."""
 MUTES_SHOWN: Final = 10
 """A group names at most this many silences and this many inhibiting alerts: those that mute the most."""
 _NOTHING_SHARED: Final = (b"{}",) * 4
@@ -37,24 +39,34 @@ _VALUE_CHARS_MAX: Final = 200
 class Sources(NamedTuple):
     """What the summary draws on besides the alerts."""
 
+    dispatcher: Dispatcher | None
     silences: Silences
-    delivery_of: Callable[[Group, ActiveAlerts], Generator[object, None, Mapping[str, object]]]
+    deliveries: GroupDeliveries
+    heartbeats: bytes
+    """See :func:`amfast.queries.heartbeats.heartbeat_rows`."""
     unprocessed: int
     """For so many alerts it is not known yet what mutes them. They count as active."""
 
 
-_Row = tuple[int, int, int, str, int, Group, tuple[int, ...], str, int]
-"""A row holds what is known of a group before its alerts are compared.
+class _Row(NamedTuple):
+    """What is known of a group before its alerts are compared. The first four fields are a :class:`GroupPlace`."""
 
-Rows sort by the fields of a :class:`GroupPlace` and a unique number. Then follow the group, the number of its alerts in
-each state, the severity, and the zone offset of the oldest start.
-"""
+    stage: int
+    mildness: int
+    age_ns: int
+    id: str
+    number: int
+    """This is unique, so that sorting never gets to the further fields."""
+    group: Group
+    counts: tuple[int, ...]
+    severity: str
+    offset_s: int
+    incident: IncidentRow | None
 
 
 def summarize(
     listing: Listing,
     states: AlertStates,
-    groups: Iterable[Group],
     wanted: AlertFilter,
     page: Page,
     passing: Passing | None = None,
@@ -62,53 +74,88 @@ def summarize(
     sources: Sources,
 ) -> Generator[object, None, bytes]:
     """Compute the summary in steps, and return it as JSON. A step that is a function has to be called and awaited."""
-    takes = _receivers_taken(wanted)
-    only = None
-    if wanted.group_id:
-        groups = list(groups)
-        only = {group.members for group in groups}
-
-    def is_wanted(group: Members) -> bool:
-        is_one = only is None or group in only
-        return is_one and takes(group.receiver) and (wanted.muted or not group.muted_by)
-
-    summary = Summary(listing, states, is_wanted, passing)
-    while not summary.begin():
-        yield None
-    after = None if page.after is None else tuple(page.after)
-    rows: list[_Row] = []
-    count = 0
-    asked = [place for place, state in enumerate(STATES) if state in page.states]
-    for looked_at, group in enumerate(groups, 1):
+    groups: dict[Members, Group] = {}
+    for looked_at, group in enumerate(sources.dispatcher.groups() if sources.dispatcher else (), 1):
+        groups[group.members] = group
         if looked_at % STEP_ITEMS == 0:
             yield None
-        found = summary.of_group(group.members)
-        if not found or (asked and not any(found[0][place] for place in asked)):
-            continue
-        counts, number, starts_ns, offset_s = found
-        count += 1
-        severity = states.severities[number]
-        row = (
-            *(0 if counts[0] or counts[4] else 1, -rank_of(severity), -starts_ns, group.id),
-            *(count, group, counts, severity, offset_s),
-        )
-        if after is None or row[:4] > after:
-            rows.append(row)
-            if len(rows) > page.limit + _HELD:
-                rows.sort()
-                del rows[page.limit + 1 :]
-    rows.sort()
-    shown = yield from _all_shown(summary, rows[: page.limit], sources)
+    takes = _receivers_taken(wanted)
+
+    def is_wanted(members: Members) -> bool:
+        if wanted.group_id and (members not in groups or groups[members].id != wanted.group_id):
+            return False
+        return takes(members.receiver) and (wanted.muted or not members.muted_by)
+
+    summary = Summary(
+        listing, states, is_wanted, passing, b"" if page.with_heartbeats else sources.heartbeats
+    )
+    while not summary.begin():
+        yield None
+    stories = Stories(summary, sources.dispatcher, sources.deliveries)
+    candidates: Iterable[tuple[Group, IncidentRow | None]] = ((group, None) for group in groups.values())
+    if page.as_incidents:
+        candidates = (yield from incident_rows(summary, groups, stories.pipeline_of)).items()
+    heap = yield from _heap_of_rows(summary, states.severities, candidates, page, stories)
+    count = len(heap)
+    rows = yield from _first_rows(heap, page, stories)
+    shown = yield from _all_shown(summary, rows[: page.limit], sources, stories)
     for number, row in enumerate(rows[: page.limit] if page.alerts else ()):
         yield None
-        alerts = yield from _alerts_of(WorstAlerts(listing, states, row[5].members, page.alerts))
+        alerts = yield from _alerts_of(WorstAlerts(listing, states, row.group.members, page.alerts))
         shown[number] = b"%b,%b}" % (shown[number][:-1], alerts)
-    following = _following(rows, page.limit)
+    yield from emptying(heap)
     return b'{"groups":[%b],"next":%b,"total":%b}\n' % (
         b",".join(shown),
-        following,
+        _following(rows, page.limit),
         _total(summary, states.severities, count, sources.unprocessed),
     )
+
+
+def _heap_of_rows(
+    summary: Summary,
+    severities: Sequence[str],
+    candidates: Iterable[tuple[Group, IncidentRow | None]],
+    page: Page,
+    stories: Stories,
+) -> Generator[None, None, list[_Row]]:
+    """Return the rows of all pages. An incident has the worst stage that it may be in, which is cheap to find."""
+    heap: list[_Row] = []
+    asked = [position for position, state in enumerate(STATES) if state in page.states]
+    mildness = [-rank_of(severity) for severity in severities]
+    for number, (group, incident) in enumerate(candidates, 1):
+        if number % STEP_ITEMS == 0:
+            yield None
+        tally = summary.of_group(group.members)
+        if not tally or (asked and not any(tally[0][position] for position in asked)):
+            continue
+        counts, severity, starts_ns, offset_s = tally
+        active, _, _, _, acknowledged = counts
+        if incident is None:
+            stage = 0 if active or acknowledged else 1
+        elif active:
+            stage = stories.stage_at_worst(incident)
+        else:
+            stage = Stage.ACKNOWLEDGED if acknowledged else Stage.QUIET
+        order = stage, mildness[severity], -starts_ns, group.id, number
+        heappush(heap, _Row(*order, group, counts, severities[severity], offset_s, incident))
+    return heap
+
+
+def _first_rows(heap: list[_Row], page: Page, stories: Stories) -> Generator[None, None, list[_Row]]:
+    """Take the rows of a page from the heap, and one more if there is a next page."""
+    rows: list[_Row] = []
+    while heap and len(rows) <= page.limit:
+        row = heappop(heap)
+        if heap and len(heap) % STEP_ITEMS == 0:
+            yield None
+        if row.incident is not None and row.stage < Stage.UNACKNOWLEDGED:
+            stage = yield from stories.stage(row.incident)
+            if stage > row.stage:
+                heappush(heap, row._replace(stage=stage))
+                continue
+        if page.after is None or row[:4] > page.after:
+            rows.append(row)
+    return rows
 
 
 def _alerts_of(worst: WorstAlerts) -> Generator[None, None, bytes]:
@@ -142,11 +189,13 @@ def _receivers_taken(wanted: AlertFilter) -> Callable[[str], bool]:
     return lru_cache(None)(lambda name: takes is None or takes((name,)))
 
 
-def _all_shown(summary: Summary, rows: list[_Row], sources: Sources) -> Generator[object, None, list[bytes]]:
+def _all_shown(
+    summary: Summary, rows: list[_Row], sources: Sources, stories: Stories
+) -> Generator[object, None, list[bytes]]:
     shown, silences = [], sources.silences
     summary.begin()
     for row in rows:
-        while (shared := summary.compare(row[5].members)) is None:
+        while (shared := summary.compare(row.group.members)) is None:
             yield None
             summary.begin()
         text = _shown(row, shared or _NOTHING_SHARED)
@@ -157,7 +206,12 @@ def _all_shown(summary: Summary, rows: list[_Row], sources: Sources) -> Generato
             more["acknowledgement"] = _latest(silences.stored(active))
         shown.append(_with_members(text, more))
     for number, row in enumerate(rows):
-        delivery = yield from sources.delivery_of(row[5], ActiveAlerts(row[6][0], -row[2]))
+        if row.incident is None:
+            alerts = ActiveAlerts(row.counts[0], -row.age_ns)
+            delivery = yield from sources.deliveries.of(sources.dispatcher, row.group, alerts)
+        else:
+            receivers = yield from stories.receivers(row.incident)
+            delivery = {"stage": Stage(row.stage).name.lower(), "receivers": receivers}
         shown[number] = _with_members(shown[number], delivery)
     return shown
 
@@ -207,7 +261,7 @@ def _latest(acknowledgements: Iterable[Silence]) -> dict[str, object]:
 
 def _shown(row: _Row, shared: tuple[bytes, ...]) -> bytes:
     labels, notes, other_labels, other_notes = shared
-    _, _, minus_starts_ns, group_id, _, group, counts, severity, offset_s = row
+    _, _, minus_starts_ns, group_id, _, group, counts, severity, offset_s, _ = row
     return (
         b'{"id":"%b","labels":%b,"receiver":{"name":%b},"alerts":%b,"severity":%b,"startsAt":"%b",'
         b'"commonLabels":%b,"commonAnnotations":%b,"oldest":{"labels":%b,"annotations":%b}}'
@@ -236,6 +290,8 @@ def _total(summary: Summary, severities: list[str], groups: int, unprocessed: in
         if any(total)
     )
     more = b',"unprocessed":%d' % unprocessed if unprocessed else b""
+    if summary.left_out_count:
+        more += b',"heartbeats":%d' % summary.left_out_count
     return b'{"groups":%d,"alerts":%b,"severities":[%b]%b}' % (groups, _counts(counts), shown, more)
 
 

@@ -34,7 +34,7 @@ MATCHES_MAX: Final = 2_000_000
 """With more than a few, matchers times alerts may be this much. Each pair takes a byte of memory and a test."""
 _QUOTED = re.compile(r'\\[^,]|"(?:[^"\\]++|\\.)*+"?', re.DOTALL)
 _NUMBER = re.compile(r"[0-9]{1,6}")
-_PLACE = re.compile(r"([01])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
+_PLACE = re.compile(r"([0-4])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
 
 
 class BadParameter(Exception):  # noqa: N818 - an answer more than an error
@@ -167,9 +167,12 @@ def read_page(params: Params) -> Page:
     states = frozenset(params.many("state"))
     if not states.issubset(STATES):
         raise BadParameter(f"state must be one of {', '.join(STATES)}")
-    if place is None:
-        return Page(limit, None, alerts, states)
-    return Page(limit, GroupPlace(int(place[1]), -int(place[2]), -int(place[3]), place[4]), alerts, states)
+    cursor = GroupPlace(int(place[1]), -int(place[2]), -int(place[3]), place[4]) if place else None
+    as_incidents = bool(params.many("incidents")) and params.flag("incidents")
+    with_heartbeats = not as_incidents or bool(params.last("id"))
+    if params.many("heartbeats"):
+        with_heartbeats = params.flag("heartbeats")
+    return Page(limit, cursor, alerts, states, as_incidents, with_heartbeats)
 
 
 def _receiver_filter(

@@ -91,6 +91,10 @@ paths:
           description: Add so many alerts to each group. The product with `limit` may be up to 1000.},
          {name: state, in: query, description: List only groups with an alert that counts as one of these.,
           schema: {type: array, items: {type: string, enum: [active, acknowledged, silenced, inhibited, muted]}}},
+         {name: incidents, in: query, schema: {type: boolean, default: false},
+          description: 'List alerts that several receivers get once, and first what needs a person.'},
+         {name: heartbeats, in: query, schema: {type: boolean},
+          description: Whether heartbeats count. With `incidents` and without `id` they do not by default.},
          &after {name: after, in: query, description: The `next` of the page before., schema: {type: string}},
          {name: live, in: query, schema: {type: boolean},
           description: At the end of a query that follows an event. All such clients share one answer.}]
@@ -705,6 +709,7 @@ components:
           required: [groups, alerts, severities]
           properties:
             groups: *integer
+            heartbeats: {type: integer, description: So many heartbeats are left out.}
             unprocessed: {type: integer, description: It is not known yet what mutes so many alerts.}
             alerts: &alertCounts {$ref: '#/components/schemas/AlertCounts'}
             severities:
@@ -735,7 +740,7 @@ components:
           description: A label in which the alerts differ, with its values in the worst of them.
           required: [name, values]
           properties: {name: *string, values: *texts}
-        undelivered:
+        undelivered: &undelivered
           type: array
           description: The integrations whose notification has not arrived.
           items: {type: object, required: [integration, reason], properties: {integration: *string, reason: *string}}
@@ -744,6 +749,23 @@ components:
           description: When a receiver with a `min_age` will be notified.
           required: [minAge, at]
           properties: {minAge: *string, at: &timeOrNull {type: [string, 'null'], format: date-time}}
+        stage: {type: string, enum: [undelivered, escalated, unacknowledged, acknowledged, quiet]}
+        receivers:
+          type: array
+          description: With `incidents`, what each receiver has got of the active and acknowledged alerts.
+          items:
+            type: object
+            required: [name, groups]
+            properties:
+              name: *string
+              groups: {<<: *texts, description: The IDs of up to ten of its groups that have these alerts.}
+              notifiedAt: *time
+              lacks: {type: integer, description: It has not got so many of the active alerts.}
+              undelivered: *undelivered
+              fallback: {type: object, required: [name, notifiedAt], properties: {name: *string, notifiedAt: *time}}
+              minAge: *string
+              escalatesAt: *time
+              mutedBy: *texts
         worst: {<<: *alerts, description: The first alerts if the query has `alerts`.}
         silencedBy: {$ref: '#/components/schemas/Counts'}
         inhibitedBy: {$ref: '#/components/schemas/Counts'}

@@ -85,7 +85,7 @@ class GroupPlace(NamedTuple):
     """The sort key of a group in the summary: the worst first, then the newest."""
 
     quiet: int
-    """This is 1 if the group has no active or acknowledged alert."""
+    """This is 1 if the group has no active or acknowledged alert. For an incident it is the number of its stage."""
     mildness: int
     age_ns: int
     id: str
@@ -104,6 +104,9 @@ class Page:
     alerts: int = 0
     states: frozenset[str] = frozenset()
     """If this is not empty, only groups with an alert in one of these states are listed."""
+    as_incidents: bool = False
+    """Whether alerts that several receivers get are one row."""
+    with_heartbeats: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,10 +142,6 @@ class AlertReader(Protocol):
 
     def alerts_state(self) -> object:
         """Return a value that changes when alerts begin to fire, resolve, or are inhibited differently."""
-        ...
-
-    def note_announced(self, since_us: int) -> None:
-        """Record that live clients have been sent the changes up to this monotonic time."""
         ...
 
     async def summary(
@@ -192,6 +191,10 @@ class SilenceStore(Protocol):
 
     def settled(self) -> Awaitable[None] | None:
         """Return an awaitable that ends when all changes so far are on disk, or None if they are."""
+        ...
+
+    def settled_matchers(self) -> Callable[[], Awaitable[object]] | None:
+        """Return a function to await until every silence mutes its alerts, or None if each does."""
         ...
 
 

@@ -1,4 +1,4 @@
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Mapping
 from typing import Self, final
 
 from amfast._ext.alerts.grouping import Members
@@ -17,6 +17,7 @@ class Summary:
     """After :meth:`compare`: the silences, active or not, that match the group's acknowledged alerts."""
     examples: list[dict[str, str]]
     """After :meth:`compare`: the labels of a few alerts that are as bad as the worst."""
+    left_out_count: int
 
     def __new__(
         cls,
@@ -24,8 +25,12 @@ class Summary:
         states: AlertStates,
         takes: Callable[[Members], bool],
         passing: Passing | None = None,
+        left_out: bytes = b"",
     ) -> Self:
-        """``takes`` decides whether a group is wanted. ``passing`` caches which alerts pass this filter."""
+        """``takes`` decides whether a group is wanted. ``passing`` caches which alerts pass this filter.
+
+        An alert whose row has a byte other than 0 in ``left_out`` is counted only in :attr:`left_out_count`.
+        """
 
     def begin(self) -> bool: ...
     def of_group(self, group: Members) -> tuple[tuple[int, ...], int, int, int] | tuple[()]:
@@ -36,6 +41,15 @@ class Summary:
         The severity is the worst one, as an index into the list. The start is the oldest one, with its offset in
         seconds. Both are those of the active alerts, or of all if none is active. A group without alerts to show gives
         nothing.
+        """
+
+    def counted_spots(self) -> Iterator[tuple[int, tuple[Members, ...]]]:
+        """Yield the number and all groups of each spot with counted alerts. A spot's alerts are in the same groups."""
+
+    def collect(self, group: Members, by_spot: Mapping[int, tuple[dict[int, int], dict[int, int]]]) -> bool:
+        """Sort a group's alerts into the active and the acknowledged ones of these spots; False if some remain.
+
+        Each is entered by its hash in the notification log, with the time at which its incident began.
         """
 
     def compare(self, group: Members) -> tuple[bytes, bytes, bytes, bytes] | tuple[()] | None:

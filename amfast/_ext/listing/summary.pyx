@@ -28,6 +28,7 @@ from amfast._ext.alerts.pool cimport WORD_BYTES, Pool
 from amfast._ext.containers.sections cimport Sections, section_of, sections_free, sections_init
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next
 from amfast._ext.alerts.table cimport Form, Row, StoredAlert, Table, notes_of
+from amfast._ext.messages.message cimport hash_of
 
 cdef enum:
     UNMUTED = 1 << 16  # above any rank, because an active alert matters more than a muted one of any severity
@@ -184,8 +185,18 @@ cdef class Summary:
     cdef int32_t weight  # the rank of ``oldest``
     cdef readonly set acknowledgements
     cdef readonly list examples
+    cdef bytes left_out
+    cdef readonly uint32_t left_out_count
 
-    def __cinit__(self, Listing listing not None, AlertStates states not None, takes, Passing passing=None):
+    def __cinit__(
+        self,
+        Listing listing not None,
+        AlertStates states not None,
+        takes,
+        Passing passing=None,
+        bytes left_out not None=b"",
+    ):
+        self.left_out = left_out
         self.listing = listing
         self.table = listing.table
         self.states = states
@@ -236,6 +247,9 @@ cdef class Summary:
                 self._look_at_groups(spot, <tuple>states.spots[alert.spot])
             if not spot.is_wanted:
                 continue
+            if self._is_left_out(self.counted_to - 1):
+                self.left_out_count += 1
+                continue
             spot.tally.counts[state] += 1
             note(
                 &spot.tally.unmuted if state == ACTIVE else &spot.tally.quiet,
@@ -246,6 +260,9 @@ cdef class Summary:
             self.totals[alert.severity * STATES + (MUTED if state == ACTIVE and spot.is_muted else state)] += 1
         self.passing.round = states.round
         return True
+
+    cdef inline bint _is_left_out(self, uint32_t id) except -1:
+        return id < len(self.left_out) and (<const char*>self.left_out)[id] != 0
 
     cdef inline bint _takes(self, uint32_t id, uint32_t since) except -1:
         """Return whether an alert passes the filter. Only the matchers' result is cached, as annotations can change."""
@@ -342,6 +359,33 @@ cdef class Summary:
             found.starts.offset_s,
         )
 
+    def counted_spots(self):
+        cdef uint32_t number
+        for number in range(self.spots_size):
+            if self.spots[number].tally.unmuted.severity or self.spots[number].tally.quiet.severity:
+                yield number, self.states.spots[number]
+
+    def collect(self, Members group not None, dict by_spot not None):
+        cdef uint32_t id
+        cdef int state
+        cdef Row* row
+        while self.at < group.size:
+            if self.listing.effort >= PORTION_EFFORT:
+                return False
+            id = group.rows[self.at]
+            self.at += 1
+            self.listing.effort += 2 * ROW_EFFORT
+            if id >= self.states.size or self._is_left_out(id) or not self.listing._passes(id):
+                continue
+            state = self._state(self.states.rows[id].mutes)
+            alerts = by_spot.get(self.states.rows[id].spot)
+            if alerts is not None and (state == ACTIVE or state == ACKNOWLEDGED):
+                row = &self.table.rows[id]
+                alert_hash = hash_of(self.table.pool, row.labels, row.labels_size)
+                alerts[state == ACKNOWLEDGED][alert_hash] = row.incident.began_us * 1000
+        self.at = 0
+        return True
+
     def compare(self, Members group not None):
         cdef uint32_t id
         cdef int32_t weight
@@ -354,14 +398,13 @@ cdef class Summary:
             self.oldest = None
             self.acknowledgements = set()
             self.examples = []
-            self.at = 0
         while self.at < group.size:
             if self.listing.effort >= PORTION_EFFORT:
                 return None
             id = group.rows[self.at]
             self.at += 1
             self.listing.effort += 2 * ROW_EFFORT
-            if not self.listing._passes(id):
+            if self._is_left_out(id) or not self.listing._passes(id):
                 continue
             mutes = self.states.mutes_of(self.listing, id)
             if mutes == NOT_KNOWN:
@@ -402,6 +445,7 @@ cdef class Summary:
                 self.notes.json_besides(notes_of(form), form.notes_size),
             )
         self.labels = self.notes = self.oldest = None
+        self.at = 0
         return result
 
     cdef bint _is_older(self, Row* one, Row* other) noexcept:

@@ -10,6 +10,20 @@ import { matchersFor, writeMatcher } from "./matchers.js";
 /** @typedef {keyof Counts} State */
 /** @typedef {Record<string, string>} Texts labels or annotations */
 /**
+ * What one receiver has got of the active and acknowledged alerts of a row.
+ *
+ * @typedef {object} Receiver
+ * @property {string} name
+ * @property {string[]} groups the ids of up to ten of its groups that have these alerts
+ * @property {string} [notifiedAt] the time of its last notification with any of them
+ * @property {number} [lacks] how many active alerts it has not got
+ * @property {{ integration: string, reason: string }[]} [undelivered]
+ * @property {{ name: string, notifiedAt: string }} [fallback] who was notified in its place
+ * @property {string} [minAge] it is one to escalate to; with notifiedAt, the row has escalated
+ * @property {string} [escalatesAt] unless somebody acknowledges
+ * @property {string[]} [mutedBy] the time intervals that keep it from being notified now
+ */
+/**
  * @typedef {object} Group
  * @property {string} id
  * @property {Texts} labels
@@ -21,9 +35,9 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {Texts} commonAnnotations
  * @property {{ labels: Texts, annotations: Texts }} oldest
  * @property {{ name: string, values: string[] }} [varying]
- * @property {{ integration: string, reason: string }[]} [undelivered]
- * @property {{ minAge: string, at: string | null }} [escalation]
- * @property {{ createdBy: string, since: string, endsAt: string, authors?: string[] }} [acknowledgement]
+ * @property {"undelivered" | "escalated" | "unacknowledged" | "acknowledged" | "quiet"} stage
+ * @property {Receiver[]} receivers of its alerts, in the order of the routes, without those that have no integrations
+ * @property {{ silenceID: string, comment: string, createdBy: string, since: string, endsAt: string, authors?: string[] }} [acknowledgement]
  * @property {import("./user.js").Allowed} [allowed] the page adds this where it has asked for the alerts of the user
  */
 /**
@@ -35,7 +49,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @typedef {object} Summary
  * @property {Group[]} groups
  * @property {string | null} next
- * @property {{ groups: number, alerts: Counts, severities: { severity: string, alerts: Counts }[], unprocessed?: number }} total
+ * @property {{ groups: number, alerts: Counts, severities: { severity: string, alerts: Counts }[], unprocessed?: number, heartbeats?: number }} total
  */
 /**
  * @typedef {object} Alert
@@ -65,7 +79,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
 /**
  * @typedef {object} Explained
  * @property {string[]} sentences
- * @property {{ id: string | null, nextFlush: string | null, minAge?: string | null, integrations: { sentence: string }[] }[]} groups
+ * @property {{ id: string | null, receiver: { name: string }, nextFlush: string | null, minAge?: string | null, integrations: { sentence: string }[] }[]} groups
  */
 /**
  * @typedef {object} Entry
@@ -147,7 +161,25 @@ export function query({ matchers = [], words = [], receiver = "", shown = {}, st
  * @returns {Promise<Summary>}
  */
 export function summary(wanted, { limit = 50, isLive = false } = {}) {
-  return ask(`alerts/groups/summary?${query(wanted, { limit, ...(isLive && { live: "true" }) })}`);
+  return incidents(query(wanted, { limit, ...(isLive && { live: "true" }) }));
+}
+
+/**
+ * A node of an earlier release gives plain groups, each of which tells only of its own receiver.
+ *
+ * @param {string} parameters
+ */
+async function incidents(parameters) {
+  const answer = await ask(`alerts/groups/summary?incidents=true&${parameters}`);
+  for (const group of answer.groups) {
+    const { id, receiver, alerts, undelivered, escalation } = group;
+    const unanswered = undelivered ? "undelivered" : "unacknowledged";
+    group.stage ??= alerts.active ? unanswered : alerts.acknowledged ? "acknowledged" : "quiet";
+    group.receivers ??= [
+      { name: receiver.name, groups: [id], undelivered, minAge: escalation?.minAge, escalatesAt: escalation?.at },
+    ];
+  }
+  return answer;
 }
 
 /**
@@ -159,7 +191,7 @@ export function summary(wanted, { limit = 50, isLive = false } = {}) {
  */
 export function openGroups(wanted, { limit, alerts, id, isLive }) {
   const more = { ...(id && { id }), limit, alerts, ...(isLive && { live: "true" }) };
-  return ask(`alerts/groups/summary?${query(wanted, more)}`);
+  return incidents(query(wanted, more));
 }
 
 /**

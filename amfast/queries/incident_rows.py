@@ -1,0 +1,79 @@
+"""Chooses the groups that stand for incidents, so that alerts which several receivers get are listed once.
+
+An alert is in one group for each of its routes. The alerts that are in the same groups are a *spot*, and each spot
+chooses one of these groups as its row. A row is thus a real group, which can be opened and acknowledged by its id.
+
+An example. Critical alerts go to their team's pager and to a lead for all teams, and every alert goes to its team's
+chat. ``DiskFull`` is critical on a host of team db and on one of team web. Each spot chooses its pager's group, so each
+team has a row, and acknowledges only its own alert. Then ``DiskFull`` fires as a warning for db, which only the chat
+gets. That group becomes a row, and as it has all alerts of db's pager under the same labels, it takes that row over.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Mapping, Sequence
+from functools import cache
+from typing import NamedTuple
+
+from amfast._ext.alerts.grouping import Members
+from amfast._ext.listing.summary import Summary
+from amfast.dispatch.group import Group
+from amfast.dispatch.route import Route
+from amfast.notify.pipeline import Pipeline
+from amfast.runtime.slices import STEP_ITEMS
+
+
+class IncidentRow(NamedTuple):
+    group: Group
+    spots: dict[int, Sequence[Group]]
+    """All groups of each spot that the row stands for, in the order of the routes."""
+
+
+def incident_rows(
+    summary: Summary, groups: Mapping[Members, Group], pipeline_of: Callable[[Route], Pipeline | None]
+) -> Generator[None, None, dict[Group, IncidentRow]]:
+    """Give each spot a row, in steps."""
+
+    @cache
+    def size(group: Group) -> int:
+        tally = summary.of_group(group.members)
+        return sum(tally[0]) if tally else 0
+
+    @cache
+    def drawbacks(route: Route) -> tuple[bool, ...]:
+        """A log of everything may have a group for each alert or one for all, and a lead may serve many teams."""
+        pipeline, options = pipeline_of(route), route.options
+        escalates = pipeline is not None and pipeline.min_age_ns > 0
+        return pipeline is None, escalates, options.group_by_all, "alertname" not in options.group_by
+
+    def choose(candidates: Sequence[Group]) -> Group:
+        ranks = [(bool(group.members.muted_by), drawbacks(group.route)) for group in candidates]
+        best_rank = min(ranks)
+        best = [group for group, rank in zip(candidates, ranks, strict=True) if rank == best_rank]
+        return min((group for group in best if group.labels == best[0].labels), key=size)
+
+    rows: dict[Group, IncidentRow] = {}
+    for looked_at, (spot, all_members) in enumerate(summary.counted_spots(), 1):
+        if looked_at % STEP_ITEMS == 0:
+            yield
+        of_spot = [groups[members] for members in all_members if members in groups]
+        if candidates := of_spot if len(of_spot) == 1 else list(filter(size, of_spot)):
+            chosen = candidates[0] if len(candidates) == 1 else choose(candidates)
+            rows.setdefault(chosen, IncidentRow(chosen, {})).spots[spot] = of_spot
+    for looked_at, row in enumerate(list(rows.values()), 1):
+        if looked_at % STEP_ITEMS == 0:
+            yield
+        if (wider := _wider_row(row, rows)) is not None:
+            wider.spots.update(rows.pop(row.group).spots)
+    return rows
+
+
+def _wider_row(row: IncidentRow, rows: Mapping[Group, IncidentRow]) -> IncidentRow | None:
+    """Find another row that shows all alerts of this one under the same labels, and not as muted if they are not."""
+    for other in next(iter(row.spots.values())):
+        if other is row.group or other not in rows or other.labels != row.group.labels:
+            continue
+        would_mute = other.members.muted_by and not row.group.members.muted_by
+        if not would_mute and all(other in of_spot for of_spot in row.spots.values()):
+            return rows[other]
+    return None

@@ -1,0 +1,239 @@
+"""Tells for the row of an incident who was notified, what has not arrived, and when it escalates.
+
+The row's own alerts are looked up in the notification log. So all nodes tell the same, whichever has notified, and a
+lead who was called for one team's alert does not make another team's row escalated.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Generator, Mapping
+from dataclasses import dataclass, field
+from enum import IntEnum
+from typing import Final, NamedTuple
+
+from amfast._ext.listing.summary import Summary
+from amfast.dispatch.dispatcher import Dispatcher
+from amfast.dispatch.group import Group
+from amfast.dispatch.route import Route
+from amfast.model.duration import format_duration
+from amfast.model.timestamp import Time, format_ms
+from amfast.notify.delivery import Delivery
+from amfast.notify.failing import failing
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.writer import writer_of
+from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered, why_late
+from amfast.queries.incident_rows import IncidentRow
+
+_GROUPS_NAMED: Final = 10
+_FORECASTS_MAX: Final = 4
+"""If a lead has many groups for one row, only those with the oldest alerts are forecast."""
+
+
+class Stage(IntEnum):
+    """What needs a person most comes first."""
+
+    UNDELIVERED = 0
+    ESCALATED = 1
+    UNACKNOWLEDGED = 2
+    ACKNOWLEDGED = 3
+    QUIET = 4
+
+
+class _RowAlerts(NamedTuple):
+    """Some alerts of a row: by hash, when the incident of each began."""
+
+    active: dict[int, int]
+    acknowledged: dict[int, int]
+
+
+@dataclass(slots=True)
+class _ReceiverStory:
+    """What one receiver has got of a row."""
+
+    pipeline: Pipeline
+    groups: dict[Group, _RowAlerts] = field(default_factory=dict)
+    notified: set[int] = field(default_factory=set)
+    notified_ns: int = 0
+    fallback_ns: int = 0
+    undelivered: dict[Delivery, str] = field(default_factory=dict)
+
+    def active(self) -> set[int]:
+        return set[int]().union(*(alerts.active for alerts in self.groups.values()))
+
+
+class Stories:
+    """Serves one summary. A step of its generators that is a function has to be called and awaited."""
+
+    def __init__(self, summary: Summary, dispatcher: Dispatcher | None, deliveries: GroupDeliveries) -> None:
+        self._summary = summary
+        self._deliveries = deliveries
+        self._pipelines = {
+            receiver: pipeline
+            for receiver, pipeline in (dispatcher.pipelines().items() if dispatcher else ())
+            if isinstance(pipeline, Pipeline) and pipeline.deliveries
+        }
+        self._errors: dict[Delivery, str] = {}
+        self._told: dict[Group, dict[str, _ReceiverStory]] = {}
+
+    def pipeline_of(self, route: Route) -> Pipeline | None:
+        """A receiver without integrations has none."""
+        return self._pipelines.get(route.options.receiver)
+
+    def stage_at_worst(self, row: IncidentRow) -> Stage:
+        """Judge a row with active alerts by its groups alone, whose troubles may concern other rows."""
+        stage = Stage.UNACKNOWLEDGED
+        for groups in row.spots.values():
+            for group in groups:
+                if (pipeline := self._pipelines.get(group.members.receiver)) is None:
+                    continue
+                for delivery in pipeline.deliveries if group.is_flushing or group.has_failed else ():
+                    if self._error(pipeline, group, delivery) or why_late(pipeline, group, delivery):
+                        return Stage.UNDELIVERED
+                for delivery in pipeline.deliveries if pipeline.min_age_ns else ():
+                    entry = pipeline.context.nflog.peek(delivery.key_of(group.key, group.members.receiver))
+                    if entry is not None and entry.firing:
+                        stage = Stage.ESCALATED
+        return stage
+
+    def stage(self, row: IncidentRow) -> Generator[None, None, Stage]:
+        """Judge a row with active alerts."""
+        stories = (yield from self._stories(row)).values()
+        if any(story.undelivered for story in stories):
+            return Stage.UNDELIVERED
+        if any(story.pipeline.min_age_ns and story.notified & story.active() for story in stories):
+            return Stage.ESCALATED
+        return Stage.UNACKNOWLEDGED
+
+    def receivers(self, row: IncidentRow) -> Generator[object, None, list[dict[str, object]]]:
+        """The member ``receivers`` of a row (docs/api.md, Incidents)."""
+        receivers = []
+        for name, story in (yield from self._stories(row)).items():
+            pipeline = story.pipeline
+            members: dict[str, object] = {
+                "name": name,
+                "groups": sorted(group.id for group in story.groups)[:_GROUPS_NAMED],
+                "notifiedAt": _written(story.notified_ns),
+                "lacks": len(story.active() - story.notified),
+                "undelivered": [as_undelivered(*failure) for failure in story.undelivered.items()],
+            }
+            if pipeline.fallback is not None and story.fallback_ns:
+                fallback = pipeline.fallback.settings.receiver
+                members["fallback"] = {"name": fallback, "notifiedAt": _written(story.fallback_ns)}
+            if pipeline.min_age_ns:
+                members["minAge"] = format_duration(pipeline.min_age_ns)
+                members["escalatesAt"] = _written((yield from self._escalation_ns(story)))
+            if all(mutes := [group.members.muted_by for group in story.groups]):
+                members["mutedBy"] = sorted(set[str]().union(*mutes))
+            receivers.append({key: value for key, value in members.items() if value})
+        return receivers
+
+    def _stories(self, row: IncidentRow) -> Generator[None, None, dict[str, _ReceiverStory]]:
+        if row.group in self._told:
+            return self._told[row.group]
+        stories = self._told[row.group] = {}
+        for group, alerts in (yield from self._alerts_by_group(row)).items():
+            if (pipeline := self.pipeline_of(group.route)) is not None:
+                self._add(stories.setdefault(group.members.receiver, _ReceiverStory(pipeline)), group, alerts)
+                yield
+        return stories
+
+    def _alerts_by_group(self, row: IncidentRow) -> Generator[None, None, dict[Group, _RowAlerts]]:
+        by_spot = {spot: _RowAlerts({}, {}) for spot in row.spots}
+        while not (self._summary.begin() and self._summary.collect(row.group.members, by_spot)):
+            yield
+        by_group: dict[Group, _RowAlerts] = defaultdict(lambda: _RowAlerts({}, {}))
+        # Spots have other numbers on each node, which must not change the order of the receivers.
+        for spot, groups in sorted(row.spots.items(), key=lambda item: (-len(item[1]), item[1][0].route.id)):
+            for group in groups:
+                by_group[group].active.update(by_spot[spot].active)
+                by_group[group].acknowledged.update(by_spot[spot].acknowledged)
+            yield
+        return by_group
+
+    def _add(self, story: _ReceiverStory, group: Group, alerts: _RowAlerts) -> None:
+        pipeline, began_ns = story.pipeline, alerts.active | alerts.acknowledged
+        story.groups[group] = alerts
+        for delivery in pipeline.deliveries:
+            notified, at_ns = _notified(pipeline, group, delivery, began_ns)
+            story.notified |= notified
+            story.notified_ns = max(story.notified_ns, at_ns)
+            if alerts.active and (reason := self._why_late(pipeline, group, delivery, alerts, notified)):
+                story.undelivered[delivery] = reason
+        for delivery in pipeline.fallback.deliveries if pipeline.fallback else ():
+            story.fallback_ns = max(story.fallback_ns, _notified(pipeline, group, delivery, began_ns)[1])
+
+    def _why_late(
+        self, pipeline: Pipeline, group: Group, delivery: Delivery, alerts: _RowAlerts, notified: set[int]
+    ) -> str:
+        """Say why an integration lacks what is due for a row; empty if nothing is late."""
+        if group.flushed_us is None or not (group.is_flushing or group.has_failed):
+            return ""
+        reason, clock = why_late(pipeline, group, delivery), pipeline.context.clock
+        lacking_ns = min(map(alerts.active.__getitem__, alerts.active.keys() - notified), default=None)
+        if lacking_ns is None:
+            # What fails is a repeat, unless the group has alerts of other rows too.
+            return "" if self._is_shared(group, alerts) else reason
+        due_ns = lacking_ns + pipeline.min_age_ns
+        if reason:
+            return reason if due_ns <= clock.now_ns() else ""
+        # A node that still waits for its turn knows from the log that its peer has failed.
+        flushed_ns = clock.now_ns() - (clock.monotonic_us() - group.flushed_us) * 1000
+        is_held = group.members.muted_by or (pipeline.min_age_ns and not group.escalation.has_begun)
+        return "" if is_held or due_ns > flushed_ns else self._error(pipeline, group, delivery)
+
+    def _is_shared(self, group: Group, alerts: _RowAlerts) -> bool:
+        """Whether a group has active alerts besides these."""
+        tally = self._summary.of_group(group.members)
+        return bool(tally and tally[0][0] > len(alerts.active))
+
+    def _error(self, pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
+        """The error of an integration that is failing at any node."""
+        if delivery not in self._errors:
+            context, name = pipeline.context, delivery.key_of("", group.members.receiver)[1:]
+            failure = failing(context.nflog, name, delivery.attempts, context.clock)
+            self._errors[delivery] = failure.error if failure else ""
+        return self._errors[delivery]
+
+    def _escalation_ns(self, story: _ReceiverStory) -> Generator[object, None, int | None]:
+        """Forecast when a lead gets the first of the active alerts that it lacks."""
+        oldest: dict[Group, tuple[int, int]] = {}
+        for group, alerts in () if story.undelivered else story.groups.items():
+            if lacking := alerts.active.keys() - story.notified:
+                alert_hash = min(lacking, key=alerts.active.__getitem__)
+                oldest[group] = alerts.active[alert_hash], alert_hash
+            yield None
+        times_ns = []
+        for group in sorted(oldest, key=oldest.__getitem__)[:_FORECASTS_MAX]:
+            began_ns, alert_hash = oldest[group]
+            active = ActiveAlerts(len(story.groups[group].active), began_ns)
+            # After a mute the oldest alert need not be the first, so the whole group is asked where that is possible.
+            is_whole = not story.notified and active.number == len(group.members)
+            asked_hash = None if is_whole else alert_hash
+            times_ns.append(
+                (yield from self._deliveries.escalation_ns(story.pipeline, group, active, asked_hash))
+            )
+        return min(filter(None, times_ns), default=None)
+
+
+def _notified(
+    pipeline: Pipeline, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
+) -> tuple[set[int], int]:
+    """Those of the alerts whose present incidents an integration has got, and when it last has; 0 if never."""
+    context, key = pipeline.context, delivery.key_of(group.key, group.members.receiver)
+    if not began_ns or (entry := context.nflog.peek(key)) is None:
+        return set(), 0
+    notified = began_ns.keys() & entry.firing
+    if max(map(began_ns.__getitem__, notified), default=0) > entry.timestamp_ns:
+        notified = {
+            alert_hash
+            for alert_hash in notified
+            if not context.restored.is_new_incident(
+                began_ns[alert_hash], 0, entry.timestamp_ns, context.started_ns
+            )
+        }
+    return notified, writer_of(entry).at_ns if notified else 0
+
+
+def _written(time_ns: int | None) -> str:
+    return format_ms(Time(time_ns)) if time_ns else ""

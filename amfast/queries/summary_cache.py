@@ -1,0 +1,109 @@
+"""Shares summaries among the many pages that ask for them. No answer lacks a change from before its request."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+from typing import Final
+
+from amfast._ext.listing.alert_states import Passing
+from amfast.runtime.clock import Clock
+
+SUMMARIES_KEPT: Final = 32
+SUMMARY_KEPT_US: Final = 10_000_000
+"""Without a change, a summary is reused for this long. Annotations and time intervals do not count as changes."""
+REST_FACTOR: Final = 2
+"""After a round of live requests the node rests so many times as long as it has worked, within the next two bounds."""
+REST_MIN_US: Final = 50_000
+REST_MAX_US: Final = 1_000_000
+
+Summarize = Callable[[Passing | None, object], Awaitable[bytes]]
+"""Computes an answer, given which alerts have passed its filter before, and the state of alerts and silences."""
+
+
+@dataclass(slots=True)
+class _Summary:
+    """The answer to one query. One client's request computes it, and the others wait for it."""
+
+    lock: asyncio.Lock = field(default_factory=asyncio.Lock)
+    look: int = 0
+    """The number of the last look at the state before the answer was begun."""
+    state: object = None
+    at_us: int = 0
+    answer: bytes = b""
+    passing: Passing = field(default_factory=Passing)
+
+
+class SummaryCache:
+    """Keeps the latest answer to each query. ``read_state`` returns a value that changes when a summary may change.
+
+    Live requests are answered in rounds. All that have come since the last round share one look at the state, and one
+    answer for each query. So the work in a storm does not grow with the number of open pages.
+    """
+
+    def __init__(self, read_state: Callable[[], object], clock: Clock) -> None:
+        self._read_state = read_state
+        self._clock = clock
+        self._summaries: dict[str, _Summary] = {}
+        """The most recently requested one is last."""
+        self._computing = asyncio.Lock()
+        """One summary is computed at a time, because each takes memory in proportion to all alerts."""
+        self._looks = 0
+        self._state: object = None
+        self._next_round: asyncio.Event | None = None
+        self._round_began_us = clock.monotonic_us() - REST_MIN_US
+        self._round_work_us = 0
+
+    async def answer(self, query: str | None, summarize: Summarize, *, is_live: bool) -> bytes:
+        """Return the answer to a query. Without a query, it is not shared."""
+        if query is None:
+            async with self._computing:
+                return await summarize(None, None)
+        needed_look = self._looks + 1
+        if is_live:
+            await self._join_round()
+        kept = self._kept_for(query)
+        async with kept.lock:
+            if self._looks < needed_look:
+                self._look()
+            is_recent = self._clock.monotonic_us() - kept.at_us < SUMMARY_KEPT_US
+            if kept.look < needed_look and not (is_recent and kept.state == self._state):
+                await self._compute(kept, summarize, is_live=is_live)
+            return kept.answer
+
+    def _kept_for(self, query: str) -> _Summary:
+        kept = self._summaries[query] = self._summaries.pop(query, None) or _Summary()
+        if len(self._summaries) > SUMMARIES_KEPT:
+            del self._summaries[next(iter(self._summaries))]
+        return kept
+
+    def _look(self) -> None:
+        self._state = self._read_state()
+        self._looks += 1
+
+    async def _compute(self, kept: _Summary, summarize: Summarize, *, is_live: bool) -> None:
+        async with self._computing:
+            look, state, began_us = self._looks, self._state, self._clock.monotonic_us()
+            kept.answer = await summarize(kept.passing, state)
+            kept.look, kept.state, kept.at_us = look, state, began_us
+            if is_live:
+                self._round_work_us += self._clock.monotonic_us() - began_us
+
+    async def _join_round(self) -> None:
+        if (begun := self._next_round) is None:
+            begun = self._next_round = asyncio.Event()
+            self._begin_when_rested(begun)
+        await begun.wait()
+
+    def _begin_when_rested(self, begun: asyncio.Event) -> None:
+        now_us, work_us = self._clock.monotonic_us(), self._round_work_us
+        rest_us = min(max(REST_FACTOR * work_us, REST_MIN_US), REST_MAX_US)
+        left_us = self._round_began_us + work_us + rest_us - now_us
+        if self._computing.locked() and now_us - self._round_began_us < REST_MAX_US:
+            left_us = max(left_us, REST_MIN_US)
+        if left_us > 0:
+            self._clock.call_later(left_us / 1e6, lambda: self._begin_when_rested(begun))
+        else:
+            self._next_round, self._round_began_us, self._round_work_us = None, now_us, 0
+            begun.set()

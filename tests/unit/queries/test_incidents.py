@@ -1,0 +1,147 @@
+"""The summary lists each incident once and tells its story, in whole nodes on virtual time."""
+
+from __future__ import annotations
+
+import random
+from typing import Any
+
+import pytest
+
+from amfast.model.timestamp import NS, parse_rfc3339
+from tests.support.nodes import Nodes
+
+NAMES = "db web lead chat sms log"
+CONFIG = """
+route:
+  receiver: chat
+  group_by: [alertname]
+  group_wait: 10s
+  group_interval: 1m
+  routes:
+  - {matchers: [logged=each], receiver: log, group_by: ['...'], continue: true}
+  - {matchers: [logged=together], receiver: log, group_by: [logged], continue: true}
+  - {matchers: [severity=critical, team=db], receiver: db, continue: true}
+  - {matchers: [severity=critical, team=web], receiver: web, continue: true}
+  - {matchers: [severity=critical], receiver: lead, continue: true}
+  - {matchers: [team=db]}
+  - {matchers: [team=web]}
+receivers:
+""" + "".join(f"- {{name: {name}, webhook_configs: [{{url: 'http://{name}/'}}]}}\n" for name in NAMES.split())
+EXTRA = "receivers: {lead: {min_age: 5m}, web: {fallback: sms, fallback_after: 1m}}\n"
+
+
+def alert(name: str, team: str = "db", severity: str = "critical", **labels: str) -> dict[str, str]:
+    return {"alertname": name, "team": team, "severity": severity, **labels}
+
+
+def summary(nodes: Nodes, query: str = "", node: int = 0) -> Any:
+    return nodes.get(f"alerts/groups/summary?incidents=true&{query}", node)
+
+
+def rows(nodes: Nodes, query: str = "", node: int = 0) -> list[Any]:
+    return summary(nodes, query, node)["groups"]
+
+
+def story(row: Any) -> dict[str, Any]:
+    return {receiver["name"]: receiver for receiver in row["receivers"]}
+
+
+@pytest.mark.parametrize("logged", ["never", "each", "together"])
+def test_each_alert_is_in_one_row_however_many_receivers_get_it(logged: str) -> None:
+    choose = random.Random(1).choice
+    alerts = [
+        alert(
+            choose("ABCDEFGH"),
+            choose(["db", "web"]),
+            choose(["critical", "warning"]),
+            pod=str(pod),
+            logged=logged,
+        )
+        for pod in range(40)
+    ]
+    with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
+        nodes.post(*alerts)
+        answer = summary(nodes)
+        assert answer["total"]["groups"] == len({(labels["alertname"], labels["team"]) for labels in alerts})
+        assert sum(row["alerts"]["active"] for row in answer["groups"]) == 40
+
+
+def test_a_row_tells_of_all_receivers_by_whichever_group_it_is_asked_for() -> None:
+    with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
+        nodes.post(alert("Down"))
+        nodes.pass_s(20)
+        nodes.post(alert("Down", pod="later"))
+        (row,) = rows(nodes)
+        told = [
+            (receiver["name"], "notifiedAt" in receiver, receiver["lacks"]) for receiver in row["receivers"]
+        ]
+        assert told == [("db", True, 1), ("lead", False, 2), ("chat", True, 1)]
+        for query in ("receiver=chat", f"id={story(row)['lead']['groups'][0]}"):
+            assert [other["receivers"] for other in rows(nodes, query)] == [row["receivers"]]
+
+
+@pytest.mark.parametrize("pods", [1, 30])
+def test_teams_that_share_a_lead_escalate_each_at_the_time_that_their_row_gives(pods: int) -> None:
+    with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
+        for team in ("db", "web"):
+            nodes.post(*(alert("Down", team, pod=str(pod)) for pod in range(pods)))
+            nodes.pass_s(100)
+        times_ns = sorted(parse_rfc3339(story(row)["lead"]["escalatesAt"]).ns for row in rows(nodes))
+        for escalated, at_ns in enumerate(times_ns):
+            nodes.pass_s((at_ns - nodes.nodes[0].now_ns()) / NS - 2)
+            assert [row["stage"] for row in rows(nodes)].count("escalated") == escalated
+            nodes.pass_s(4)
+            assert [row["stage"] for row in rows(nodes)].count("escalated") == escalated + 1
+
+
+@pytest.mark.parametrize(("mode", "after_s"), [("fails", 12), ("hangs", 23)])
+def test_every_node_says_what_has_not_arrived_before_its_own_turn(mode: Any, after_s: int) -> None:
+    with Nodes(CONFIG, 3, NAMES, EXTRA) as nodes:
+        nodes.post(alert("Earlier", "web"))
+        nodes.pass_s(55)
+        nodes.receivers["web"].mode = mode
+        nodes.post(alert("Down", "web"))
+        for seconds in (after_s, *[7] * 15):
+            nodes.pass_s(seconds)
+            for node in range(3):
+                assert [row["stage"] for row in rows(nodes, node=node)] == ["undelivered", "unacknowledged"]
+        assert [story(rows(nodes, node=node)[0])["web"]["fallback"]["name"] for node in range(3)] == [
+            "sms"
+        ] * 3
+        nodes.receivers["web"].mode = "well"
+        nodes.pass_s(100)
+        assert {row["stage"] for node in range(3) for row in rows(nodes, node=node)} == {"unacknowledged"}
+
+
+def test_what_needs_a_person_comes_first_on_pages_of_any_length() -> None:
+    with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
+        nodes.post(alert("Escalated"), alert("Taken"), alert("Silenced"))
+        nodes.pass_s(320)
+        nodes.request("POST", "/acknowledgements?filter=alertname=Taken", {"createdBy": "ada"})
+        nodes.silence("alertname=Silenced", for_s=3600)
+        nodes.receivers["web"].mode = "fails"
+        nodes.post(alert("Warning", severity="warning"), alert("Critical"), alert("Lost", "web"))
+        nodes.pass_s(20)
+        order = ["Lost", "Escalated", "Critical", "Warning", "Taken", "Silenced"]
+        assert [row["labels"]["alertname"] for row in rows(nodes)] == order
+        assert "notifiedAt" in story(rows(nodes)[4])["lead"]
+        cursor = ""
+        for name in order:
+            page = summary(nodes, f"limit=1&after={cursor}")
+            assert page["groups"][0]["labels"]["alertname"] == name
+            cursor = page["next"]
+        assert cursor is None
+
+
+def test_a_heartbeat_is_no_incident_but_an_alert_that_only_counts_as_a_sign_of_life_is() -> None:
+    expect = """expect:
+- {name: backup, matchers: [alertname=Backup, team=db], within: 1h}
+- {name: any, matchers: [team=db], within: 1h}
+"""
+    with Nodes(CONFIG, 1, NAMES, EXTRA + expect) as nodes:
+        nodes.post(alert("Watchdog"), alert("Backup"), alert("Backup", "web"), alert("Down"))
+        total = summary(nodes)["total"]
+        assert (total["groups"], total["alerts"]["active"], total["heartbeats"]) == (2, 2, 2)
+        (heartbeat,) = rows(nodes, "heartbeats=true&search=Watchdog")
+        assert rows(nodes, f"id={heartbeat['id']}") == [heartbeat]
+        assert nodes.get("alerts/groups/summary")["total"]["alerts"]["active"] == 4
