@@ -25,7 +25,7 @@ from amfast.runtime.slices import STEP_ITEMS
 
 class IncidentRow(NamedTuple):
     group: Group
-    spots: dict[int, Sequence[Group]]
+    spots: dict[tuple[Members, ...], Sequence[Group]]
     """All groups of each spot that the row stands for, in the order of the routes."""
 
 
@@ -53,10 +53,13 @@ def incident_rows(
         return min((group for group in best if group.labels == best[0].labels), key=size)
 
     rows: dict[Group, IncidentRow] = {}
-    for looked_at, (spot, all_members) in enumerate(summary.counted_spots(), 1):
+    spots: dict[tuple[Members, ...], None] = {}
+    while not (summary.begin() and summary.find_spots(spots)):
+        yield
+    for looked_at, spot in enumerate(spots, 1):
         if looked_at % STEP_ITEMS == 0:
             yield
-        of_spot = [groups[members] for members in all_members if members in groups]
+        of_spot = [groups[members] for members in spot if members in groups]
         if candidates := of_spot if len(of_spot) == 1 else list(filter(size, of_spot)):
             chosen = candidates[0] if len(candidates) == 1 else choose(candidates)
             rows.setdefault(chosen, IncidentRow(chosen, {})).spots[spot] = of_spot

@@ -143,7 +143,7 @@ class Stories:
         while not (self._summary.begin() and self._summary.collect(row.group.members, by_spot)):
             yield
         by_group: dict[Group, _RowAlerts] = defaultdict(lambda: _RowAlerts({}, {}))
-        # Spots have other numbers on each node, which must not change the order of the receivers.
+        # Each node finds the spots in another order, which must not change the order of the receivers.
         for spot, groups in sorted(row.spots.items(), key=lambda item: (-len(item[1]), item[1][0].route.id)):
             for group in groups:
                 by_group[group].active.update(by_spot[spot].active)

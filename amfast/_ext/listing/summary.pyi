@@ -1,4 +1,4 @@
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from typing import Self, final
 
 from amfast._ext.alerts.grouping import Members
@@ -43,10 +43,12 @@ class Summary:
         nothing.
         """
 
-    def counted_spots(self) -> Iterator[tuple[int, tuple[Members, ...]]]:
-        """Yield the number and all groups of each spot with counted alerts. A spot's alerts are in the same groups."""
+    def find_spots(self, distinct: dict[tuple[Members, ...], None]) -> bool:
+        """Enter the spot of each counted alert, which is all groups that it is in; False if some remain."""
 
-    def collect(self, group: Members, by_spot: Mapping[int, tuple[dict[int, int], dict[int, int]]]) -> bool:
+    def collect(
+        self, group: Members, by_spot: Mapping[tuple[Members, ...], tuple[dict[int, int], dict[int, int]]]
+    ) -> bool:
         """Sort a group's alerts into the active and the acknowledged ones of these spots; False if some remain.
 
         Each is entered by its hash in the notification log, with the time at which its incident began.

@@ -179,7 +179,7 @@ cdef class Summary:
     cdef Sections by_group  # finds the tally of each group
     cdef GroupTally* tallies
     cdef uint32_t tallies_size, tallies_room
-    cdef uint32_t at  # the next member of the group under way
+    cdef uint32_t at  # the next spot, or the next member of the group under way
     cdef _Shared labels, notes
     cdef StoredAlert oldest  # the oldest of the worst alerts so far
     cdef int32_t weight  # the rank of ``oldest``
@@ -359,11 +359,18 @@ cdef class Summary:
             found.starts.offset_s,
         )
 
-    def counted_spots(self):
-        cdef uint32_t number
-        for number in range(self.spots_size):
-            if self.spots[number].tally.unmuted.severity or self.spots[number].tally.quiet.severity:
-                yield number, self.states.spots[number]
+    def find_spots(self, dict distinct not None):
+        cdef Tally* tally
+        while self.at < self.spots_size:
+            if self.listing.effort >= PORTION_EFFORT:
+                return False
+            tally = &self.spots[self.at].tally
+            if tally.unmuted.severity or tally.quiet.severity:
+                distinct[self.states.spots[self.at]] = None
+            self.at += 1
+            self.listing.effort += ROW_EFFORT
+        self.at = 0
+        return True
 
     def collect(self, Members group not None, dict by_spot not None):
         cdef uint32_t id
@@ -375,10 +382,12 @@ cdef class Summary:
             id = group.rows[self.at]
             self.at += 1
             self.listing.effort += 2 * ROW_EFFORT
-            if id >= self.states.size or self._is_left_out(id) or not self.listing._passes(id):
+            if id >= self.states.size or self.states.rows[id].spot == NOTHING:
+                continue
+            if self._is_left_out(id) or not self.listing._passes(id):
                 continue
             state = self._state(self.states.rows[id].mutes)
-            alerts = by_spot.get(self.states.rows[id].spot)
+            alerts = by_spot.get(self.states.spots[self.states.rows[id].spot])
             if alerts is not None and (state == ACTIVE or state == ACKNOWLEDGED):
                 row = &self.table.rows[id]
                 alert_hash = hash_of(self.table.pool, row.labels, row.labels_size)
