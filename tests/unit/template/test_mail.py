@@ -71,7 +71,8 @@ def test_what_is_resolved_can_be_opened_but_not_acknowledged() -> None:
 
 def test_the_buttons_of_a_fallback_lead_to_the_group_that_has_failed() -> None:
     mail = mail_about({}, routeLabels={"amfast_fallback_for": "pager"})
-    assert mail.links[1].endswith("/#/group?receiver=pager&filter=team%3D%22db%22%2C&acknowledge=true")
+    assert "/#/group?receiver=pager&filter=team%3D%22db%22%2C&search=" in mail.links[1]
+    assert mail.links[1].endswith("&acknowledge=true")
 
 
 def test_the_banner_says_by_its_colour_whether_anything_fires() -> None:
