@@ -34,7 +34,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
             for one in members
             if one.answer == "noAnswer"
         ),
-        *_views({member.name for member in members}, reports),
+        *_views(name, {member.name for member in members}, reports),
         *_differing("configuration", {one: f"{report.config_hash}" for one, report in reports.items()}),
         *_differing("version", {one: report.version for one, report in reports.items()}),
         *(finding for one, report in reports.items() for finding in _failures(one, report)),
@@ -105,13 +105,13 @@ def _lost(peer: AbsentPeer, now_ns: int) -> Finding:
     return Finding("lost", (peer.name,), f"{peer.name} ({peer.address}) {what}")
 
 
-def _views(names: set[str], reports: Mapping[str, Report]) -> Iterator[Finding]:
+def _views(own_name: str, names: set[str], reports: Mapping[str, Report]) -> Iterator[Finding]:
     """Find members that see another cluster than this node does, which makes their peer waits collide."""
     for name, report in reports.items():
         if unseen := sorted(names.difference(report.members)):
             yield Finding("members", (name,), f"{name} does not see {', '.join(unseen)}")
         if more := sorted(set(report.members) - names):
-            yield Finding("members", (name,), f"{name} sees {', '.join(more)}, and this node does not")
+            yield Finding("members", (name,), f"{name} sees {', '.join(more)}, and {own_name} does not")
 
 
 def _differing(kind: str, values: Mapping[str, str]) -> Iterator[Finding]:

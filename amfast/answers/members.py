@@ -73,7 +73,7 @@ class ClusterMembers:
             if not understands_requests(member):
                 unasked.append(Unasked(node, _OTHER_PROGRAM))
             elif self._peer.questions.refusal(Topic.RECORDS, member) == Refusal.EXPOSED:
-                unasked.append(Unasked(node, f"the web server of this node {_PRIVATE}"))
+                unasked.append(Unasked(node, f"the web server of the asking node {_PRIVATE}"))
             else:
                 askable.append(node)
         known = {self.name, *self._live.values()}

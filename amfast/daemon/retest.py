@@ -29,7 +29,7 @@ from amfast.web.ports import Retested
 _ANSWER_S: Final = 25
 _PAUSE_S: Final = 1.5
 """The resolution waits this long, as many services take one message a second."""
-_OVERDUE: Final = "a real notification is still overdue until the next flush of its group"
+_OVERDUE: Final = "a real notification is still overdue until its group is next due"
 _GROUP_KEY: Final = 'test:{alertname="TestAlert"}'
 """No route makes such a key, so the test neither joins nor closes a real incident."""
 

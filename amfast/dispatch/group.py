@@ -748,7 +748,7 @@ class Group:
             if running.is_cut_off or (running.task.cancelling() and not running.is_late):
                 raise
             limit_s = (running.deadline_us - (self.flushed_us or 0)) / 1e6
-            late = f"the flush did not end within {limit_s:g} s"
+            late = f"notifying did not end within {limit_s:g} s"
             self._log_failure(late if running.is_late else "CancelledError: from within")
         except Exception as defect:  # noqa: BLE001 - a defect must not end the group
             self._log_failure(f"{type(defect).__name__}: {defect}")
