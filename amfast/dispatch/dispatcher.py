@@ -242,6 +242,9 @@ class Dispatcher:
         """All groups. The event loop may go on meanwhile: see :meth:`GroupList.__iter__`."""
         return iter(self._groups)
 
+    def flushes_under_way(self) -> int:
+        return len(self._context.flushing)
+
     def routes_with_groups(self) -> list[Route]:
         return self._groups.routes()
 

@@ -122,9 +122,9 @@ def _key(group: Group, delivery: Delivery) -> Key:
     return group.key.encode(), group.members.receiver, delivery.integration.kind, delivery.integration.index
 
 
-def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int]:
+def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
     """Return a value that changes when notifications begin or cease to fail, and when any node notifies."""
-    failing = logged = 0
+    failing = logged = flushing = 0
     for receiver, pipeline in dispatcher.pipelines().items():
         if isinstance(pipeline, Pipeline):
             nflog = pipeline.context.nflog
@@ -132,7 +132,10 @@ def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int]:
             logged += nflog.changes_of(receiver) + outage_changes(nflog, receiver)
             for delivery in pipeline.fallback.deliveries if pipeline.fallback else ():
                 logged += nflog.changes_of(delivery.logged_as)
-    return failing, logged
+            if pipeline.is_failing(receiver):
+                # In an outage that the log has already, a further group is undelivered as soon as it is flushed.
+                flushing = dispatcher.flushes_under_way()
+    return failing, logged, flushing
 
 
 def _undelivered(pipeline: Pipeline, group: Group) -> Iterator[dict[str, str]]:

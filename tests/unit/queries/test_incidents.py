@@ -145,3 +145,14 @@ def test_a_heartbeat_is_no_incident_but_an_alert_that_only_counts_as_a_sign_of_l
         (heartbeat,) = rows(nodes, "heartbeats=true&search=Watchdog")
         assert rows(nodes, f"id={heartbeat['id']}") == [heartbeat]
         assert nodes.get("alerts/groups/summary")["total"]["alerts"]["active"] == 4
+
+
+def test_a_further_group_in_a_known_outage_is_undelivered_at_once_at_every_node() -> None:
+    with Nodes(CONFIG, 2, NAMES, EXTRA) as nodes:
+        nodes.receivers["chat"].mode = "fails"
+        nodes.post(alert("Earlier", severity="warning"))
+        nodes.pass_s(35)
+        nodes.post(alert("Later", severity="warning"))
+        for seconds, stage in ((9, "unacknowledged"), (2, "undelivered")):
+            nodes.pass_s(seconds)
+            assert [rows(nodes, "search=Later", node)[0]["stage"] for node in range(2)] == [stage] * 2
