@@ -13,7 +13,7 @@ from amfast.load.client import Answer
 from amfast.load.target import Target
 
 EVENTS: Final = "/api/v2/events"
-SCREEN: Final = "/api/v2/alerts/groups/summary?limit=50&live=true"
+SCREEN: Final = "/api/v2/alerts/groups/summary?incidents=true&limit=50&live=true"
 AGAIN_S: Final = 5.0
 """Seconds until it listens again to a node that went away, or that has no events."""
 BUSY: Final = 503

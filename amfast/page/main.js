@@ -4,6 +4,7 @@
 
 import { readAddress } from "./common/address.js";
 import * as api from "./common/api.js";
+import { clockSet } from "./common/clock.js";
 import { h } from "./common/dom.js";
 import * as frame from "./frame/frame.js";
 import { noteFailure, watch } from "./frame/live.js";
@@ -79,7 +80,9 @@ async function openView() {
   place.ariaBusy = "true";
   try {
     shown = undefined;
-    const [module] = await Promise.all([load && loaded(load), userOrTimeout]);
+    // The list and a group need no time before their own answer has brought it.
+    const time = ["alerts", "group"].includes(address.view) || Promise.race([clockSet, user.firstAnswer]);
+    const [module] = await Promise.all([load && loaded(load), userOrTimeout, time]);
     const rules = user.rulesAsText();
     const opened = module ? await module.open(content, address) : missing(content);
     if (current !== turn) {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import ceil
 from typing import Final
 
 from amfast.model.timestamp import Time, format_ms
@@ -12,12 +13,14 @@ from amfast.web.streaming import Feed
 
 LOOK_S: Final = 1.0
 """The node checks for changes at this interval, and announces those in between as one."""
-BUSY_LOOKS: Final = 5
-"""Alerts that change constantly are checked only once in this many intervals, as each event makes all clients ask."""
-SAVED_LOOKS_MAX: Final = 3 * BUSY_LOOKS
-"""Quiet intervals save up to this much credit, with which alerts may be checked in consecutive intervals."""
-ALIVE_LOOKS: Final = 5
-"""A heartbeat follows this many checks without a change, so that clients can detect a lost connection."""
+CLIENTS_PER_LOOK: Final = 250
+"""Each event makes all clients ask. So alerts that change constantly are announced less often to more than these."""
+BUSY_LOOKS_MAX: Final = 5
+"""However many clients listen, changed alerts are announced once in this many intervals."""
+SAVED_LOOKS_MAX: Final = 3 * BUSY_LOOKS_MAX
+"""Quiet intervals save up to this much credit, with which alerts may be announced in consecutive intervals."""
+REPEAT_LOOKS: Final = (1, 2, 5)
+"""In a cluster an event is repeated so many intervals later, as clients may ask a node that gets the change late."""
 _HEADERS: Final = (("Content-Type", "text/event-stream"), ("X-Accel-Buffering", "no"))
 _ALERTS, _SILENCES, _CLUSTER = "alerts", "silences", "cluster"
 
@@ -38,9 +41,12 @@ class EventsApi:
         self._silences_seen = -1
         self._silences_steady_until_ns = 0
         self._silences_changes = 0
-        self._quiet_looks = 0
+        self._looks = 0
+        self._changed_in: dict[str, int] = {}
+        """The number of the check that has last found a change, for each kind of data."""
+        self._due: set[str] = set()
         self._saved_looks = SAVED_LOOKS_MAX
-        """This credit grows with each check, and shrinks by ``BUSY_LOOKS`` when alerts have changed."""
+        """This credit grows with each check, and shrinks when alerts are announced."""
 
     def get(self, _request: Request) -> Response:
         """Open a stream that announces all kinds of data at once, and from then on those that change."""
@@ -59,23 +65,31 @@ class EventsApi:
 
     def _look(self) -> None:
         self._timer = self._clock.call_later(LOOK_S, self._look_again)
-        began_us = self._clock.monotonic_us()
-        alerts: object = self._known.get(_ALERTS)
-        if alerts is None or self._saved_looks >= BUSY_LOOKS:
-            alerts = self._reader.alerts_state()
-            if alerts != self._known.get(_ALERTS):
-                self._saved_looks -= BUSY_LOOKS
+        self._looks += 1
+        self._note_changes()
         self._saved_looks = min(self._saved_looks + 1, SAVED_LOOKS_MAX)
-        seen = {_ALERTS: alerts, _SILENCES: self._silences_state(), _CLUSTER: self._status.cluster()}
-        changed = tuple(name for name, state in seen.items() if self._known.get(name) != state)
+        cost = min(ceil(len(self._feeds) / CLIENTS_PER_LOOK), BUSY_LOOKS_MAX)
+        affordable = (_ALERTS, _SILENCES, _CLUSTER) if self._saved_looks >= cost else (_SILENCES, _CLUSTER)
+        announced = tuple(name for name in affordable if name in self._due)
+        self._due.difference_update(announced)
+        if _ALERTS in announced:
+            self._saved_looks -= cost
+        # By the heartbeat, clients notice at once that their node has frozen, and ask the others.
+        alive = b"event: alive\ndata: %b\n\n" % format_ms(Time(self._clock.now_ns())).encode()
+        self._broadcast(_events(announced) or alive)
+
+    def _note_changes(self) -> None:
+        cluster = self._status.cluster()
+        seen = {_ALERTS: self._reader.alerts_state(), _SILENCES: self._silences_state(), _CLUSTER: cluster}
+        # A node that comes or goes may have given clients other alerts and silences than this one has.
+        has_other_peers = self._known.get(_CLUSTER) != cluster
+        for name, state in seen.items():
+            if has_other_peers or self._known[name] != state:
+                self._changed_in[name] = self._looks
+                self._due.add(name)
+            elif len(cluster.peers) > 1 and self._looks - self._changed_in[name] in REPEAT_LOOKS:
+                self._due.add(name)
         self._known = seen
-        self._quiet_looks = 0 if changed else self._quiet_looks + 1
-        if changed:
-            self._reader.note_announced(began_us)
-            self._broadcast(_events(changed))
-        elif self._quiet_looks % ALIVE_LOOKS == 0:
-            text = b"event: alive\ndata: %b\n\n" % format_ms(Time(self._clock.now_ns())).encode()
-            self._broadcast(text)
 
     def _broadcast(self, text: bytes) -> None:
         """Queue an event for every client. Their streams pause before they write it."""

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from amfast.model.permission import Permission
+from amfast.model.timestamp import Time, format_ms
+from amfast.runtime.clock import Clock
 from amfast.web.json_out import json_response
 from amfast.web.message import Request, Response
 
 
-def get_user(request: Request) -> Response:
-    """Say who is signed in, and what the rules grant them."""
+def get_user(clock: Clock, request: Request) -> Response:
+    """Say who is signed in, and what the rules grant them. The web UI sets its clock by this answer."""
     grants = request.grants
     name = {"name": request.user} if request.user else {}
     sign_out = {"signOutURL": grants.sign_out_url} if grants.sign_out_url else {}
-    return json_response(
+    response = json_response(
         200,
         {
             **name,
@@ -22,3 +24,5 @@ def get_user(request: Request) -> Response:
             "only": list(grants.scopes) if grants.is_scoped else [],
         },
     )
+    response.headers = (*response.headers, ("Amfast-Time", format_ms(Time(clock.now_ns()))))
+    return response

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Final
 
@@ -28,6 +28,7 @@ from amfast.web.api_user import get_user
 from amfast.web.large_queries import LargeQueries
 from amfast.web.metrics import MetricsPage
 from amfast.web.openapi import get_document
+from amfast.web.own_changes import OwnChanges
 from amfast.web.ports import Ports
 from amfast.web.route import Slots, WebRoute
 from amfast.web.router import not_found
@@ -52,10 +53,12 @@ class RouteTable:
     log: logging.Logger
 
     def routes(self) -> Iterator[WebRoute]:
-        yield from self._of_alerts()
-        yield from self._of_silences()
+        own_changes = OwnChanges(self.ports.silences, self.ports.status, self.clock)
+        for route in (*self._of_alerts(), *self._of_silences(), *self._of_cluster()):
+            yield (
+                route if route.permission is SEND else replace(route, handler=own_changes.wrap(route.handler))
+            )
         yield from self._of_status()
-        yield from self._of_cluster()
         yield from self._outside_the_api()
         yield from self._of_version_1()
 
@@ -98,7 +101,7 @@ class RouteTable:
         events = EventsApi(ports.reader, ports.silences, ports.status, self.clock)
         yield WebRoute("GET", "/api/v2/status", status.get, READ, is_lenient=True)
         yield WebRoute("GET", "/api/v2/status/digests", status.get_digests, READ)
-        yield WebRoute("GET", "/api/v2/user", get_user, READ)
+        yield WebRoute("GET", "/api/v2/user", partial(get_user, self.clock), READ)
         yield WebRoute("GET", "/api/v2/routes", status.get_routes, READ, filters_alerts=False)
         yield WebRoute("GET", "/api/v2/receivers", status.get_receivers, READ, is_lenient=True)
         yield WebRoute("GET", "/api/v2/events", events.get, READ, slots=Slots.STREAM)

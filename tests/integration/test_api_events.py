@@ -11,7 +11,7 @@ import pytest
 
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.web.api_events import ALIVE_LOOKS, LOOK_S
+from amfast.web.api_events import LOOK_S
 from amfast.web.site_options import SiteOptions
 from tests.support.alert_side import body_of
 from tests.support.alerts import alert
@@ -101,7 +101,7 @@ def test_an_alert_that_is_posted_again_is_no_news(served: Served) -> None:
     with EventSource(served.thread.port) as events:
         assert events.changes(3) == EVERYTHING
         served.post("a", ends=FAR_S + 60)
-        served.let_pass(2 * LOOK_S * ALIVE_LOOKS)
+        served.let_pass(2 * LOOK_S)
         assert next(iter(events))[0] == "alive"
 
 

@@ -1,8 +1,10 @@
 /**
  * Sends a request to the API, and says why it has failed. Addresses are relative, so they work behind any proxy.
+ * A balancer may give each request to another node, so one that reads is sent again if its node is dead or behind.
  */
 
-import { noteAnswer, noteFailure, noteRefusal, ROOT } from "../frame/live.js";
+import { setClock } from "./clock.js";
+import { cluster, noteAnswer, noteBehind, noteChange, noteFailure, noteRefusal, ROOT } from "../frame/live.js";
 
 /** A request has failed. The message is for the user. */
 export class Failed extends Error {
@@ -29,12 +31,28 @@ export class Unreached extends Failed {
 }
 
 const TRIES = 4;
+/** Other requests come in between, so even a balancer that takes turns may choose a dead node several times. */
+const NODES_TRIED = 6;
+const AT_ONCE_MAX = 3;
 const BUSY = 503;
-const [UNAUTHORIZED, FORBIDDEN] = [401, 403];
+const [UNAUTHORIZED, FORBIDDEN, NOT_FOUND] = [401, 403, 404];
+const NO_NODE = [502, 504];
 const PAUSE_MS = 1_000;
 const TIMEOUT_MS = 30_000;
+/** A node that has not begun to answer after this time may be frozen. */
+const PATIENCE_MS = 800;
+/** For these a node asks all the others, which takes it longer. */
+const OF_ALL_NODES = /^(cluster|explain|history|receivers)/;
+const PATIENCE_WITH_ALL_MS = 4_000;
+/** Nodes exchange all silences once a minute, so after this time even one that has missed the gossip has a change. */
+const SPREAD_MS = 90_000;
+const VERSIONS_MAX = 16;
 const LOGIN = "The login has run out. You have to sign in again.";
 const REFUSED = "Access is refused. You may have to sign in again.";
+
+/** The latest versions of silences that this page has made. A node waits for them before it answers. */
+let own = { versions: /** @type {string[]} */ ([]), atMs: 0 };
+const ownVersions = () => (Date.now() - own.atMs < SPREAD_MS ? own.versions : []);
 
 /**
  * The node's answer. If there is none to a request that reads, the page counts as out of date, whatever the caller does.
@@ -44,13 +62,14 @@ const REFUSED = "Access is refused. You may have to sign in again.";
  */
 export async function ask(path, options = {}) {
   try {
-    let { answer, text } = await request(path, options);
-    for (let tries = 1; answer.status === BUSY && !isJson(answer) && tries < TRIES; tries++) {
-      // Clients that read slowly hold all places, or a proxy has no node to ask.
-      await new Promise((resolve) => setTimeout(resolve, Math.random() * PAUSE_MS * tries));
-      ({ answer, text } = await request(path, options));
+    const { answer, text } = await bestAnswer(path, options);
+    const content = contentOf(answer, text, options.method);
+    if (options.method) {
+      const changed = answer.headers.get("Amfast-Changed")?.match(/[^,]+/g) ?? [];
+      own = { versions: [...ownVersions(), ...changed].slice(-VERSIONS_MAX), atMs: Date.now() };
+      noteChange();
     }
-    return contentOf(answer, text, options.method);
+    return content;
   } catch (error) {
     if (error instanceof Unreached && options.method) {
       error.message += error.needsLogin ? " Nothing was changed." : " The change may not have been made.";
@@ -65,6 +84,81 @@ export async function ask(path, options = {}) {
 }
 
 /**
+ * Ask until a node answers that is up to date. A change is sent again only if it has not been made.
+ *
+ * @param {string} path
+ * @param {RequestInit} options
+ */
+async function bestAnswer(path, options) {
+  for (let tries = 1; ; tries++) {
+    const ownBefore = own;
+    const { answer, text } = await request(path, options);
+    const isBehind = answer.headers.has("Amfast-Behind");
+    const isBusy = answer.status === BUSY && !isJson(answer);
+    const isOutdated = options.method
+      ? isBehind && answer.status === NOT_FOUND
+      : own !== ownBefore || (isBehind && cluster.hasSeveralNodes);
+    if (tries === TRIES || !(isBusy || isOutdated)) {
+      if (isBehind) {
+        noteBehind();
+      }
+      return { answer, text };
+    }
+    if (isBusy) {
+      // Clients that read slowly hold all places, or a proxy has no node to ask.
+      await new Promise((resolve) => setTimeout(resolve, Math.random() * PAUSE_MS * tries));
+    }
+  }
+}
+
+/**
+ * The first answer of any node. The request is sent again when it has failed, and in a cluster also while it hangs.
+ *
+ * @param {(signal: AbortSignal) => Promise<Response>} send
+ * @param {AbortSignal} timeout
+ * @param {number} patienceMs
+ * @returns {Promise<Response>}
+ */
+function fromAnyNode(send, timeout, patienceMs) {
+  /** @type {Set<AbortController>} */
+  const waiting = new Set();
+  let [tries, timer] = [0, 0];
+  /** @param {AbortController} [winner] */
+  function stop(winner) {
+    tries = NODES_TRIED;
+    clearInterval(timer);
+    for (const attempt of waiting) {
+      if (attempt !== winner) {
+        attempt.abort();
+      }
+    }
+  }
+  timeout.addEventListener("abort", () => stop());
+  return new Promise((resolve) => {
+    async function tryNext() {
+      const attempt = new AbortController();
+      tries++;
+      waiting.add(attempt);
+      const sent = send(attempt.signal);
+      const answer = await sent.catch(() => undefined);
+      if ((answer && !NO_NODE.includes(answer.status)) || (tries === NODES_TRIED && waiting.size === 1)) {
+        stop(attempt);
+        resolve(sent);
+      } else {
+        waiting.delete(attempt);
+        attempt.abort();
+        tries < NODES_TRIED && tryNext();
+      }
+    }
+    timer = setInterval(
+      () => cluster.hasSeveralNodes && waiting.size < AT_ONCE_MAX && tries < NODES_TRIED && tryNext(),
+      patienceMs,
+    );
+    tryNext();
+  });
+}
+
+/**
  * @param {string} path
  * @param {RequestInit} options
  */
@@ -74,19 +168,29 @@ async function request(path, options) {
     // By this header the node knows its own page behind a proxy that hides the browser's address.
     headers.set("X-Requested-With", "amfast");
   }
+  if (options.method || ownVersions().length > 0) {
+    headers.set("Amfast-After", ownVersions().join() || "none");
+  }
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   // A change that is redirected arrives as a GET, whose success would look like that of the change.
   const redirect = options.method ? "manual" : "follow";
+  const send = (/** @type {AbortSignal} */ signal) =>
+    fetch(`${ROOT}api/v2/${path}`, { ...options, headers, redirect, signal });
+  const patienceMs = OF_ALL_NODES.test(path) ? PATIENCE_WITH_ALL_MS : PATIENCE_MS;
   try {
-    const answer = await fetch(`${ROOT}api/v2/${path}`, { ...options, headers, redirect, signal });
+    const askedMs = Date.now();
+    const answer = await (options.method ? send(signal) : fromAnyNode(send, signal, patienceMs));
+    setClock(answer.headers, askedMs);
     return { answer, text: await answer.text() };
   } catch {
     if (signal.aborted) {
-      throw new Unreached("The node does not answer.");
+      throw new Unreached("The server does not answer.");
     }
     // Browsers report a redirection to another host like a lost network, unless they are asked not to follow it.
     const again = await fetch(`${ROOT}page/icon.svg`, { redirect: "manual", signal }).catch(() => undefined);
-    throw again?.type === "opaqueredirect" ? new Unreached(LOGIN, true) : new Unreached("The node cannot be reached.");
+    throw again?.type === "opaqueredirect"
+      ? new Unreached(LOGIN, true)
+      : new Unreached("The server cannot be reached.");
   }
 }
 
@@ -104,8 +208,8 @@ function contentOf(answer, text, method) {
   if (status === FORBIDDEN) {
     throw new Unreached(reason ? `Access is refused: ${reason.replace(/\.$/, "")}.` : REFUSED, true);
   }
-  if (status >= 500 && (!isJson(answer) || status === 502 || status === 504)) {
-    const cause = status === 500 ? "The node or a proxy has failed" : "A proxy cannot reach the node";
+  if (status >= 500 && (!isJson(answer) || NO_NODE.includes(status))) {
+    const cause = status === 500 ? "The server or a proxy has failed" : "A proxy cannot reach the server";
     throw new Unreached(reason && status === BUSY ? reason : `${cause} (status ${status}).`);
   }
   if (!answer.ok) {
@@ -116,7 +220,7 @@ function contentOf(answer, text, method) {
     noteAnswer();
     return content;
   } catch {
-    throw new Unreached("Something else answers in place of the node, perhaps a login page.", true);
+    throw new Unreached("Something else answers in place of the server, perhaps a login page.", true);
   }
 }
 

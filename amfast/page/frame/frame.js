@@ -4,7 +4,7 @@
 
 import * as api from "../common/api.js";
 import { h, show } from "../common/dom.js";
-import { listen, ROOT, watch } from "./live.js";
+import { cluster, listen, ROOT, watch } from "./live.js";
 import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
 
@@ -14,6 +14,8 @@ import * as user from "../common/user.js";
 const RANDOM_NAME = /^[0-9A-Z]{26}$/;
 /** A sentence names so many nodes or receivers. */
 const NAMED = 3;
+/** With problems of these kinds, a change at one node may not reach another. */
+const SPLITTING = ["lost", "members", "noAnswer", "sharing", "alerts"];
 
 const part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
@@ -69,10 +71,10 @@ function showFreshness({ state, sinceMs, failure }) {
     showTitle();
   }
   part("user").hidden = Boolean(failure?.needsLogin);
-  const cause = failure instanceof api.Failed ? failure.message : "The answer of the node cannot be shown.";
+  const cause = failure instanceof api.Failed ? failure.message : "The answer of the server cannot be shown.";
   show(
     part("outdated"),
-    state === "stale" ? [[failure ? cause : "The node does not answer.", formatTime(new Date(sinceMs))]] : [],
+    state === "stale" ? [[failure ? cause : "The server does not answer.", formatTime(new Date(sinceMs))]] : [],
     () => "outdated",
     ([why, since]) =>
       h(
@@ -94,17 +96,19 @@ function signInAgain() {
 async function checkHealth() {
   try {
     const health = await api.health();
-    const self = health.members.find(({ name }) => name === health.name);
+    cluster.hasSeveralNodes ||= health.members.length + health.absent.length > 1;
+    cluster.isSplit = health.problems.some(({ kind }) => SPLITTING.includes(kind));
     if (health.title) {
       part("installation").textContent = titles.installation = health.title;
       showTitle();
     }
-    part("node").textContent = self && health.members.length + health.absent.length > 1 ? shownName(self) : "";
-    const isStarting = health.unknown.some(({ kind, members }) => kind === "settling" && members[0] === health.name);
+    part("node").textContent = cluster.hasSeveralNodes ? nodeCount(health) : "";
+    part("node").title = listed(health.members.map(shownName));
+    const isStarting = health.unknown.filter(({ kind }) => kind === "settling").length === health.members.length;
     if (health.problems.length > 0) {
       showTrouble("Alerting has a problem.", headlines(health).join(" "), true);
     } else {
-      showTrouble(isStarting ? "This node has just started." : "", "It may not have all alerts and silences yet.");
+      showTrouble(isStarting ? "Alerting has just started." : "", "It may not have all alerts and silences yet.");
     }
   } catch (error) {
     if (!(error instanceof api.Unreached)) {
@@ -137,7 +141,7 @@ function showTrouble(lead, text, isGrave = false) {
  * @param {Health} health
  */
 function headlines(health) {
-  const nodes = new Map(health.members.map((one) => [one.name, shownName(one) || "this node"]));
+  const nodes = new Map(health.members.map((one) => [one.name, shownName(one) || "the server"]));
   const failing = health.members.flatMap(({ report }) => report?.failingIntegrations ?? []);
   const lost = health.absent.filter(({ missing }) => missing).map(shownName);
   /** @type {Record<string, (where: string) => string>} */
@@ -158,6 +162,16 @@ function headlines(health) {
     return found.length > 0 ? sentence(listed(names)) : [];
   });
   return [...known, ...health.problems.filter(({ kind }) => !(kind in sentences)).map(({ text }) => `${text}.`)];
+}
+
+/**
+ * "3 nodes", or "2 of 3 nodes".
+ *
+ * @param {Health} health
+ */
+export function nodeCount({ members, absent }) {
+  const expected = members.length + absent.filter(({ missing }) => missing).length;
+  return `${expected > members.length ? `${members.length} of ` : ""}${expected} ${expected === 1 ? "node" : "nodes"}`;
 }
 
 /** @param {string[]} names */

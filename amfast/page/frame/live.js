@@ -2,6 +2,8 @@
  * Keeps the page up to date, and knows whether it is. The node reports changes, and the page asks for what has changed.
  */
 
+import { nowMs } from "../common/clock.js";
+
 /**
  * @typedef {object} Freshness
  * @property {"live" | "updating" | "stale"} state
@@ -12,8 +14,13 @@
 /** The address of the page without `user:password@`, with which browsers refuse to make requests. */
 export const ROOT = new URL(".", location.origin + location.pathname).href;
 
-const CHECK_MS = 1_000;
-/** How often to ask after a failure, and if no events arrive, as behind a proxy that buffers them. */
+/** What the frame has last learned. In a cluster that is split, the node with the stream may miss changes. */
+export const cluster = { hasSeveralNodes: false, isSplit: false };
+
+const CHECK_MS = 250;
+/** How often to ask for alerts while events cannot be relied on, and to connect again after a stream has ended. */
+const POLL_MS = 1_000;
+/** How often to ask for everything after a failure, and if no events arrive, as behind a proxy that buffers them. */
 const ASK_MS = 5_000;
 /** How often to ask in any case, because changed annotations cause no event. */
 const ALWAYS_MS = 600_000;
@@ -21,12 +28,12 @@ const ALWAYS_MS = 600_000;
 const CLUSTER_MS = 15_000;
 /** How often the durations on the page change, and how often a hidden page asks for what its title says. */
 const MINUTE_MS = 60_000;
-/** The node sends an event every five seconds. After this time without one, the page asks by itself. */
-const SILENT_MS = 6_000;
+/** The node sends an event every second. After this time without one, the page asks by itself. */
+const SILENT_MS = 1_500;
 /** The page is out of date if the node has been silent for this long, or if a refresh has taken as long. */
 const STALE_MS = 9_000;
-/** A stream that has been silent for this long may be one whose end the network has lost. */
-const RECONNECT_MS = 30_000;
+/** A stream that has been silent for this long is given up. A node of an earlier release is silent for five seconds. */
+const RECONNECT_MS = 7_000;
 /** A page that is shown again has this long to catch up before it warns. */
 const GRACE_MS = 4_000;
 
@@ -38,7 +45,18 @@ const watchers = new Set();
 /** The refreshes that are under way, the oldest first. @type {Set<{ what: string, beganMs: number }>} */
 const running = new Set();
 /** When each of these has last happened. */
-const last = { answer: Date.now(), event: Date.now(), connect: 0, all: Date.now(), cluster: 0, minute: Date.now() };
+const last = {
+  answer: Date.now(),
+  event: Date.now(),
+  connect: 0,
+  all: Date.now(),
+  changes: Date.now(),
+  cluster: 0,
+  minute: Date.now(),
+};
+/** What has changed and has not been asked for yet. @type {Set<string>} */
+const changed = new Set();
+let wasAnswerBehind = false;
 let shownMs = 0;
 let freshMs = Date.now();
 /** @type {EventSource | undefined} */
@@ -61,6 +79,16 @@ export function noteAnswer() {
 export function noteFailure(error) {
   failure = error instanceof Error ? error : new Error("Something went wrong.");
   judge();
+}
+
+/** Note that the user has changed a silence, which is shown without waiting for an event. */
+export function noteChange() {
+  refresh("silences");
+}
+
+/** Note that the page shows the answer of a node that has yet to catch up. No event says when it has. */
+export function noteBehind() {
+  wasAnswerBehind = true;
 }
 
 /** Note that a change was refused. The login or the rules may have changed, which no event reports. */
@@ -107,7 +135,20 @@ async function refresh(what) {
   if (what === "all" && failure === before) {
     failure = undefined;
   }
+  askForChanges();
   judge();
+}
+
+/** Views drop an answer once they have asked again. So this waits for them, or a slow phone would show no storm. */
+function askForChanges() {
+  const isAsking = [...running].some(({ what }) => what === "alerts" || what === "silences");
+  if (changed.size > 0 && (!isAsking || Date.now() - last.changes >= ASK_MS)) {
+    last.changes = Date.now();
+    for (const what of changed) {
+      refresh(what);
+    }
+    changed.clear();
+  }
 }
 
 function judge() {
@@ -119,7 +160,7 @@ function judge() {
   }
   const isExcused = document.hidden ? !oldest || now - oldest.beganMs < STALE_MS : now - shownMs < GRACE_MS;
   const state = failure ? "stale" : now - knownMs < STALE_MS ? "live" : isExcused ? "updating" : "stale";
-  report({ state, sinceMs: freshMs, failure });
+  report({ state, sinceMs: nowMs() - (now - freshMs), failure });
 }
 
 function connect() {
@@ -131,23 +172,38 @@ function connect() {
   };
   source.onmessage = ({ data }) => {
     noteEvent();
-    refresh(data);
+    if (data === "cluster") {
+      refresh(data);
+    } else {
+      changed.add(data);
+      setTimeout(askForChanges, TOGETHER_MS);
+    }
   };
+  // A browser would wait for seconds before it connects again, and never does after an answer of a proxy.
+  source.onerror = () => source?.close();
   source.addEventListener("alive", noteEvent);
 }
 
 function check() {
   const ago = (/** @type {keyof typeof last} */ name) => Date.now() - last[name];
-  const isSilent = source?.readyState !== EventSource.OPEN || ago("event") >= SILENT_MS;
-  const pauseMs = document.hidden ? MINUTE_MS : failure || isSilent ? ASK_MS : ALWAYS_MS;
+  const isClosed = source?.readyState === EventSource.CLOSED;
+  const mayMissChanges = isClosed || ago("event") >= SILENT_MS || cluster.isSplit;
+  // After a failure, events show that a node is there to be asked.
+  const pauseMs = document.hidden ? MINUTE_MS : mayMissChanges ? ASK_MS : failure ? 2 * POLL_MS : ALWAYS_MS;
   if (ago("all") >= pauseMs && ![...running].some(({ what }) => what === "all")) {
     refresh("all");
   }
   if (!document.hidden) {
-    // Browsers do not connect again after an answer of a proxy.
-    if (isSilent && ago("connect") >= (source?.readyState === EventSource.CLOSED ? ASK_MS : RECONNECT_MS)) {
+    if (
+      isClosed ? ago("connect") >= (failure ? ASK_MS : POLL_MS) : Math.min(ago("connect"), ago("event")) >= RECONNECT_MS
+    ) {
       connect();
     }
+    if ((mayMissChanges || wasAnswerBehind) && !failure && Math.min(ago("changes"), ago("all")) >= POLL_MS) {
+      changed.add(wasAnswerBehind ? "silences" : "alerts");
+      wasAnswerBehind = false;
+    }
+    askForChanges();
     if (Math.min(ago("cluster"), ago("all")) >= CLUSTER_MS) {
       refresh("cluster");
     }
@@ -161,7 +217,7 @@ function check() {
 /**
  * Listen to the node's events while the page is visible.
  *
- * @param {(freshness: Freshness) => void} onState called every second, and after each refresh
+ * @param {(freshness: Freshness) => void} onState called several times a second, and after each refresh
  */
 export function listen(onState) {
   report = onState;

@@ -3,7 +3,7 @@
  */
 
 import { draw, h } from "../common/dom.js";
-import { listed, shownName } from "../frame/frame.js";
+import { listed, nodeCount, shownName } from "../frame/frame.js";
 import { withTimes } from "../history/notifications.js";
 
 /** @typedef {import("../common/api.js").Health} Health */
@@ -45,7 +45,7 @@ export function findingsOf(health) {
 /** @param {Health} health */
 export function clusterOf(health) {
   if (health.name === "") {
-    return h("p", {}, "This node is on its own: clustering is off.");
+    return h("p", {}, "There is one node: clustering is off.");
   }
   /** @type {Place[]} */
   const places = [
@@ -57,12 +57,10 @@ export function clusterOf(health) {
       facts: [`${ABSENT[one.state] ?? one.state} ${one.since}.`],
     })),
   ];
-  const missing = health.absent.filter((one) => one.missing).length;
-  const count = health.members.length;
   return h(
     "div",
     {},
-    h("h2", {}, `${missing > 0 ? `${count} of ` : ""}${count + missing} ${count + missing === 1 ? "node" : "nodes"}`),
+    h("h2", {}, nodeCount(health)),
     h(
       "div",
       { class: "picture" },
@@ -75,7 +73,7 @@ export function clusterOf(health) {
             "li",
             { class: kind },
             h("span", { class: "mark", "aria-hidden": "true" }, mark),
-            h("strong", {}, name, kind.includes("self") && " (this node)"),
+            h("strong", {}, name),
             h("span", { class: "facts" }, withTimes(facts.join(" "))),
           ),
         ),
@@ -89,7 +87,7 @@ export function clusterOf(health) {
  * @param {Health} health
  * @returns {Place}
  */
-function placeOf(member, { name, members, problems }) {
+function placeOf(member, { members, problems }) {
   const { report, position } = member;
   const others = members.filter((one) => one !== member);
   const from = others.filter((one) => gets(member, one)).map(shownName);
@@ -100,12 +98,14 @@ function placeOf(member, { name, members, problems }) {
     from.length > 0 ? `Gets alerts from ${listed(from)}.` : "",
     ...others.map((one) => {
       const why = report?.notSharingWith[one.name];
-      return typeof why === "string" ? `Gets no alerts from ${shownName(one)}: ${why}.` : "";
+      return typeof why === "string"
+        ? `Gets no alerts from ${shownName(one)}: ${why.replace("this node", shownName(member))}.`
+        : "";
     }),
   ];
   const isFailing = problems.some((one) => one.members.length === 1 && one.members[0] === member.name);
-  const kinds = [member.name === name ? "self" : "peer", isFailing ? "failing" : report ? "" : "unknown"];
-  return { name: shownName(member), mark: `${position + 1}`, kind: kinds.join(" ").trim(), member, facts };
+  const kind = isFailing ? "failing" : report ? "working" : "unknown";
+  return { name: shownName(member), mark: `${position + 1}`, kind, member, facts };
 }
 
 /**

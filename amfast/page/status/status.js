@@ -1,14 +1,18 @@
 /**
- * The state of this node: its cluster, its receivers and its configuration.
+ * The state of the cluster: its nodes, its receivers and its configuration.
  */
 
 import * as api from "../common/api.js";
 import { clusterOf, findingsOf } from "./cluster.js";
 import { completing } from "../common/completion.js";
 import { h, show } from "../common/dom.js";
+import { listed, shownName } from "../frame/frame.js";
 import { readMatchers } from "../common/matchers.js";
 import { showUnasked } from "../history/notifications.js";
 import { formatTime } from "../common/times.js";
+
+/** A refresh asks all nodes, so a storm of alerts causes one only this often. */
+const PAUSE_MS = 1_500;
 
 /** @param {HTMLElement} place */
 export async function open(place) {
@@ -27,6 +31,10 @@ export async function open(place) {
   });
   const tree = h("div", { class: "routes" });
   const config = h("pre", { class: "config", tabindex: 0 });
+  const configNote = h("p", { class: "facts", hidden: true });
+  /** The name of the node whose configuration is shown. */
+  let configOf = "";
+  let askedMs = 0;
   place.append(
     h("h1", {}, "Status"),
     findings,
@@ -50,13 +58,18 @@ export async function open(place) {
       receivers,
     ),
     gaps,
-    h("h2", {}, "Node"),
+    h("h2", {}, "Software"),
     about,
     h("h2", {}, "Configuration"),
+    configNote,
     config,
   );
   await refresh();
-  return { title: "Status", refresh: (/** @type {string} */ what) => what !== "silences" && refresh() };
+  return {
+    title: "Status",
+    refresh: (/** @type {string} */ what) =>
+      (what === "alerts" ? performance.now() - askedMs >= PAUSE_MS : what !== "silences") && refresh(),
+  };
 
   /** @param {Event} event */
   async function find(event) {
@@ -74,6 +87,7 @@ export async function open(place) {
   }
 
   async function refresh() {
+    askedMs = performance.now();
     const [status, all, { time: _, ...health }] = await Promise.all([api.status(), api.receivers(), api.health()]);
     show(findings, [health], () => "findings", findingsOf);
     show(cluster, [health], () => "cluster", clusterOf);
@@ -87,23 +101,57 @@ export async function open(place) {
     );
     showUnasked(gaps, all[0]?.unasked ?? []);
     show(receivers, rows, (one) => `${one.receiver}/${one.name}/${one.index}`, integration);
-    const began = new Date(status.uptime);
     show(
       about,
-      Object.entries({
-        Version: status.versionInfo.version,
-        Running: `since ${formatTime(began)}`,
-        Built: [status.versionInfo.revision, status.versionInfo.buildDate].filter(Boolean).join(", "),
-      }).filter(([, value]) => value),
+      Object.entries(softwareOf(status, health)).filter(([, value]) => value),
       ([name]) => name,
       ([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value)),
     );
+    showConfig(status, health);
+  }
+
+  /**
+   * Where the configurations differ, the view stays with that of one node, whichever answers.
+   *
+   * @param {any} status
+   * @param {import("../common/api.js").Health} health
+   */
+  function showConfig(status, { members, problems }) {
+    const areAlike = !problems.some(({ kind }) => kind === "configuration");
+    if (areAlike || !members.some(({ name }) => name === configOf)) {
+      configOf = status.cluster.name;
+    }
+    const member = members.find(({ name }) => name === configOf);
+    configNote.hidden = areAlike;
+    configNote.textContent = `The configurations differ. This is that of ${member ? shownName(member) : configOf}.`;
     const { original, extra } = status.config;
     const text = extra ? `${original}---\n# amfast.yml\n${extra}` : original;
-    if (config.textContent !== text) {
+    if (configOf === status.cluster.name && config.textContent !== text) {
       config.textContent = text;
     }
   }
+}
+
+/**
+ * Of a cluster, only what all its nodes would say alike.
+ *
+ * @param {any} status
+ * @param {import("../common/api.js").Health} health
+ * @returns {Record<string, string>}
+ */
+function softwareOf({ versionInfo, uptime }, { members, absent }) {
+  if (members.length + absent.length === 1) {
+    return {
+      Version: versionInfo.version,
+      Running: `since ${formatTime(new Date(uptime))}`,
+      Built: [versionInfo.revision, versionInfo.buildDate].filter(Boolean).join(", "),
+    };
+  }
+  const versions = [...new Set(members.flatMap(({ report }) => report?.version ?? []))];
+  const nodesWith = (/** @type {string} */ version) => members.filter(({ report }) => report?.version === version);
+  return {
+    Version: versions.map((version) => `${version} on ${listed(nodesWith(version).map(shownName))}`).join("; "),
+  };
 }
 
 /**

@@ -40,7 +40,7 @@ def expect_soon(page: Page, place: Locator, words: str, *, is_there: bool = True
 def test_the_page_names_the_installation_and_draws_who_shares_alerts_and_who_notifies_first(
     page: Page,
 ) -> None:
-    expect(page.locator(".where")).to_have_text("Production am-0")
+    expect(page.locator(".where")).to_have_text("Production 3 nodes")
     page.get_by_role("link", name="Status").click()
     expect(page.locator(".findings")).to_have_text("No node reports a problem.")
     expect(page.locator("#trouble")).to_be_empty()

@@ -279,7 +279,7 @@ def test_a_silence_set_at_one_of_three_nodes_shows_at_the_others(
     expect(third.locator(".row")).to_have_count(0)
     third.get_by_role("link", name="Status").click()
     expect(third.locator(".picture li")).to_have_count(3)
-    expect(third.locator(".picture .self")).to_have_count(2)  # one of the drawing, one of the list
+    expect(third.locator(".cluster")).not_to_contain_text("this node")
     assert visitor.errors == []
 
 

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Iterator
+from itertools import chain, repeat
 from pathlib import Path
 from typing import NamedTuple
 
@@ -23,10 +25,10 @@ FAULTS = {
     "login_here": ("302 /login", "The login has run out."),
     "unauthorized": ("401", "The login has run out."),
     "forbidden": ("403", "Access is refused."),
-    "no_node": ("502", "A proxy cannot reach the node (status 502)."),
+    "no_node": ("502", "A proxy cannot reach the server (status 502)."),
     "login_page": ("200 '<html><body>Please sign in</body></html>'", "perhaps a login page"),
-    "nothing": ("200 ''", "Something else answers in place of the node"),
-    "closed": ("444", "The node cannot be reached."),
+    "nothing": ("200 ''", "Something else answers in place of the server"),
+    "closed": ("444", "The server cannot be reached."),
 }
 """What nginx answers to new requests while a file of this name exists, and what the page then says."""
 NGINX = """\
@@ -161,7 +163,7 @@ def test_a_view_that_could_not_open_opens_by_itself_later(proxy: Proxy, visitor:
     page = open_live(visitor, f"{proxy.url}/on/call/")
     (proxy.folder / "no_node").touch()
     page.get_by_role("link", name="Status", exact=True).click()
-    expect(page.locator("#view")).to_contain_text("A proxy cannot reach the node")
+    expect(page.locator("#view")).to_contain_text("A proxy cannot reach the server")
     (proxy.folder / "no_node").unlink()
     page.clock.fast_forward(5_000)
     expect(page.get_by_role("heading", name="Receivers")).to_be_visible()
@@ -224,3 +226,32 @@ def test_an_address_with_user_and_password_works(
 
 def test_a_page_whose_files_are_not_found_says_that_it_knows_nothing(proxy: Proxy, visitor: Visitor) -> None:
     expect(visitor.open(f"{proxy.url}/bare").locator("#view")).to_contain_text("has to end with a slash")
+
+
+def test_the_page_passes_over_nodes_that_are_dead_frozen_or_behind(
+    installation: Installation, visitor: Visitor
+) -> None:
+    page = open_live(visitor, installation.url)
+    expect(page.locator("#node")).to_have_text("3 nodes")
+    nodes = [
+        lambda route: route.abort(),
+        lambda route: route.fulfill(status=502),
+        lambda _route: None,
+        lambda route: route.fulfill(json="old", headers={"Amfast-Behind": "true"}),
+        lambda route: route.fulfill(json="new"),
+    ]
+    turns = chain(nodes, repeat(nodes[-1]))
+    page.route("**/api/v2/series", lambda route, _request: next(turns)(route))
+    assert page.evaluate("import('./page/common/request.js').then(({ask}) => ask('series'))") == "new"
+
+
+@pytest.mark.parametrize("ahead_s", [180, -7200])
+def test_a_silence_from_now_holds_at_once_although_the_clock_of_the_browser_is_wrong(
+    installation: Installation, proxy: Proxy, visitor: Visitor, ahead_s: int
+) -> None:
+    visitor.context.clock.set_system_time(time.time() + ahead_s)
+    page = open_live(visitor, f"{proxy.url}/on/call/#/silences/new?filter=clock%3D{ahead_s}")
+    page.get_by_label("Your name").fill("mara")
+    with page.expect_response(lambda answer: answer.request.method == "POST") as posted:
+        page.get_by_role("button", name="Silence", exact=True).click()
+    assert installation.api.silence_state(posted.value.json()["silenceID"]) == "active"

@@ -1,0 +1,17 @@
+"""For tests that choose what time it is. They can set the browser's clock, but the page goes by the node's."""
+
+from __future__ import annotations
+
+from playwright.sync_api import Page
+
+_HIDE_TIMES = """{
+  const get = Headers.prototype.get;
+  Headers.prototype.get = function (name) {
+    return ["Date", "Amfast-Time"].includes(name) ? null : get.call(this, name);
+  };
+}"""
+
+
+def go_by_browser_time(page: Page) -> None:
+    """Hide the node's time from the documents that the page loads from now on."""
+    page.add_init_script(_HIDE_TIMES)
