@@ -174,8 +174,10 @@ async function request(path, options) {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   // A change that is redirected arrives as a GET, whose success would look like that of the change.
   const redirect = options.method ? "manual" : "follow";
+  // Through its cache, Chrome lets a request wait for an earlier one to the same address, even if that hangs.
+  const cache = cluster.hasSeveralNodes ? "no-store" : "default";
   const send = (/** @type {AbortSignal} */ signal) =>
-    fetch(`${ROOT}api/v2/${path}`, { ...options, headers, redirect, signal });
+    fetch(`${ROOT}api/v2/${path}`, { ...options, headers, redirect, cache, signal });
   const patienceMs = OF_ALL_NODES.test(path) ? PATIENCE_WITH_ALL_MS : PATIENCE_MS;
   try {
     const askedMs = Date.now();

@@ -93,7 +93,18 @@ function signInAgain() {
   }
 }
 
-async function checkHealth() {
+/** @type {Promise<void> | undefined} */
+let checking;
+
+/** A frozen node makes each check take seconds. Several at once would use up the browser's six connections. */
+function checkHealth() {
+  checking ??= showHealth().finally(() => {
+    checking = undefined;
+  });
+  return checking;
+}
+
+async function showHealth() {
   try {
     const health = await api.health();
     cluster.hasSeveralNodes ||= health.members.length + health.absent.length > 1;
