@@ -1,22 +1,33 @@
 /**
- * The alerts that fire, in one row for each group, the worst first.
+ * The alerts that fire, in one row for each incident. What needs a person comes first.
  */
 
 import { alertsAddress, readAddress, STATES } from "../common/address.js";
 import * as api from "../common/api.js";
 import { afterFrame, growing, h, show } from "../common/dom.js";
 import { row, rowsOf } from "./group_row.js";
-import { alertCount, MEANINGS, sumOf, withCommas } from "../common/labels.js";
-import { menus, only, search, statesOf, totalsOf } from "./list_filters.js";
+import { sumOf } from "../common/labels.js";
+import { menus, search, statesOf, totalsOf } from "./list_filters.js";
 import { together } from "../frame/live.js";
-import { matchersFor, writeMatcher } from "../common/matchers.js";
-import { readSearch } from "../common/search.js";
+import { matchersFor } from "../common/matchers.js";
+import { readListSearch } from "../common/search.js";
 import * as user from "../common/user.js";
+import { remarksOn, unreadNote } from "./remarks.js";
+import { usualLabels } from "./row_labels.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/api.js").State} State */
-/** @typedef {import("../common/api.js").Summary} Summary */
-/** @typedef {{ question: string, count: number, found: Summary, columns?: import("./columns.js").Column[] }} Answer */
+/** @typedef {import("./teams.js").TeamSummary} Summary */
+/** @typedef {import("./search_terms.js").Meaning} Meaning */
+/**
+ * @typedef {object} Answer
+ * @property {string} question the address, with the words that were typed
+ * @property {number} count of the rows that were asked for
+ * @property {Summary} found
+ * @property {Meaning} [meaning]
+ * @property {boolean} [areHeartbeats]
+ * @property {import("./columns.js").Column[]} [columns]
+ */
 
 const PAGE = 50;
 const MOST = 1000;
@@ -39,15 +50,18 @@ if (first.view !== "alerts" || first.unread || alertsAddress(first) !== "#/alert
  * @param {Address} asked
  */
 export async function open(place, asked) {
-  const address = await withoutFingerprint(asked);
-  const [columns, wall] = await Promise.all([
+  const address = await withHeartbeats(await withoutFingerprint(withOwnTeams(asked)));
+  const [columns, wall, teams, terms] = await Promise.all([
     address.by ? import("./columns.js") : undefined,
     address.wall ? import("./wall.js") : undefined,
+    address.scopes?.length ? import("./teams.js") : undefined,
+    address.terms.length > 0 ? import("./search_terms.js") : undefined,
   ]);
+  const summary = teams?.summary.bind(null, address.scopes ?? []) ?? user.summaryWithAllowed;
   const totals = h("p", { class: "totals" });
   const choices = menus(address);
   const problem = h("p", { class: "problem", role: "alert", hidden: true });
-  const remarks = remarksOn(address);
+  const remarks = remarksOn(() => last && paint(last));
   const list = columns ? h("div", { class: "columns" }) : h("ul", { class: "groups" });
   const rest = wall && !columns ? h("p", { class: "rest" }) : undefined;
   const more = h("button", { class: "more", hidden: true, onclick: showMore }, "Show more");
@@ -57,14 +71,21 @@ export async function open(place, asked) {
   /** Words in the search field that are not in the address yet. @type {string[]} */
   let typed = [];
   let turn = 0;
-  const known = last?.question === JSON.stringify([question(), address.by]) ? last : undefined;
+  const known = last?.question === alertsAddress(address) ? last : undefined;
   let count = known?.count ?? PAGE;
 
   place.classList.toggle("wall", address.wall);
   const leave = wall && h("a", { class: "chip", href: alertsAddress({ ...address, wall: false }) }, "Leave the wall");
   place.append(
     h("h1", { class: "unseen" }, "Alerts"),
-    h("div", { class: "bar" }, totals, search(address, look), leave ?? choices.element),
+    h(
+      "div",
+      { class: "bar" },
+      totals,
+      search(address, look),
+      leave ?? [choices.toggle, choices.element],
+      remarks.context,
+    ),
   );
   place.append(...unreadNote(address), problem, remarks.element, list, rest ?? more);
   if (address.unread && address.matchers.length === 0) {
@@ -101,44 +122,44 @@ export async function open(place, asked) {
     press: (/** @type {KeyboardEvent} */ event) => press(event, place, address),
   };
 
-  /** A search finds alerts in any state, unless the address names some. */
-  function states() {
-    return (
-      statesOf(address) ?? (address.matchers.length + address.words.length + typed.length > 0 ? [...STATES] : FIRING)
-    );
-  }
-
-  /** @returns {import("../common/api.js").Wanted} */
-  function question() {
-    const { matchers, receiver, shown, by, wall } = address;
-    // The usual list needs no states, as the groups that it leaves out come last. So most pages share one answer.
-    return {
-      matchers,
-      receiver,
-      words: [...address.words, ...typed],
-      ...((shown || by || wall) && { states: states() }),
-    };
+  function withTyped() {
+    return { ...address, words: [...address.words, ...typed] };
   }
 
   async function refresh(isLive = false) {
     const current = ++turn;
-    const wanted = question();
-    /** @type {Summary | undefined} */
-    let found;
+    const now = withTyped();
+    const meaning = terms && (await terms.meaningOf(now.terms));
+    const wanted = question(now, meaning);
+    /** @type {Answer | undefined} */
+    let answer;
     try {
-      const [all, some] = await Promise.all([
-        user.summaryWithAllowed(wanted, { limit: count, isLive }),
-        columns?.ask(address.by, wanted, isLive),
-      ]);
-      found = all;
+      answer = { question: alertsAddress(now), count, meaning, ...(await ask(wanted, isLive)) };
+      const { alerts, heartbeats } = answer.found.total;
+      if (heartbeats && sumOf(alerts) === 0 && !wall && (wanted.receiver || now.matchers.some(isPositive))) {
+        // The filter is of heartbeats alone, as the link in the notification of one is.
+        answer = { ...answer, areHeartbeats: true, ...(await ask({ ...wanted, shown: { heartbeats: true } }, isLive)) };
+      }
       if (current === turn) {
-        last = { question: JSON.stringify([wanted, address.by]), count, found, columns: some };
+        last = answer;
         problem.hidden = true;
         paint(last, wall && MOST);
       }
     } finally {
-      afterFrame(() => current === turn && finish(wanted, found));
+      afterFrame(() => current === turn && finish(wanted, answer?.found));
     }
+  }
+
+  /**
+   * @param {import("../common/api.js").Wanted} wanted
+   * @param {boolean} isLive
+   */
+  async function ask(wanted, isLive) {
+    const [found, byValue] = await Promise.all([
+      summary(wanted, { limit: count, isLive }),
+      columns?.ask(address, wanted, isLive, summary),
+    ]);
+    return { found, columns: byValue };
   }
 
   /**
@@ -150,7 +171,7 @@ export async function open(place, asked) {
   function finish(wanted, found) {
     choices.learn(found?.groups ?? []);
     Promise.all([import("../frame/tab.js"), import("../common/acknowledging.js")]).then(
-      ([tab]) => tab.follow(wanted, found),
+      ([tab]) => tab.follow({ ...wanted, matchers: [...address.matchers, ...(found?.scope ?? [])] }, found),
       () => {}, // The header says that the node does not answer.
     );
     if (list.querySelector(".hours")) {
@@ -165,9 +186,9 @@ export async function open(place, asked) {
    * @param {Answer} answer
    * @param {number} [added] how many rows there may be more than before
    */
-  function paint({ found, columns: some = [] }, added) {
-    const now = { ...address, words: question().words ?? [] };
-    const listed = states();
+  function paint({ found, meaning, areHeartbeats, columns: some = [] }, added) {
+    const now = withTyped();
+    const listed = meaning?.isUnprocessed && !found.total.unprocessed ? [] : statesFor(now, meaning);
     const groups = found.groups.filter(({ alerts }) => listed.some((state) => alerts[state]));
     show(
       totals,
@@ -175,14 +196,24 @@ export async function open(place, asked) {
       ({ href }) => href,
       ({ href, kind, text, title }) => h("a", { href, class: `total ${kind}`, title: title || false }, text),
     );
+    const usual = usualLabels(groups);
     if (columns) {
-      columns.paint(list, some, now);
+      columns.paint(list, listed.length > 0 ? some : [], now, usual);
     } else {
-      showRows(rowsOf(groups, now, now, found.groups), added);
+      showRows(rowsOf(groups, now, now, usual), added);
     }
     const hasMore = !columns && found.next !== null && groups.length === found.groups.length;
     more.hidden = !hasMore || count === MOST;
-    remarks.update(found, now, listed, groups.length, hasMore && count === MOST);
+    remarks.update({
+      summary: found,
+      address: now,
+      states: listed,
+      groups,
+      usual,
+      meaning,
+      areHeartbeats,
+      isCut: hasMore && count === MOST,
+    });
     rest?.setAttribute("data-left", String(found.total.groups - found.groups.length));
     if (fit) {
       afterFrame(fit);
@@ -201,7 +232,7 @@ export async function open(place, asked) {
    * @param {string} text
    */
   function look(text) {
-    const { words } = readSearch(text); // a matcher counts when it is complete, and that only Enter says
+    const { words } = readListSearch(text); // a matcher counts when it is complete, and that only Enter says
     if (words.join() !== typed.join()) {
       typed = words;
       refresh().catch(complain);
@@ -215,74 +246,37 @@ export async function open(place, asked) {
 }
 
 /**
- * What the rows do not say: that there are none, and what is left out.
+ * A search finds alerts in any state, unless the address names some.
  *
  * @param {Address} address
+ * @param {Meaning} [meaning] of its terms
  */
-function remarksOn(address) {
-  const none = h("p", { class: "none", hidden: true });
-  const lines = h("div", { class: "remarks" });
-  const doubt = h("p", { class: "doubt" });
-  let turn = 0;
-  return { element: h("div", {}, none, lines, doubt), update };
-
-  /**
-   * @param {Summary} found
-   * @param {Address} now with the words that are typed
-   * @param {State[]} listed
-   * @param {number} rows
-   * @param {boolean} isCut whether there are more groups than a list can have
-   */
-  function update({ total }, now, listed, rows, isCut) {
-    const isFiltered = now.matchers.length + now.words.length > 0 || now.receiver !== "";
-    const hidden = STATES.filter((state) => !listed.includes(state) && total.alerts[state]);
-    const others = hidden.map((state) => `${withCommas(total.alerts[state] ?? 0)} ${state}`).join(", ");
-    const isEmpty = sumOf(total.alerts) === 0;
-    none.hidden = rows > 0;
-    none.textContent = isEmpty
-      ? isFiltered
-        ? "No firing alert matches this."
-        : "No alerts are firing."
-      : `Alerts are firing, but are not listed: ${others}. `;
-    if (!isEmpty) {
-      none.append(h("a", { href: alertsAddress({ ...now, ...only(STATES) }) }, "Show them"));
-    }
-    const [state] = listed;
-    const texts = [
-      address.shown &&
-        listed.length === 1 &&
-        state !== "active" &&
-        `These alerts fire and are ${state}: ${MEANINGS[state]}.`,
-      total.unprocessed &&
-        `For ${alertCount(total.unprocessed)} the node is still checking silences and inhibitions. They count as active.`,
-      isCut && `These are the worst ${withCommas(MOST)} groups. Search to find the others.`,
-    ].filter((text) => typeof text === "string");
-    show(
-      lines,
-      texts,
-      (text) => text,
-      (text) => h("p", { class: "facts" }, text),
-    );
-    const current = ++turn;
-    if (!isEmpty) {
-      doubt.replaceChildren();
-      return;
-    }
-    import("./empty_list.js")
-      .then(({ doubts }) => doubts(isFiltered))
-      .catch(() => [])
-      .then((words) => current === turn && doubt.replaceChildren(h("span", {}, words)));
-  }
+function statesFor(address, meaning) {
+  const isSearch = address.matchers.length + address.words.length > 0;
+  return meaning?.states ?? statesOf(address) ?? (isSearch ? [...STATES] : FIRING);
 }
 
-/** @param {Address} address */
-function unreadNote({ unread, matchers }) {
-  const read =
-    matchers.length > 0 ? `These alerts have ${matchers.map(writeMatcher).join(", ")}.` : "So nothing is shown.";
-  const words = [`This part of the link cannot be read: ${unread}`, h("br"), read, " "];
-  return unread
-    ? [h("p", { class: "problem", role: "alert" }, words, h("a", { href: "#/alerts" }, "Show all alerts"))]
-    : [];
+/**
+ * @param {Address} address
+ * @param {Meaning} [meaning] of its terms
+ * @returns {import("../common/api.js").Wanted}
+ */
+function question(address, meaning) {
+  const { matchers, words, receiver, shown, by, wall } = address;
+  const isByName = matchers.some((matcher) => matcher.name === "alertname" && isPositive(matcher));
+  return {
+    matchers,
+    words,
+    receiver: meaning?.receiver || receiver,
+    ...((address.heartbeats || isByName || words.length > 0) && { shown: { heartbeats: true } }),
+    // The usual list needs no states, as the groups that it leaves out come last. So most pages share one answer.
+    ...((shown || meaning?.states || by || wall) && { states: statesFor(address, meaning) }),
+  };
+}
+
+/** @param {import("../common/matchers.js").Matcher} matcher */
+function isPositive({ op }) {
+  return op.startsWith("=");
 }
 
 /** @param {Element} place */
@@ -333,4 +327,29 @@ async function withoutFingerprint(address) {
   const wanted = address.matchers.find(({ name }) => name === "fingerprint")?.value;
   const alert = wanted && (await api.alerts({ words: [wanted] })).find(({ fingerprint }) => fingerprint === wanted);
   return alert ? { ...address, shown: undefined, matchers: matchersFor(alert.labels) } : address;
+}
+
+/**
+ * A team starts with its own alerts. An address that asks for anything gets just that.
+ *
+ * @param {Address} address
+ * @returns {Address}
+ */
+function withOwnTeams(address) {
+  const isPlain = alertsAddress(address) === "#/alerts" && !address.unread;
+  return isPlain && user.teams().length > 0 ? { ...address, scopes: user.teams() } : address;
+}
+
+/**
+ * Replace the wish for heartbeats by a matcher for them.
+ *
+ * @param {Address} address
+ * @returns {Promise<Address>}
+ */
+async function withHeartbeats(address) {
+  const [matcher] = address.heartbeats ? await (await import("./heartbeats.js")).matchersOfHeartbeats(address) : [];
+  if (!matcher || user.hasScope(address.matchers, [matcher])) {
+    return address;
+  }
+  return { ...address, matchers: [...address.matchers, matcher], heartbeats: matcher.name !== "alertname" };
 }

@@ -7,6 +7,7 @@ import * as api from "../common/api.js";
 import { h } from "../common/dom.js";
 import { alertCount, sumOf } from "../common/labels.js";
 import { formatTime } from "../common/times.js";
+import { allAlerts } from "./remarks.js";
 
 /** @typedef {import("../common/dom.js").Child} Child */
 
@@ -20,7 +21,7 @@ const RESENT_MS = 180_000;
 export async function doubts(isFiltered) {
   const outside = isFiltered ? sumOf((await api.summary({}, { limit: 1 })).total.alerts) : 0;
   if (outside > 0) {
-    return [`The filter hides ${alertCount(outside)}. `, h("a", { href: "#/alerts" }, "Remove the filter")];
+    return [`The filter hides ${alertCount(outside)}. `, h("a", { href: allAlerts() }, "Remove the filter")];
   }
   const [status, past] = await Promise.all([
     api.status(),
@@ -30,11 +31,11 @@ export async function doubts(isFiltered) {
   const last = past?.entries[0];
   if (runsMs < RESENT_MS) {
     return [
-      `This node started at ${formatTime(new Date(status.uptime))}, so Prometheus may not have sent it all alerts yet.`,
+      `A node started at ${formatTime(new Date(status.uptime))}, so Prometheus may not have sent it all alerts yet.`,
     ];
   }
   if (last?.event === "fired") {
-    return [`An alert fired at ${formatTime(new Date(last.at))} that this node does not have, and no end is recorded.`];
+    return [`An alert fired at ${formatTime(new Date(last.at))} that is not listed, and no end is recorded.`];
   }
   if (last) {
     return [`The last alert ended at ${formatTime(new Date(last.at))}.`];

@@ -8,7 +8,7 @@ import { completing } from "../common/completion.js";
 import { h } from "../common/dom.js";
 import { MEANINGS, withCommas } from "../common/labels.js";
 import { literal, writeMatcher } from "../common/matchers.js";
-import { readSearch } from "../common/search.js";
+import { readListSearch } from "../common/search.js";
 import { afterNumber, kindOf } from "../common/severity.js";
 import * as user from "../common/user.js";
 
@@ -19,12 +19,39 @@ import * as user from "../common/user.js";
 const PAUSE_MS = 80;
 
 /**
- * The part of an address that lists these states and no others.
+ * An address that lists these states and no others, or else the usual ones.
  *
- * @param {readonly State[]} states
+ * @param {Address} address
+ * @param {readonly State[]} [states]
+ * @returns {Address}
  */
-export function only(states) {
-  return { shown: Object.fromEntries(STATES.map((state) => [state, states.includes(state)])) };
+export function inStates(address, states) {
+  const shown = states && Object.fromEntries(STATES.map((state) => [state, states.includes(state)]));
+  return { ...address, shown, terms: address.terms.filter((term) => subjectOf(term) !== "@state") };
+}
+
+/** @param {string} term */
+function subjectOf(term) {
+  return term.toLowerCase().split(/[\s=!]/)[0];
+}
+
+/**
+ * An address with what was typed. A term replaces an earlier choice of the state or the receiver, but exclusions add up.
+ *
+ * @param {Address} address
+ * @param {Pick<Address, "matchers" | "words" | "terms">} typed
+ */
+function withSearch(address, { matchers, words, terms }) {
+  const subjects = terms.map(subjectOf);
+  const replaced = terms.filter((term) => /^@\w+\s*=/.test(term)).map(subjectOf);
+  return alertsAddress({
+    ...address,
+    matchers: [...address.matchers, ...matchers],
+    words: [...address.words, ...words],
+    terms: [...new Set([...address.terms.filter((term) => !replaced.includes(subjectOf(term))), ...terms])],
+    shown: subjects.includes("@state") ? undefined : address.shown,
+    receiver: subjects.includes("@receiver") ? "" : address.receiver,
+  });
 }
 
 /**
@@ -48,8 +75,7 @@ export function totalsOf({ total }, address) {
     .filter(({ alerts }) => alerts.active > 0)
     .map(({ severity, alerts }) => ({
       href: alertsAddress({
-        ...address,
-        shown: undefined,
+        ...inStates(address),
         matchers: [...others, { name: "severity", op: "=", value: severity }],
       }),
       kind: kindOf(severity),
@@ -57,7 +83,7 @@ export function totalsOf({ total }, address) {
       title: "",
     }));
   const held = STATES.filter((state) => state !== "active" && total.alerts[state]).map((state) => ({
-    href: alertsAddress({ ...address, ...only([state]) }),
+    href: alertsAddress(inStates(address, [state])),
     kind: "held",
     text: `${withCommas(total.alerts[state] ?? 0)} ${state}`,
     title: `They fire, but ${MEANINGS[state]}.`,
@@ -75,7 +101,7 @@ export function search(address, look) {
   const field = h("input", {
     type: "search",
     name: "filter",
-    placeholder: "severity=critical, or a word",
+    placeholder: "team=db, @state=active, word",
     "aria-label": "Filter",
     autocomplete: "off",
     autocapitalize: "none",
@@ -87,26 +113,36 @@ export function search(address, look) {
     clearTimeout(waiting);
     waiting = setTimeout(() => look(field.value), PAUSE_MS);
   });
-  const { matchers, words, receiver } = address;
-  /** @param {{ matchers: Matcher[], words?: string[] }} more */
-  const add = (more) => {
+  const { matchers, words, terms, receiver, scopes } = address;
+  const problem = h("p", { class: "problem", role: "alert" });
+  field.addEventListener("input", () => problem.remove());
+  /** @param {Matcher[]} chosen among the suggestions */
+  const add = async (...chosen) => {
     clearTimeout(waiting);
-    location.hash = alertsAddress({
-      ...address,
-      matchers: [...matchers, ...more.matchers],
-      words: [...words, ...(more.words ?? [])],
-    });
+    const typed = readListSearch(field.value);
+    problem.textContent = typed.terms.length > 0 ? await problemsOf(typed.terms) : "";
+    if (problem.textContent) {
+      field.form?.append(problem);
+    } else {
+      location.hash = withSearch(address, { ...typed, matchers: [...typed.matchers, ...chosen] });
+    }
   };
   /** @param {Event} event */
   const submit = (event) => {
     event.preventDefault();
-    add(readSearch(field.value));
+    add();
   };
   const silence = h("a", { class: "button" }, "Silence these");
   /** Have the link to the form take along all that was typed, whether it was entered or not. */
   const aimSilence = () => {
-    const more = readSearch(field.value);
-    silence.href = newSilenceAddress([...matchers, ...more.matchers], { words: [...words, ...more.words], receiver });
+    const more = readListSearch(field.value);
+    const labels = [...matchers, ...more.matchers];
+    const [team = [], another] = scopes ?? [];
+    const ofTeam = another ? [] : team.filter((matcher) => !user.hasScope(labels, [matcher]));
+    // The form has people choose among their own teams. Of others, it has to say that the silence is not limited to them.
+    const teams = another && !user.areTeams(scopes) ? [user.writeScopes(scopes)] : [];
+    const unused = [...words, ...more.words, ...terms, ...more.terms, ...teams];
+    silence.href = newSilenceAddress([...labels, ...ofTeam], { words: unused, receiver });
   };
   aimSilence();
   field.addEventListener("input", aimSilence);
@@ -115,11 +151,19 @@ export function search(address, look) {
     { class: "search", role: "search", onsubmit: submit },
     completing(field, {
       among: () => matchers,
-      choose: (matcher) => add({ matchers: [matcher], words: readSearch(field.value).words }),
+      choose: add,
+      terms: async (typed) => (await import("./search_terms.js")).suggestions(typed),
     }),
     chips(address),
     matchers.length > 0 && !address.unread && user.scopesFor(matchers).length > 0 && silence,
   );
+}
+
+/** @param {string[]} terms */
+function problemsOf(terms) {
+  return import("./search_terms.js")
+    .then(async ({ meaningOf }) => (await meaningOf(terms)).problems.join("\n"))
+    .catch((error) => error.message);
 }
 
 /**
@@ -135,15 +179,16 @@ function chips(address) {
    */
   const chip = (text, label, without) =>
     h("a", { class: "chip", href: alertsAddress({ ...address, ...without }), "aria-label": label }, text, " ×");
-  const { matchers, words, receiver } = address;
+  const { matchers, words, terms, receiver } = address;
   const states = statesOf(address);
   const isNarrow = states && !(states.includes("active") && states.includes("acknowledged"));
   return [
     ...matchers.map((matcher) => {
       const text = writeMatcher(matcher);
-      return chip(text, `Without ${text}`, { matchers: matchers.filter((one) => one !== matcher) });
+      return chip(text, `Without ${text}`, { matchers: matchers.filter((one) => one !== matcher), heartbeats: false });
     }),
     ...words.map((word) => chip(word, `Without ${word}`, { words: words.filter((one) => one !== word) })),
+    ...terms.map((term) => chip(term, `Without ${term}`, { terms: terms.filter((other) => other !== term) })),
     receiver && chip(`receiver ${receiver}`, "For all receivers", { receiver: "" }),
     isNarrow && chip(`only ${states.join(", ") || "no state"}`, "In the usual states", { shown: undefined }),
   ];
@@ -156,19 +201,24 @@ function chips(address) {
  * @param {Address} address
  */
 export function menus(address) {
-  const chosen = statesOf(address)?.join() ?? "";
+  const termsOn = (/** @type {string} */ subject) =>
+    address.terms.filter((term) => subjectOf(term) === subject).join(" ");
+  const chosen = termsOn("@state") || (statesOf(address)?.join() ?? "");
   const state = menu(
     "State",
     address.matchers.length + address.words.length > 0 ? "Any state" : "Not muted",
     chosen,
-    (value) => (value ? only(STATES.filter((one) => value.split(",").includes(one))) : { shown: undefined }),
+    (value) => inStates(address, value ? STATES.filter((name) => value.split(",").includes(name)) : undefined),
   );
   state.offer([
     ["active", "Not acknowledged"],
     ...STATES.slice(1).map((one) => [one, one[0].toUpperCase() + one.slice(1)]),
     [STATES.join(), "All states"],
   ]);
-  const receiver = menu("Receiver", "All receivers", address.receiver, (value) => ({ receiver: value }));
+  const receiver = menu("Receiver", "All receivers", termsOn("@receiver") || address.receiver, (value) => ({
+    receiver: value,
+    terms: address.terms.filter((term) => subjectOf(term) !== "@receiver"),
+  }));
   const by = menu("Columns", "No columns", address.by, (value) => ({ by: value }));
   /** @param {string[]} receivers @param {string[]} labels */
   const offer = (receivers, labels) => {
@@ -199,11 +249,16 @@ export function menus(address) {
   /** @param {import("../common/api.js").Group[]} groups */
   const learn = (groups) =>
     offer(
-      groups.map((one) => one.receiver.name),
+      groups.flatMap((group) => [group.receiver, ...group.receivers].map(({ name }) => name)),
       [...new Set(groups.flatMap((one) => Object.keys({ ...one.commonLabels, ...one.oldest.labels })))],
     );
   offer([], []);
-  return { element, learn };
+  // A phone folds the menus away, as it needs the room for rows.
+  const toggle = h("button", { class: "unfold", "aria-expanded": String(address.by !== "") }, "View");
+  toggle.addEventListener("click", () =>
+    toggle.setAttribute("aria-expanded", String(toggle.getAttribute("aria-expanded") !== "true")),
+  );
+  return { element, toggle, learn };
 
   /**
    * @param {string} name

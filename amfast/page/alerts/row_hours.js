@@ -4,13 +4,10 @@
 
 import { nowMs } from "../common/clock.js";
 import * as api from "../common/api.js";
-import { draw } from "../common/dom.js";
 import { alertCount } from "../common/labels.js";
-import { gapsInWords, unrecordedMs } from "../group/last_day.js";
+import { gapsInWords, HOURS, hourBars, unrecordedMs } from "../common/hour_bars.js";
 import { formatTime } from "../common/times.js";
 
-const [HOURS, HOUR_MS] = [24, 3_600_000];
-const [WIDTH, HEIGHT] = [3, 16];
 /** The node counts for at most this many groups at a time. */
 const GROUPS = 250;
 /** Rows are added over several frames, and the history records once a second. */
@@ -88,43 +85,14 @@ function fill() {
 }
 
 /**
- * A bar for each hour, on a line that spans only the hours of which the history knows.
- *
  * @param {number[]} hours
  * @param {api.HistoryCounts} answer
  */
 function bars(hours, { since, knownSince, cluster, coverage }) {
   const unrecorded = unrecordedMs(coverage);
-  const unknown = Math.min(Math.floor((Date.parse(knownSince) - Date.parse(since)) / HOUR_MS), HOURS - 1);
-  const most = Math.max(...hours);
-  const d = hours.map((count, at) => {
-    const height = Math.max((HEIGHT * count) / most, 4);
-    return count > 0 ? `M${at * WIDTH} ${HEIGHT}v-${height.toFixed(1)}h${WIDTH - 0.6}V${HEIGHT}z` : "";
-  });
   const began = alertCount(hours.reduce((sum, one) => sum + one, 0));
   const when = knownSince > since ? `since ${formatTime(new Date(knownSince))}` : "in the last day";
-  return draw(
-    "svg",
-    { viewBox: `0 0 ${HOURS * WIDTH} ${HEIGHT}`, preserveAspectRatio: "none" },
-    draw(
-      "title",
-      {},
-      `${cluster?.unasked.some(({ retired }) => !retired) ? "At least " : ""}${began} began to fire ${when}.${gapsInWords(unrecorded)} A bar is an hour.`,
-    ),
-    runsOf(unrecorded.map((gapMs, at) => at >= unknown && gapMs === 0)).map(([from, to]) =>
-      draw("rect", { class: "known", x: from * WIDTH, y: HEIGHT - 1, width: (to - from) * WIDTH, height: 1 }),
-    ),
-    draw("path", { d: d.join("") }),
-  );
-}
-
-/**
- * Where each run of known hours begins and ends.
- *
- * @param {boolean[]} areKnown
- */
-function runsOf(areKnown) {
-  return areKnown.flatMap((isKnown, at) =>
-    isKnown && !areKnown[at - 1] ? [[at, [...areKnown, false].indexOf(false, at)]] : [],
-  );
+  const least = cluster?.unasked.some(({ retired }) => !retired) ? "At least " : "";
+  const title = `${least}${began} began to fire ${when}.${gapsInWords(unrecorded)} A bar is an hour.`;
+  return hourBars(hours, Date.parse(knownSince), unrecorded, title);
 }

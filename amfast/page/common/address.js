@@ -3,7 +3,7 @@
  */
 
 import { matchersFor, readMatchers, writeMatchers } from "./matchers.js";
-import { readSearch, writeWords } from "./search.js";
+import { readListSearch, writeWords } from "./search.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
 /** @typedef {Partial<Record<import("./api.js").State, boolean>>} Shown */
@@ -13,6 +13,9 @@ import { readSearch, writeWords } from "./search.js";
  * @property {string} id of a silence or a group
  * @property {Matcher[]} matchers
  * @property {string[]} words that alerts have anywhere
+ * @property {string[]} terms of the list's search that begin with an at sign
+ * @property {Matcher[][]} [scopes] the teams whose alerts are listed, if the address says; empty for all
+ * @property {boolean} heartbeats whether the list is to find the heartbeats
  * @property {string} receiver an expression for the names of receivers, empty for all
  * @property {Shown} [shown] the states of the alerts to list, if the address names any
  * @property {string} by the label whose values get a column each
@@ -30,11 +33,11 @@ import { readSearch, writeWords } from "./search.js";
 export const STATES = /** @type {const} */ (["active", "acknowledged", "silenced", "inhibited", "muted"]);
 const PARAMETERS = new Set([
   ..."filter search receiver group customGrouping comment from".split(" "),
-  ..."by wall sort acknowledge moved".split(" "),
+  ..."by wall sort acknowledge moved scope heartbeats".split(" "),
   ...STATES,
 ]);
 /** These parameters select alerts, but not by their labels. */
-const NO_MATCHERS = new Set(["search", "receiver"]);
+const NO_MATCHERS = new Set(["search", "receiver", "scope"]);
 /** An unescaped plus is a blank, unless it belongs to a regular expression. */
 const BLANK = /(?<![.\])}]|%5D|%29|%7D|%2E|(?:\\|%5C)[dsw])\+/gi;
 
@@ -52,13 +55,19 @@ export function readAddress(hash) {
   const parameters = readParameters(query.join("?"));
   const given = new Map(parameters);
   // The API takes a filter for each matcher, and some links are written like that.
-  const filters = parameters.filter(([name]) => name === "filter").map(([, value]) => readFilter(value));
+  const valuesOf = (/** @type {string} */ wanted) =>
+    parameters.flatMap(([name, value]) => (name === wanted ? value : []));
+  const filters = valuesOf("filter").map((value) => readFilter(value, ["", "alerts"].includes(view)));
+  const search = readListSearch(decoded(given.get("search") ?? ""));
   /** @type {Address} */
   const address = {
     view: view || "alerts",
     id: decoded(id),
     matchers: filters.flatMap(({ matchers }) => matchers),
-    words: readSearch(decoded(given.get("search") ?? "")).words,
+    words: search.words,
+    terms: [search, ...filters].flatMap(({ terms }) => terms),
+    scopes: given.has("scope") ? readScopes(valuesOf("scope")) : undefined,
+    heartbeats: isWanted(given.get("heartbeats"), false),
     receiver: decoded(given.get("receiver") ?? ""),
     shown: readShown(given),
     by: decoded(given.get("by") ?? (given.has("customGrouping") ? (given.get("group") ?? "") : "")).split(",")[0],
@@ -115,10 +124,25 @@ function readParameters(text) {
   return found;
 }
 
-/** @param {string} text as it stands in the address */
-function readFilter(text) {
+/**
+ * Whatever is not the labels of a team, such as `all`, hides no alert.
+ *
+ * @param {string[]} texts
+ */
+function readScopes(texts) {
+  const scopes = texts.map((text) => readFilter(text, false).matchers);
+  return scopes.every((scope) => scope.length > 0 && scope.every(({ op }) => op === "=")) ? scopes : [];
+}
+
+/**
+ * @param {string} text as it stands in the address
+ * @param {boolean} takesTerms
+ */
+function readFilter(text, takesTerms) {
   const hasExpression = /([=!]|%(25)*(3D|21))(~|%(25)*7E)/i.test(text);
-  return readMatchers(decoded(hasExpression ? text : text.replaceAll("+", " ")));
+  const filter = decoded(hasExpression ? text : text.replaceAll("+", " "));
+  const { terms, rest } = takesTerms ? readListSearch(filter) : { terms: [], rest: filter };
+  return { ...readMatchers(rest), terms };
 }
 
 /**
@@ -163,7 +187,8 @@ function isWanted(value, otherwise) {
  *
  * @param {Partial<Address>} wanted
  */
-export function alertsAddress({ matchers = [], words = [], receiver = "", shown, by = "", wall = false }) {
+export function alertsAddress(wanted) {
+  const { matchers = [], words = [], terms = [], receiver = "", shown, scopes, by = "" } = wanted;
   const active = shown?.active ?? false;
   const states = STATES.filter(
     (state) => state === "active" || (shown?.[state] ?? isUsual(state, active)) !== isUsual(state, active),
@@ -171,10 +196,12 @@ export function alertsAddress({ matchers = [], words = [], receiver = "", shown,
   return withParameters("#/alerts", {
     ...(shown && Object.fromEntries(states.map((state) => [state, String(shown[state] ?? false)]))),
     filter: matchers.length > 0 && writeMatchers(matchers),
-    search: writeWords(words),
+    search: [writeWords(words), ...terms].join(" ").trim(),
     receiver,
+    scope: scopes?.length === 0 ? "all" : scopes?.map(writeMatchers),
+    heartbeats: wanted.heartbeats && "true",
     by,
-    wall: wall && "true",
+    wall: wanted.wall && "true",
   });
 }
 
@@ -223,10 +250,11 @@ export function newSilenceAddress(matchers, { from = "", words = [], receiver = 
 
 /**
  * @param {string} path
- * @param {Record<string, string | false>} parameters
+ * @param {Record<string, string | string[] | false | undefined>} parameters
  */
 function withParameters(path, parameters) {
-  const given = Object.entries(parameters).filter(([, value]) => value);
-  const query = given.map(([name, value]) => `${name}=${encodeURIComponent(/** @type {string} */ (value))}`);
+  const query = Object.entries(parameters).flatMap(([name, values]) =>
+    [values || []].flat().map((value) => `${name}=${encodeURIComponent(value)}`),
+  );
   return query.length > 0 ? `${path}?${query.join("&")}` : path;
 }

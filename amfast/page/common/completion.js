@@ -13,7 +13,8 @@ import { literal, writeMatcher } from "./matchers.js";
 const PAUSE_MS = 80;
 const MOST = 8;
 /** The end of the text: a name or a word, or a name, an operator and the beginning of a value. */
-const TYPED = /(?<name>[^\s,{}=!~"'`]*)(?:\s*(?<op>=~|!~|!=|=)\s*"?(?<value>[^"]*))?$/;
+const TYPED =
+  /(?<name>[^\s,{}=!~"'`]*)(?:\s*(?<op>=~|!~|!=|=)\s*(?:"(?<quoted>[^"]*)|(?<bare>(?:(?![\s,]+(?:@|[^\s=!]+[=!]))[^"])*)))?$/;
 
 let lists = 0;
 
@@ -26,8 +27,10 @@ let lists = 0;
  *   the field
  * @param {() => Matcher[]} [options.among] select the alerts whose labels are suggested
  * @param {string} [options.group] the id of the only group whose alerts count
+ * @param {(typed: { name: string, op?: string, value: string }) => Promise<string[]>} [options.terms] suggests what
+ *   begins with an at sign; a complete one sends the form of the field
  */
-export function completing(field, { choose, among, group } = {}) {
+export function completing(field, { choose, among, group, terms } = {}) {
   const id = `suggestions-${++lists}`;
   const list = h("ul", { id, role: "listbox", class: "suggestions", hidden: true, "aria-label": "Labels of alerts" });
   const announcer = h("span", { class: "unseen", role: "status" });
@@ -63,8 +66,21 @@ export function completing(field, { choose, among, group } = {}) {
 
   async function suggestions() {
     const typed = TYPED.exec(field.value);
-    const { name = "", op, value = "" } = typed?.groups ?? {};
+    const { name = "", op, quoted, bare = "" } = typed?.groups ?? {};
     const before = field.value.slice(0, typed?.index);
+    const value = quoted ?? bare;
+    if (terms && name.startsWith("@")) {
+      return (await terms({ name, op, value })).map((text) => ({
+        text,
+        count: "",
+        take() {
+          write(before + text, !op);
+          if (op) {
+            field.form?.requestSubmit();
+          }
+        },
+      }));
+    }
     const found = await api.labels({ matchers: among?.(), group, ...(op ? { name, part: value } : { part: name }) });
     const names = (op ? [] : found.names).map((one) => ({
       text: one.name,

@@ -30,10 +30,28 @@ export function readSearch(text) {
 }
 
 /**
+ * The search of the list of alerts also takes terms that begin with an at sign, which are kept as they were typed.
+ *
+ * @param {string} text
+ */
+export function readListSearch(text) {
+  /** @type {string[]} */
+  const terms = [];
+  const rest = text.replace(PIECE, (piece) => {
+    if (!piece.startsWith("@")) {
+      return piece;
+    }
+    terms.push(piece);
+    return "";
+  });
+  return { ...readSearch(rest), terms, rest };
+}
+
+/**
  * Words as one text, which {@link readSearch} can read.
  *
  * @param {string[]} words
  */
 export function writeWords(words) {
-  return words.map((word) => (/[\s,=~{}]/.test(word) ? `"${word}"` : word)).join(" ");
+  return words.map((word) => (/^@|[\s,=~{}]/.test(word) ? `"${word}"` : word)).join(" ");
 }

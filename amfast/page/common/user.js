@@ -81,6 +81,16 @@ export function scopes() {
   return may("silence") ? (current?.only.length ? current.only : [{}]).map(matchersFor) : [];
 }
 
+/** The scopes of the user's teams; none if the rules do not limit the user to any. */
+export function teams() {
+  return scopes().every((scope) => scope.length > 0) ? scopes() : [];
+}
+
+/** @param {Matcher[][]} [named] */
+export function areTeams(named = []) {
+  return writeScopes(named) === writeScopes(teams());
+}
+
 /**
  * @param {Matcher[]} matchers
  * @param {Matcher[]} scope

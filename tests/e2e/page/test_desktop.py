@@ -50,7 +50,7 @@ def nodes(installation: Installation) -> Installation:
             *(alert("HostDown", "critical", 0, team="db", instance=f"db{number}") for number in (1, 2)),
             *(alert("Crashing", "warning", 200 - n, team="shop", pod=f"cart-{n}") for n in range(130)),
             *(alert(f"Many{n:02}", "info", n, team="many") for n in range(70)),
-            alert("Watchdog", "none"),
+            alert("Trifle", "none"),
             alert("Backup", "critical", team="db"),
             alert("Slow", "info"),
             alert("Dozing", "info", team="asleep"),
@@ -66,12 +66,12 @@ def laptop(page: Page) -> Page:
     return page
 
 
-def test_a_row_is_one_line_that_names_its_hosts_and_a_label_filters_or_excludes(
+def test_a_row_is_low_and_names_its_hosts_and_a_label_filters_or_excludes(
     nodes: Installation, laptop: Page
 ) -> None:
     laptop.goto(nodes.url)
     first = laptop.locator(".row").first
-    expect(first.locator(".labels")).to_have_text("instance db1db2")
+    expect(first.locator(".labels")).to_have_text("instance db1db2team db")
     expect(laptop.locator(".totals")).to_contain_text("1 of severity none")
     box = measured(first, BOX)
     assert box["width"] > 1380
@@ -87,21 +87,23 @@ def test_a_row_is_one_line_that_names_its_hosts_and_a_label_filters_or_excludes(
     expect(first).to_contain_text("Crashing")
 
 
-def test_a_large_group_names_six_pods_and_each_row_draws_its_last_day(
+def test_a_large_group_names_some_pods_and_each_row_draws_its_last_day(
     nodes: Installation, laptop: Page
 ) -> None:
     laptop.goto(nodes.url)
     row = laptop.locator(".row", has_text="Crashing")
-    expect(row.locator(".hosts.partial .label")).to_have_count(6)
+    expect(row.locator(".labels:has(.partial)")).to_contain_text(re.compile(r"pod (cart-\d+){3}"))
     # Its alerts had begun hours before the node's record.
-    expect(row.locator(".hours title")).to_contain_text(re.compile("^0 alerts began to fire since"))
+    expect(row.locator(".hours svg > title")).to_contain_text(re.compile("^0 alerts began to fire since"))
     row = laptop.locator(".row", has_text="Many00")
-    expect(row.locator(".hours title")).to_contain_text(re.compile("^1 alert began to fire since"))
-    expect(row.locator(".hours path")).to_have_attribute("d", re.compile(r"^M69 [^M]*$"))
+    expect(row.locator(".hours svg > title")).to_contain_text(re.compile("^1 alert began to fire since"))
+    expect(row.locator(".hours .fired")).to_have_attribute("x", "69")
     expect(row.locator(".hours .known")).to_have_attribute(
         "x", "69"
     )  # Earlier hours are not known to be quiet.
-    expect(laptop.locator(".row", has_text="HostDown").locator(".hours title")).to_contain_text("2 alerts")
+    expect(laptop.locator(".row", has_text="HostDown").locator(".hours svg > title")).to_contain_text(
+        "2 alerts"
+    )
 
 
 def test_critical_is_the_loudest_colour_in_both_themes_and_the_zone_is_no_tab(
@@ -157,7 +159,7 @@ def test_states_receivers_and_columns_are_in_the_address(nodes: Installation, la
 
 def test_columns_hide_no_alert_however_many_values_their_label_has(nodes: Installation, laptop: Page) -> None:
     laptop.goto(f"{nodes.url}/#/alerts?group=pod&customGrouping=true")  # as Alertmanager's page writes it
-    others = laptop.locator(".columns section").last
+    others = laptop.locator(".columns section").first  # It has the critical alerts.
     expect(others.get_by_role("heading")).to_have_text("All others")
     expect(others.locator(".total")).to_contain_text(["2 critical", "119 warning"])
 

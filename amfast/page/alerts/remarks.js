@@ -1,0 +1,179 @@
+/**
+ * Says what the rows of a list do not: whose alerts they are, what is left out, and why there are none.
+ */
+
+import { alertsAddress, STATES } from "../common/address.js";
+import { h, show } from "../common/dom.js";
+import { alertCount, MEANINGS, PLACES, sumOf, withCommas } from "../common/labels.js";
+import { writeMatcher } from "../common/matchers.js";
+import { kindOf } from "../common/severity.js";
+import * as user from "../common/user.js";
+import { inStates } from "./list_filters.js";
+import { hiddenLabels } from "./row_labels.js";
+
+/** @typedef {import("../common/address.js").Address} Address */
+/** @typedef {import("../common/api.js").Summary["total"]} Total */
+/** @typedef {{ kind: string, text: string, href?: string }} Remark */
+/**
+ * @typedef {object} Listing
+ * @property {import("./teams.js").TeamSummary} summary
+ * @property {Address} address with the words that are typed
+ * @property {import("../common/api.js").State[]} states that are listed
+ * @property {import("../common/api.js").Group[]} groups that have a row
+ * @property {import("../common/api.js").Texts} usual the labels that the rows leave out because nearly all have them
+ * @property {import("./search_terms.js").Meaning} [meaning]
+ * @property {boolean} [areHeartbeats] whether the filter matches nothing else
+ * @property {boolean} isCut whether there are more groups than a list can have
+ */
+
+/** @param {() => void} repaint called when the person has hidden a label or brought one back */
+export function remarksOn(repaint) {
+  const context = h("span");
+  const labels = h("button", { hidden: true });
+  const none = h("p", { class: "none", hidden: true });
+  const lines = h("div", { class: "remarks" });
+  const doubt = h("p", { class: "doubt" });
+  let turn = 0;
+  return { context: h("p", { class: "context" }, context, labels), element: h("div", {}, none, lines, doubt), update };
+
+  /** @param {Listing} listing */
+  function update(listing) {
+    const { summary, address, groups } = listing;
+    showRemarks(context, "span", [...onTeams(listing), ...onHeartbeats(listing), ...onLabels(listing)]);
+    showRemarks(lines, "p", explanations(listing));
+    const hidden = hiddenLabels().length;
+    labels.hidden = groups.length === 0;
+    labels.textContent = hidden > 0 ? `Labels (${hidden} hidden)` : "Labels";
+    labels.onclick = async () => (await import("./label_choice.js")).chooseLabels(groups, repaint);
+    none.hidden = groups.length > 0;
+    none.replaceChildren(...(none.hidden ? [] : whyEmpty(listing)));
+    const current = ++turn;
+    if (sumOf((summary.ofAll ?? summary.total).alerts) > 0) {
+      doubt.replaceChildren();
+      return;
+    }
+    import("./empty_list.js")
+      .then(({ doubts }) => doubts(isFiltered(address)))
+      .catch(() => [])
+      .then((words) => current === turn && doubt.replaceChildren(h("span", {}, words)));
+  }
+}
+
+/**
+ * @param {Element} place
+ * @param {"p" | "span"} name of the element for a remark that is no link
+ * @param {Remark[]} remarks
+ */
+function showRemarks(place, name, remarks) {
+  show(
+    place,
+    remarks,
+    ({ text }) => text,
+    ({ kind, text, href }) => h(href ? "a" : name, { class: kind, href, role: kind === "problem" && "alert" }, text),
+  );
+}
+
+/** @param {Address} address */
+function isFiltered({ matchers, words, terms, receiver }) {
+  return matchers.length + words.length + terms.length > 0 || receiver !== "";
+}
+
+/** The address of the alerts of all teams. */
+export function allAlerts() {
+  return alertsAddress(user.teams().length > 0 ? { scopes: [] } : {});
+}
+
+/**
+ * @param {Listing} listing
+ * @returns {Remark[]}
+ */
+function onTeams({ summary: { total, ofAll }, address, states }) {
+  if (!ofAll) {
+    const href = alertsAddress({ ...address, scopes: user.teams() });
+    return user.teams().length > 0
+      ? [
+          { kind: "whose", text: "All teams" },
+          { kind: "own", text: "Only yours", href },
+        ]
+      : [];
+  }
+  const listed = (/** @type {Total} */ { alerts }) => states.reduce((sum, state) => sum + (alerts[state] ?? 0), 0);
+  const critical = (/** @type {Total} */ { severities }) =>
+    severities.reduce(
+      (sum, entry) =>
+        sum + (kindOf(entry.severity) === "critical" && states.includes("active") ? entry.alerts.active : 0),
+      0,
+    );
+  const [others, urgent] = [listed, critical].map((count) => Math.max(count(ofAll) - count(total), 0));
+  const text = `${withCommas(others)} ${others === 1 ? "other" : "others"}${urgent ? `, ${withCommas(urgent)} critical` : ""}`;
+  return [
+    {
+      kind: "whose",
+      text: `${user.areTeams(address.scopes) ? "Your alerts:" : "Only"} ${user.writeScopes(address.scopes)}`,
+    },
+    { kind: "others", text, href: alertsAddress({ ...address, scopes: [] }) },
+  ];
+}
+
+/** @param {Listing} listing */
+function onHeartbeats({ summary, address: { matchers, receiver } }) {
+  const { heartbeats = 0 } = summary.ofAll ?? summary.total;
+  const text = `${withCommas(heartbeats)} ${heartbeats === 1 ? "heartbeat" : "heartbeats"}`;
+  return heartbeats > 0
+    ? [{ kind: "heartbeats", text, href: alertsAddress({ matchers, receiver, heartbeats: true }) }]
+    : [];
+}
+
+/** @param {Listing} listing */
+function onLabels({ usual, groups, address, summary }) {
+  const chosen = [...address.matchers, ...(summary.scope ?? [])].flatMap(({ name, op }) => (op === "=" ? name : []));
+  const names = Object.keys(usual).filter((name) => ![...chosen, ...hiddenLabels()].includes(name));
+  // A phone cuts the line short, and a host that all rows have is worth knowing.
+  names.sort((first, second) => Number(PLACES.includes(second)) - Number(PLACES.includes(first)));
+  const isAll = groups.every(({ commonLabels }) => names.every((name) => commonLabels[name] === usual[name]));
+  const text = `${isAll ? "These" : "Most"} rows have ${names.map((name) => `${name}=${usual[name]}`).join(", ")}`;
+  return names.length > 0 ? [{ kind: "usual", text }] : [];
+}
+
+/** @param {Listing} listing */
+function explanations({ summary: { total }, states, groups, meaning, areHeartbeats, isCut }) {
+  const [state] = states;
+  const texts = [
+    states.length === 1 && state !== "active" && `These alerts fire and are ${state}: ${MEANINGS[state]}.`,
+    areHeartbeats && "Only heartbeats match this. They always fire, and are no incidents.",
+    ...(meaning?.remarks ?? []),
+    total.unprocessed &&
+      `For ${alertCount(total.unprocessed)} the cluster is still checking silences and inhibitions. They count as active.`,
+    isCut && `These are the first ${withCommas(groups.length)} groups. Search to find the others.`,
+  ];
+  return [
+    ...(meaning?.problems ?? []).map((text) => ({ kind: "problem", text: `${text} The list is shown without it.` })),
+    ...texts.filter((text) => typeof text === "string").map((text) => ({ kind: "facts", text })),
+  ];
+}
+
+/** @param {Listing} listing */
+function whyEmpty({ summary: { total, ofAll }, address, states }) {
+  const link = (/** @type {Address} */ wider) => h("a", { href: alertsAddress(inStates(wider, STATES)) }, "Show them");
+  if (sumOf(total.alerts) > 0) {
+    const hidden = STATES.filter((state) => !states.includes(state) && total.alerts[state]);
+    const counts = hidden.map((state) => `${withCommas(total.alerts[state] ?? 0)} ${state}`).join(", ");
+    return [`Alerts are firing, but are not listed: ${counts}. `, link(address)];
+  }
+  if (ofAll && sumOf(ofAll.alerts) > 0) {
+    const verb = isFiltered(address) ? "matches this" : "is firing";
+    const text = `Nothing with ${user.writeScopes(address.scopes)} ${verb}, but others have alerts. `;
+    return [text, link({ ...address, scopes: [] })];
+  }
+  return [isFiltered(address) ? "No firing alert matches this." : "No alerts are firing."];
+}
+
+/** @param {Address} address */
+export function unreadNote({ unread, matchers }) {
+  const read =
+    matchers.length > 0 ? `These alerts have ${matchers.map(writeMatcher).join(", ")}.` : "So nothing is shown.";
+  const words = [`This part of the link cannot be read: ${unread}`, h("br"), read, " "];
+  return unread
+    ? [h("p", { class: "problem", role: "alert" }, words, h("a", { href: allAlerts() }, "Show all alerts"))]
+    : [];
+}

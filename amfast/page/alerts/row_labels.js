@@ -1,0 +1,124 @@
+/**
+ * Chooses the labels of a row. Those that tell it from the other rows come first, and as many follow as have room.
+ */
+
+import { PLACES, sumOf, summaryOf } from "../common/labels.js";
+import { recall, remember } from "../common/memory.js";
+
+/** @typedef {import("../common/api.js").Group} Group */
+/** @typedef {import("../common/api.js").Texts} Texts */
+/** @typedef {{ name: string, values: string[], isPartial: boolean }} RowLabel */
+
+/** A row shows these in places of their own. */
+export const IN_HEADING = ["alertname", "severity"];
+const HIDDEN = "hiddenLabels";
+const NEARLY_ALL = 0.8;
+const FEWEST_SHARING = 3;
+/** The margins of a value, and the words "+ more", are as wide as this many characters. */
+const [MARGINS, MORE] = [4, 7];
+
+/** The names that this person does not want to see in rows. */
+export function hiddenLabels() {
+  return recall(HIDDEN).split("\n").filter(Boolean);
+}
+
+/** @param {string[]} names */
+export function hideLabels(names) {
+  remember(HIDDEN, names.join("\n"));
+}
+
+/**
+ * The labels that nearly all rows have with the same value.
+ *
+ * @param {Group[]} groups
+ * @returns {Texts}
+ */
+export function usualLabels(groups) {
+  const fewest = Math.max(NEARLY_ALL * groups.length, FEWEST_SHARING);
+  return Object.fromEntries(
+    [...countValues(groups)].flatMap(([name, counts]) =>
+      [...counts].filter(([, count]) => count >= fewest).map(([value]) => [name, value]),
+    ),
+  );
+}
+
+/**
+ * For each label, how many rows have each of its values.
+ *
+ * @param {Group[]} groups
+ */
+function countValues(groups) {
+  /** @type {Map<string, Map<string, number>>} */
+  const byName = new Map();
+  for (const [name, value] of groups.flatMap(({ commonLabels }) => Object.entries(commonLabels))) {
+    if (!IN_HEADING.includes(name)) {
+      const counts = byName.get(name) ?? new Map();
+      byName.set(name, counts.set(value, (counts.get(value) ?? 0) + 1));
+    }
+  }
+  return byName;
+}
+
+/**
+ * The labels of each row of a list.
+ *
+ * @param {Group[]} groups
+ * @param {{ usual: Texts, column?: string, room: number }} list what it says above its rows, and the characters in each
+ */
+export function labelsOfRows(groups, { usual, column, room }) {
+  const leftOut = [...IN_HEADING, ...hiddenLabels(), column];
+  const ofAll = countValues(groups);
+  const ofNamesakes = new Map(
+    [...new Set(groups.map(({ commonLabels }) => commonLabels.alertname))].map((alertname) => [
+      alertname,
+      countValues(groups.filter(({ commonLabels }) => commonLabels.alertname === alertname)),
+    ]),
+  );
+  return groups.map((group) => {
+    const { labels, commonLabels, varying } = group;
+    const names = Object.keys(commonLabels).filter(
+      (name) => !leftOut.includes(name) && usual[name] !== commonLabels[name],
+    );
+    const variety = (/** @type {string} */ name) => ofNamesakes.get(commonLabels.alertname)?.get(name)?.size ?? 0;
+    names.sort((first, second) => variety(second) - variety(first));
+    const hasSummary = summaryOf({ ...group.oldest.annotations, ...group.commonAnnotations }) !== "";
+    const ranked = new Set([
+      ...names.filter((name) => (name in labels || name in usual) && variety(name) > 1),
+      ...(varying && !leftOut.includes(varying.name) ? [varying.name] : []),
+      ...PLACES.filter((name) => names.includes(name)).slice(0, 1),
+      ...names.filter((name) => name in usual),
+      ...names.filter((name) => name in labels),
+      ...names.filter((name) => !hasSummary || ofAll.get(name)?.get(commonLabels[name]) !== groups.length),
+    ]);
+    return fitting(group, [...ranked], room, usual);
+  });
+}
+
+/**
+ * Some labels are shown even if they have to be cut short: the first, a second that says where the alerts are, and any
+ * that a reader would else take to have its usual value.
+ *
+ * @param {Group} group
+ * @param {string[]} names the most telling first
+ * @param {number} room in characters
+ * @param {Texts} usual
+ * @returns {RowLabel[]}
+ */
+function fitting({ labels, commonLabels, varying, alerts }, names, room, usual) {
+  const valuesOf = (/** @type {string} */ name) => (name === varying?.name ? varying.values : [commonLabels[name]]);
+  const widthOf = (/** @type {string} */ name) => name.length + valuesOf(name)[0].length + MARGINS;
+  const isWhere = (/** @type {string} */ name) => name in labels || name === varying?.name || PLACES.includes(name);
+  const certain = names.filter((name, place) => place === 0 || (place === 1 && isWhere(name)) || name in usual);
+  let left = room - (varying && sumOf(alerts) > 2 ? MORE : 0) - certain.reduce((sum, name) => sum + widthOf(name), 0);
+  const fits = (/** @type {number} */ width) => {
+    left -= width;
+    return left >= 0;
+  };
+  return names.flatMap((name) => {
+    if (!certain.includes(name) && !fits(widthOf(name))) {
+      return [];
+    }
+    const values = valuesOf(name).filter((value, place) => place === 0 || fits(value.length + MARGINS));
+    return { name, values, isPartial: name === varying?.name && values.length < sumOf(alerts) };
+  });
+}

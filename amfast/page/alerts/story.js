@@ -1,0 +1,105 @@
+/**
+ * Tells what has become of the notifications of a row. What needs a person comes first.
+ */
+
+import { h } from "../common/dom.js";
+import { alertCount } from "../common/labels.js";
+import { formatTime } from "../common/times.js";
+
+/** @typedef {import("../common/api.js").Group} Group */
+/** @typedef {import("../common/api.js").Receiver} Receiver */
+
+/** @param {string} time */
+export function at(time) {
+  return formatTime(new Date(time));
+}
+
+/**
+ * Words that a narrow row leaves out.
+ *
+ * @param {string} text
+ */
+export function detail(text) {
+  return h("span", { class: "detail" }, text);
+}
+
+/**
+ * What has not arrived, and who was notified instead.
+ *
+ * @param {Group} group
+ */
+export function failures({ receivers }) {
+  return receivers.flatMap(({ name, undelivered = [], fallback }) => {
+    const title = undelivered.map(({ integration, reason }) => `by ${integration}: ${reason}`).join("; ");
+    const reasons = h("span", { class: "detail reason" }, ` ${title}`);
+    return [
+      title !== "" && h("span", { class: "undelivered", title }, h("b", {}, "Not delivered"), ` to ${name}`, reasons),
+      fallback &&
+        h("span", {}, `Fallback ${fallback.name}${title ? "" : ` of ${name}`} notified at ${at(fallback.notifiedAt)}`),
+    ];
+  });
+}
+
+/**
+ * Who was notified and when, and who is still to be.
+ *
+ * @param {Group} group
+ */
+export function deliveries({ receivers, alerts }) {
+  const notified = receivers.filter(({ notifiedAt }) => notifiedAt);
+  const escalated = withTimes(notified.filter(({ minAge }) => minAge));
+  const direct = withTimes(notified.filter(({ minAge }) => !minAge));
+  return [
+    escalated !== "" && h("span", { class: "escalated" }, h("b", {}, "Escalated"), ` to ${escalated}`),
+    direct !== "" && h("span", {}, `Notified ${direct}`),
+    ...(alerts.active > 0 ? outstanding(receivers) : []),
+  ];
+}
+
+/** @param {Receiver[]} receivers of active alerts */
+function outstanding(receivers) {
+  if (receivers.length === 0) {
+    return [h("span", {}, "Routed to nobody")];
+  }
+  const working = receivers.filter(({ undelivered, fallback }) => !undelivered?.length && !fallback);
+  const muted = working.filter(({ mutedBy, escalatesAt }) => mutedBy?.length && !escalatesAt);
+  const waiting = working.filter((receiver) => receiver.lacks && !receiver.escalatesAt && !muted.includes(receiver));
+  const lacking = namesBy(waiting, ({ notifiedAt, lacks = 0 }) => (notifiedAt ? `${alertCount(lacks)} not` : "Not"));
+  const coming = working
+    .filter(({ escalatesAt, notifiedAt }) => escalatesAt && !notifiedAt)
+    .sort((first, second) => Date.parse(first.escalatesAt ?? "") - Date.parse(second.escalatesAt ?? ""));
+  return [
+    ...lacking.map(({ text, names }) => h("span", {}, `${text} yet sent to ${names}`)),
+    coming.length > 0 &&
+      h("span", {}, `Escalates to ${withTimes(coming, "escalatesAt")}`, detail(" unless somebody acknowledges")),
+    ...namesBy(muted, ({ mutedBy = [] }) => mutedBy.join(", ")).map(({ text, names }) =>
+      h("span", {}, `Muted for ${names}`, detail(` by the time interval ${text}`)),
+    ),
+  ];
+}
+
+/**
+ * `pager, chat at 03:12 and mail at 03:15`.
+ *
+ * @param {Receiver[]} receivers
+ * @param {"notifiedAt" | "escalatesAt"} time
+ */
+function withTimes(receivers, time = "notifiedAt") {
+  return namesBy(receivers, (receiver) => at(receiver[time] ?? ""))
+    .map(({ text, names }) => `${names} at ${text}`)
+    .join(" and ");
+}
+
+/**
+ * Name together the receivers of which the same is to be said.
+ *
+ * @param {Receiver[]} receivers
+ * @param {(receiver: Receiver) => string} textOf
+ */
+function namesBy(receivers, textOf) {
+  const texts = receivers.map(textOf);
+  return [...new Set(texts)].map((text) => ({
+    text,
+    names: receivers.flatMap(({ name }, place) => (texts[place] === text ? name : [])).join(", "),
+  }));
+}

@@ -1,0 +1,122 @@
+/**
+ * Lists the alerts of some teams, and counts those of the others. A scope is the matchers of one team.
+ */
+
+import * as api from "../common/api.js";
+import { sumOf } from "../common/labels.js";
+import { matchersFor } from "../common/matchers.js";
+import * as user from "../common/user.js";
+import { bySeverity, byUrgency } from "./urgency.js";
+
+/** @typedef {import("../common/matchers.js").Matcher} Matcher */
+/** @typedef {api.Group & { scope?: Matcher[] }} Part of a group; the scope selects it if other teams have the rest */
+/** @typedef {api.Summary & { ofAll?: api.Summary["total"], scope?: Matcher[] }} TeamSummary */
+
+/**
+ * The rows and numbers of these teams, with the numbers of all. Its scope is one filter for them, if there is one.
+ *
+ * @param {Matcher[][]} scopes
+ * @param {api.Wanted} wanted
+ * @param {{ limit: number, isLive: boolean }} page
+ * @returns {Promise<TeamSummary>}
+ */
+export async function summary(scopes, wanted, page) {
+  const filters = filtersFor(scopes);
+  const [all, ...answers] = await Promise.all([
+    api.summary(wanted, page),
+    ...filters.map((filter) =>
+      user.summaryWithAllowed({ ...wanted, matchers: [...(wanted.matchers ?? []), ...filter] }, page),
+    ),
+  ]);
+  const wholes = new Map(all.groups.map((group) => [group.id, group]));
+  const parts = answers.flatMap(({ groups }, place) =>
+    groups.map((group) => withScope(group, filters[place], wholes.get(group.id))),
+  );
+  if (answers.length === 1) {
+    return { ...answers[0], groups: parts, ofAll: all.total, scope: filters[0] };
+  }
+  // No filter selects just the parts that several answers have of one group, so its row is of the whole.
+  const groups = await Promise.all(
+    [...new Set(parts.map(({ id }) => id))].map(async (id) => {
+      const [part, another] = parts.filter((group) => group.id === id);
+      const whole = another && (wholes.get(id) ?? (await api.group(id, 1, wanted)));
+      return whole ? { ...whole, allowed: await user.allowedByAlerts(whole) } : part;
+    }),
+  );
+  const total = sumOfTotals(answers.map((answer) => answer.total));
+  total.groups -= parts.length - groups.length;
+  const next = answers.find((answer) => answer.next)?.next ?? null;
+  groups.sort((first, second) => byUrgency(first, second) || Date.parse(second.startsAt) - Date.parse(first.startsAt));
+  return { groups: groups.slice(0, next ? page.limit : undefined), next, total, ofAll: all.total };
+}
+
+/**
+ * The buttons of a row must act on no more alerts than it counts.
+ *
+ * @param {api.Group} part
+ * @param {Matcher[]} filter that has selected it
+ * @param {api.Group} [whole]
+ * @returns {Part}
+ */
+function withScope(part, filter, whole) {
+  const scope = filter.flatMap((matcher) => {
+    const value = part.commonLabels[matcher.name];
+    return value ? matchersFor({ [matcher.name]: value }) : matcher;
+  });
+  return whole && sumOf(whole.alerts) === sumOf(part.alerts) ? part : { ...part, scope };
+}
+
+/**
+ * Filters of which each alert of these teams passes exactly one. Teams that differ in one label need only one.
+ *
+ * @param {Matcher[][]} scopes
+ */
+function filtersFor(scopes) {
+  const common = scopes[0].filter((matcher) => scopes.every((scope) => user.hasScope(scope, [matcher])));
+  const rests = scopes.map((scope) => scope.filter((matcher) => !user.hasScope(common, [matcher])));
+  if (rests.every((rest) => rest.length === 1 && rest[0].name === rests[0][0].name)) {
+    return [[...common, ...matchersFor({ [rests[0][0].name]: rests.map(([{ value }]) => value) })]];
+  }
+  return scopes.flatMap((scope, place) =>
+    scopes.slice(0, place).reduce((filters, earlier) => filters.flatMap((filter) => without(filter, earlier)), [scope]),
+  );
+}
+
+/**
+ * Filters for the alerts that pass a filter and are not in a scope.
+ *
+ * @param {Matcher[]} filter
+ * @param {Matcher[]} scope
+ * @returns {Matcher[][]}
+ */
+function without(filter, scope) {
+  if (filter.some((matcher) => user.rulesOut(matcher, scope))) {
+    return [filter];
+  }
+  const open = scope.filter((matcher) => !user.hasScope(filter, [matcher]));
+  return open.map((matcher, place) => [...filter, ...open.slice(0, place), { ...matcher, op: "!=" }]);
+}
+
+/** @param {api.Summary["total"][]} totals */
+function sumOfTotals(totals) {
+  const entries = totals.flatMap(({ severities }) => severities);
+  return {
+    groups: totals.reduce((sum, { groups }) => sum + groups, 0),
+    heartbeats: totals.reduce((sum, { heartbeats = 0 }) => sum + heartbeats, 0),
+    unprocessed: totals[0].unprocessed,
+    alerts: sumOfCounts(totals),
+    severities: [...new Set(entries.map(({ severity }) => severity))].sort(bySeverity).map((severity) => ({
+      severity,
+      alerts: sumOfCounts(entries.filter((entry) => entry.severity === severity)),
+    })),
+  };
+}
+
+/** @param {{ alerts: api.Counts }[]} entries */
+function sumOfCounts(entries) {
+  const sums = { active: 0, acknowledged: 0, silenced: 0, inhibited: 0, muted: 0 };
+  for (const [state, count] of entries.flatMap(({ alerts }) => Object.entries(alerts))) {
+    sums[/** @type {api.State} */ (state)] += count;
+  }
+  return sums;
+}
