@@ -14,7 +14,7 @@ from amfast.model.duration import format_duration
 from amfast.model.errors import AmfastError
 from amfast.model.silence import UNDO_NS
 from amfast.model.timestamp import NS
-from amfast.tool import formats, times
+from amfast.tool import folding, formats, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import command
@@ -102,14 +102,24 @@ def explained(matchers: Sequence[str], receiver: str, call: Call) -> Iterator[No
 
 
 def _lines(made: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
-    for silence in made:
-        until = times.shown(silence["endsAt"], call.common.date_format)
-        matchers = " ".join(matcher for matcher in silence["matchers"] if not matcher.endswith('=""'))
-        yield f"Acknowledged {_alerts(silence['alerts'])}, at most until {until}: {matchers}"
-        if (others := silence["alsoCovers"])["firingAlerts"] or others["combinations"]:
-            yield "  This node is of an earlier version, on which that covers all alerts that fulfil these matchers."
-    if made:
-        yield from _remarks(made[0])
+    if not made:
+        return
+    count = sum(silence["alerts"] for silence in made)
+    matcher_sets = [
+        " ".join(matcher for matcher in silence["matchers"] if not matcher.endswith('=""'))
+        for silence in made
+    ]
+    if len(made) == 1 and folding.folded(matcher_sets[0]) == matcher_sets[0]:
+        alerts, labels = _alerts(count), matcher_sets[0]
+    else:
+        alerts, labels = folding.alerts_of(count, matcher_sets), folding.shared_labels(matcher_sets)
+    until = times.shown(made[0]["endsAt"], call.common.date_format)
+    yield f"Acknowledged {alerts}, at most until {until}" + (f": {labels}" if labels else "")
+    if any(
+        silence["alsoCovers"]["firingAlerts"] or silence["alsoCovers"]["combinations"] for silence in made
+    ):
+        yield "  This node is of an earlier version, on which that covers all alerts that fulfil these matchers."
+    yield from _remarks(made[0])
 
 
 def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
@@ -130,7 +140,8 @@ def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     if not_notified.get("alerts"):
         yield f"Nobody has been notified of {_alerts(not_notified['alerts'])} among these, which unack would let page:"
         for labels in not_notified["examples"]:
-            yield "  " + " ".join(written(MatchType.EQUAL, name, value) for name, value in labels.items())
+            matchers = " ".join(written(MatchType.EQUAL, name, value) for name, value in labels.items())
+            yield f"  {folding.folded(matchers)}"
 
 
 def _alerts(count: int) -> str:

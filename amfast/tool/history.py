@@ -16,7 +16,7 @@ from amfast.model.entry_kinds import BY_ALERT, CHANGES, KINDS, TEST_REASON
 from amfast.model.errors import AmfastError
 from amfast.model.json_text import encode_for_html
 from amfast.model.timestamp import NS, ZERO, Time, format_nano
-from amfast.tool import formats, times
+from amfast.tool import folding, formats, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import command
@@ -398,7 +398,7 @@ def _inhibited(entry: Mapping[str, Any]) -> str:
 def _silence(entry: Mapping[str, Any]) -> str:
     silence = entry["silence"]
     is_ack, user = "acknowledgedAt" in silence, entry.get("user", "")
-    what = f"{'ack' if is_ack else 'silence':9}  of {' or '.join(silence['matchers'])}"
+    what = f"{'ack' if is_ack else 'silence':9}  of {_subject(silence)}"
     if silence["state"] == "expired":
         if entry.get("automatic"):
             how = f"ended by the node, as its {'alerts are' if is_ack else 'series is'} over"
@@ -411,6 +411,17 @@ def _silence(entry: Mapping[str, Any]) -> str:
         return f"{what} {_period(silence, entry)}, which the node made for the series of {_who(silence)}"
     set_by = f", set by {user}" if user not in ("", silence["createdBy"]) else ""
     return f"{what} {_period(silence, entry)} by {_who(silence)}{set_by}"
+
+
+def _subject(silence: Mapping[str, Any]) -> str:
+    """What a silence is for: its matchers, or the alerts of an acknowledgement whose matchers are long."""
+    matchers = " or ".join(silence["matchers"])
+    folded = folding.folded(matchers)
+    count = len(folding.named_alerts(silence, has_ended=silence["state"] == "expired"))
+    if folded == matchers or not count:
+        return folded
+    labels = folding.shared_labels(silence["matchers"])
+    return folding.alerts_of(count, silence["matchers"]) + (f" {{{labels}}}" if labels else "")
 
 
 _SENTENCES: Final[Mapping[str, Callable[[Mapping[str, Any]], str]]] = {

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from http import HTTPStatus
-from operator import itemgetter
 from typing import Any, Final
 from urllib.parse import quote
 
@@ -17,9 +16,10 @@ from amfast.model.errors import AmfastError
 from amfast.model.timestamp import Time, parse_rfc3339
 from amfast.tool import formats, series, silence_import, times
 from amfast.tool.api import ApiError
-from amfast.tool.call import AMTOOL, Call, Common
+from amfast.tool.call import AMTOOL, Call
 from amfast.tool.commands import command, group
 from amfast.tool.post_silence import author, naming_missing, naming_refused, post
+from amfast.tool.silence_tables import tables
 from amfast.tool.silence_update import UpdateOptions, update_named
 from amfast.tool.typed_times import Side, parse_length
 
@@ -78,7 +78,7 @@ def query(options: QueryOptions, call: Call) -> None:
         notes = ""
         if not (options.quiet or options.expired or call.is_for_scripts):
             shown, notes = series.each_once(shown, call)
-    _show(shown, call, quiet=options.quiet)
+    _show(shown, call, quiet=options.quiet, is_whole=bool(options.id))
     call.write(notes)
 
 
@@ -101,36 +101,14 @@ def _is_asked_for(silence: Any, options: QueryOptions, now_ns: int, within_ns: i
     )
 
 
-def _show(silences: list[Any], call: Call, *, quiet: bool) -> None:
+def _show(silences: list[Any], call: Call, *, quiet: bool, is_whole: bool = False) -> None:
     with formats.expected():
         if quiet:
             call.write("".join(f"{call.shown(silence['id'])}\n" for silence in silences))
         elif call.common.output == "json":
             call.write(formats.json_line(silences))
         else:
-            silences.sort(key=lambda silence: times.order(silence["endsAt"]))
-            call.write(formats.table(_columns(call.common), silences, call.shown))
-
-
-def _columns(common: Common) -> formats.Columns:
-    def time(name: str) -> Callable[[Any], str]:
-        return lambda silence: times.shown(silence[name], common.date_format)
-
-    begin: formats.Columns = {
-        "ID": itemgetter("id"),
-        "Matchers": lambda silence: " ".join(formats.matchers(silence["matchers"])),
-    }
-    end: formats.Columns = {"Created By": itemgetter("createdBy"), "Comment": itemgetter("comment")}
-    if common.output == "simple":
-        return {**begin, "Ends At": time("endsAt"), **end}
-    return {
-        **begin,
-        "Matchers": lambda silence: "{" + ",".join(formats.matchers(silence["matchers"])) + "}",
-        "Starts At": time("startsAt"),
-        "Ends At": time("endsAt"),
-        "Updated At": time("updatedAt"),
-        **end,
-    }
+            call.write(tables(silences, call, is_whole=is_whole or call.is_for_scripts))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

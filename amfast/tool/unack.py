@@ -56,7 +56,7 @@ def run(options: Options, call: Call) -> None:
         return
     which = "Any other alerts" if count else "The alerts"
     call.write(
-        f"No longer acknowledged by {authors}. {which} page again at the next flush of their group,\n"
+        f"No longer acknowledged by {authors}. {which} page again within their group_interval,\n"
         f"unless they were acknowledged less than {UNDO_NS // NS} seconds ago.\n"
     )
 

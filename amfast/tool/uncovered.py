@@ -10,7 +10,7 @@ from amfast.cli.near import near_names
 from amfast.matching.matcher import Matcher, MatchType, written
 from amfast.model.labels import Labels
 from amfast.model.notification import receiver_seen
-from amfast.tool import formats
+from amfast.tool import folding, formats
 from amfast.tool.call import Call
 
 _NAMES_SHOWN: Final = 3
@@ -52,7 +52,10 @@ def why_no_alert(matchers: Sequence[Matcher], call: Call, *, needs_near: bool = 
         meant = {matcher: " or ".join(_near(matcher, alerts)) for matcher in unmet}
         if any(meant.values()) or not needs_near:
             return [
-                formats.printable(f"  No alert has {matcher}." + (f" Did you mean {near}?" if near else ""))
+                formats.printable(
+                    f"  No alert has {folding.folded(str(matcher))}."
+                    + (f" Did you mean {near}?" if near else "")
+                )
                 for matcher, near in meant.items()
             ] or ["  Each matcher fits some alert, but no alert fits all of them."]
     return []
