@@ -6,6 +6,7 @@ import { nowMs } from "../common/clock.js";
 import * as api from "../common/api.js";
 import { notice } from "../common/notices.js";
 import { formatTime } from "../common/times.js";
+import { isAcknowledgement } from "../silences/acknowledgements.js";
 
 /** @typedef {import("../common/api.js").Silence} Silence */
 /** @typedef {import("../common/api.js").Texts} Texts */
@@ -57,9 +58,24 @@ export async function save(fields, { times, repeats }, known) {
     notice(`This series exists already. It now repeats until ${planned.until}.`);
   } else {
     const words =
-      old && repeats && !planned ? "The series has ended: no window is left until that day" : wordsFor(times);
+      old && repeats && !planned ? "The series has ended: no window is left until that day" : wordsFor(times, old);
     notice(words, { label: "Undo", act: () => undo(id, old, isOtherKind) });
   }
+  return id;
+}
+
+/**
+ * Give all silences of an acknowledgement another end, author or comment. Gives the id of the first.
+ *
+ * @param {Pick<Silence, "createdBy" | "comment">} fields
+ * @param {{ times?: { startsAt: string, endsAt: string } }} when
+ * @param {Silence[]} parts
+ */
+export async function saveParts({ createdBy, comment }, { times }, parts) {
+  await Promise.all(parts.map((part) => refuseIfStale(part, false)));
+  const { endsAt } = times ?? parts[0];
+  const [id] = await Promise.all(parts.map((part) => api.setSilence({ ...part, createdBy, comment, endsAt })));
+  notice(wordsFor(times, parts[0]), { label: "Undo", act: () => Promise.all(parts.map(api.setSilence)) });
   return id;
 }
 
@@ -79,14 +95,18 @@ async function refuseIfStale(shown, isForSeries) {
   }
 }
 
-/** @param {{ startsAt: string, endsAt: string }} [times] */
-function wordsFor(times) {
+/**
+ * @param {{ startsAt: string, endsAt: string }} [times]
+ * @param {Silence} [old]
+ */
+function wordsFor(times, old) {
   if (!times) {
     return "The series is planned";
   }
   const [start, end] = [new Date(times.startsAt), new Date(times.endsAt)];
   const isLater = start.getTime() > nowMs();
-  return isLater ? `Planned from ${formatTime(start)} until ${formatTime(end)}` : `Silenced until ${formatTime(end)}`;
+  const how = old && isAcknowledgement(old) ? "Acknowledged" : "Silenced";
+  return isLater ? `Planned from ${formatTime(start)} until ${formatTime(end)}` : `${how} until ${formatTime(end)}`;
 }
 
 /**

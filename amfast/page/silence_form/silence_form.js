@@ -5,12 +5,14 @@
 import { nowMs } from "../common/clock.js";
 import * as api from "../common/api.js";
 import { completing } from "../common/completion.js";
+import { isAcknowledgement, namesAlerts, partsOf, titleOf } from "../silences/acknowledgements.js";
+import { folded, isLong, matcherLabel } from "../silences/folding.js";
 import { coverage } from "../silences/coverage.js";
 import { h } from "../common/dom.js";
 import { fromSilence, readMatchers, toSilence, writeMatcher, writeMatchers } from "../common/matchers.js";
 import { recall, remember } from "../common/memory.js";
 import { messageFor } from "./messages.js";
-import { save } from "./saving.js";
+import { save, saveParts } from "./saving.js";
 import { silenceTimes } from "./silence_times.js";
 import * as user from "../common/user.js";
 import { questionAboutScope, scopeChoice, withOwnScope } from "./scope_choice.js";
@@ -39,7 +41,11 @@ export async function open(place, address) {
     matchers = await withOwnScope(matchers);
   }
 
-  const chips = h("p", { class: "chips" });
+  const parts = old ? (await partsOf(old)).parts : [];
+  /** Each part of an acknowledgement has other matchers, so the form changes only what they have in common. */
+  const hasParts = parts.length > 1;
+
+  const chips = h("div", { class: "chips" });
   const field = h("input", {
     type: "text",
     placeholder: 'instance="db-1"',
@@ -49,7 +55,7 @@ export async function open(place, address) {
     spellcheck: "false",
   });
   const message = messageFor(field);
-  const covers = coverage(matchers, address.from, old);
+  const covers = coverage(matchers, address.from, parts);
   const isPlanned = address.id === "plan";
   const when = silenceTimes(old, isPlanned);
   const author = h("input", {
@@ -78,15 +84,18 @@ export async function open(place, address) {
     { class: "silence", onsubmit: submit },
     address.unused.length > 0 && consent(address.unused),
     old?.annotations?.amfast_repeat && h("p", { class: "facts" }, OF_WINDOW[old.status?.state ?? ""]),
-    chips,
-    scopes.element,
-    message.element, // above the field, because suggestions cover what is below
-    h(
-      "p",
-      { class: "adding" },
-      completing(field, { choose: take, among: () => (covers.isEmpty() ? [] : matchers) }),
-      h("button", { type: "button", onclick: add }, "Add"),
-    ),
+    old && namesAlerts(old) && h("h2", {}, titleOf(parts)),
+    !hasParts && [
+      chips,
+      scopes.element,
+      message.element, // above the field, because suggestions cover what is below
+      h(
+        "p",
+        { class: "adding" },
+        completing(field, { choose: take, among: () => (covers.isEmpty() ? [] : matchers) }),
+        h("button", { type: "button", onclick: add }, "Add"),
+      ),
+    ],
     covers.element,
     when.element,
     naming,
@@ -94,7 +103,11 @@ export async function open(place, address) {
     problem,
     h("p", {}, send),
   );
-  place.append(h("h1", {}, old ? "Edit silence" : "Silence"), limits, form);
+  place.append(
+    h("h1", {}, old ? `Edit ${isAcknowledgement(old) ? "acknowledgement" : "silence"}` : "Silence"),
+    limits,
+    form,
+  );
   showRules();
 
   field.addEventListener("keydown", (event) => {
@@ -165,25 +178,24 @@ export async function open(place, address) {
   function showMatchers() {
     message.clear();
     scopes.update();
-    chips.replaceChildren(
-      ...matchers.map((matcher) =>
-        h(
-          "button",
-          {
-            type: "button",
-            class: "chip",
-            "aria-label": `Without ${writeMatcher(matcher)}`,
-            onclick() {
-              matchers = matchers.filter((one) => one !== matcher);
-              showMatchers();
-            },
-          },
-          writeMatcher(matcher),
-          " ×",
-        ),
-      ),
-    );
+    chips.replaceChildren(...matchers.map(chip));
     covers.change(matchers, readMatchers(field.value));
+  }
+
+  /** @param {Matcher} matcher */
+  function chip(matcher) {
+    const removing = {
+      type: "button",
+      class: "chip",
+      "aria-label": `Without ${folded(matcher)}`,
+      onclick() {
+        matchers = matchers.filter((other) => other !== matcher);
+        showMatchers();
+      },
+    };
+    return isLong(matcher)
+      ? h("div", { class: "long-chip" }, matcherLabel(matcher), h("button", removing, "×"))
+      : h("button", removing, writeMatcher(matcher), " ×");
   }
 
   /** @param {Event} event */
@@ -210,7 +222,7 @@ export async function open(place, address) {
     try {
       const createdBy = author.disabled ? old?.createdBy || user.author() : author.value;
       const fields = { matchers: all.map(toSilence), createdBy, comment: comment.value };
-      const id = await save(fields, times, known);
+      const id = await (hasParts ? saveParts(fields, times, parts) : save(fields, times, known));
       // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
       if (!author.disabled && author.value !== known?.createdBy) {
         remember(AUTHOR, author.value);

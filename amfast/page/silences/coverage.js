@@ -5,37 +5,42 @@
 import { alertsAddress } from "../common/address.js";
 import * as api from "../common/api.js";
 import { h } from "../common/dom.js";
-import { alertCount } from "../common/labels.js";
-import { fromSilence, writeMatcher } from "../common/matchers.js";
+import { alertCount, sumOf } from "../common/labels.js";
+import { writeMatcher } from "../common/matchers.js";
+import { namesAlerts } from "./acknowledgements.js";
 
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
 /** @typedef {{ matchers: Matcher[], unread: string }} Typed what is in the field for another matcher */
 
 const PAUSE_MS = 250;
 const NAMED = 5;
-/** The group that a silence is for is searched among this many groups. */
-const GROUPS = 100;
+/** Proxies such as nginx refuse an address of more than 8 KiB. */
+const QUERY_MAX = 7_000;
+/** A silence mutes heartbeats too, which lists leave out unless they are asked for. */
+export const WITH_HEARTBEATS = { heartbeats: true };
+export const ALL_STATES = { active: true, silenced: true, inhibited: true, muted: true, ...WITH_HEARTBEATS };
 
 /**
- * How many alerts an acknowledgement covers of those that it names. Any other silence has no such number.
+ * How many alerts some stored silences cover. An acknowledgement covers only those that it names.
  *
- * @param {import("../common/api.js").Silence} silence one that has ended is only the pattern of an ordinary silence
+ * @param {import("../common/api.js").Silence[]} parts
  */
-export async function countNamed({ annotations = {}, matchers, status }) {
-  const { amfast_acknowledged: since, amfast_alerts: named, amfast_released: released = "" } = annotations;
-  if (since === undefined || named === undefined || status?.state === "expired") {
-    return undefined;
-  }
-  const alerts = await api.alerts({ matchers: matchers.map(fromSilence) });
-  return alerts.filter(({ fingerprint }) => named.includes(fingerprint) && !released.includes(fingerprint)).length;
+export async function countCovered(parts) {
+  const counts = await api.silenced();
+  return parts.reduce((sum, { id = "" }) => sum + (counts[id] ?? 0), 0);
+}
+
+/** @param {Matcher[]} matchers */
+export function fitsAddress(matchers) {
+  return api.query({ matchers }).length <= QUERY_MAX;
 }
 
 /**
  * @param {Matcher[]} first the matchers with which the silence was begun
  * @param {string} from the id of the group that these stand for
- * @param {import("../common/api.js").Silence} [old] the silence that is changed
+ * @param {import("../common/api.js").Silence[]} parts the silence that is changed, or all those of an acknowledgement
  */
-export function coverage(first, from, old) {
+export function coverage(first, from, parts) {
   const element = h("p", { class: "covers", role: "status" });
   const wanted = first.filter(({ name, op }) => name === "alertname" && op === "=").map(({ value }) => value);
   let turn = 0;
@@ -83,37 +88,36 @@ export function coverage(first, from, old) {
   async function describe(matchers) {
     // With other matchers, an acknowledgement covers all that they match.
     const isUnchanged = matchers.map(writeMatcher).join() === first.map(writeMatcher).join();
-    const named = old && isUnchanged ? await countNamed(old) : undefined;
-    if (named !== undefined) {
-      return { alerts: named, isWide: false, words: [`Covers ${alertCount(named)} now: only what was acknowledged.`] };
+    const isNamed = parts.some(namesAlerts);
+    if (isUnchanged && parts.length > 0 && (isNamed || !fitsAddress(matchers))) {
+      const alerts = await countCovered(parts);
+      const which = isNamed ? ": only what was acknowledged" : "";
+      return { alerts, isWide: false, words: [`Covers ${alertCount(alerts)} now${which}.`] };
     }
-    const [{ groups, total }, { labels }] = await Promise.all([
-      api.summary({ matchers }, { limit: from ? GROUPS : 1 }),
+    const covered = { matchers, shown: WITH_HEARTBEATS };
+    const [{ total }, group, { labels }] = await Promise.all([
+      api.summary(covered, { limit: 1 }),
+      from ? api.group(from, 1, covered) : undefined,
       api.labels({ matchers, name: "alertname" }),
     ]);
-    const alerts = sum(total.alerts);
+    const alerts = sumOf(total.alerts);
     const names = labels.map(({ value }) => value);
     const isOther = wanted.length > 0 && names.some((name) => !wanted.includes(name));
-    // Other groups may have the same alerts, for other receivers.
-    const group = groups.find(({ id }) => id === from);
-    const isMore = from !== "" && alerts > (group ? sum(group.alerts) : 0);
-    const all = { active: true, silenced: true, inhibited: true, muted: true };
+    const isMore = from !== "" && alerts > (group ? sumOf(group.alerts) : 0);
     return {
       alerts,
-      isWide: isOther || isMore,
+      isWide: isOther || isMore || isNamed,
       words: [
         `Covers ${alertCount(alerts)} now`,
         names.length > 0 ? `: ${names.slice(0, NAMED).join(", ")}${names.length > NAMED ? " and others" : ""}. ` : ". ",
+        isNamed ? "With other matchers it also covers alerts that begin later. " : "",
         isMore ? "Not all of them are in the group you came from. " : "",
         isOther && !isMore ? "These are not only the ones you came from. " : "",
         // In another tab, so that what was typed here stays.
-        alerts > 0 ? h("a", { target: "_blank", href: alertsAddress({ matchers, shown: all }) }, "See them") : "",
+        alerts > 0
+          ? h("a", { target: "_blank", href: alertsAddress({ matchers, shown: ALL_STATES }) }, "See them")
+          : "",
       ],
     };
   }
-}
-
-/** @param {import("../common/api.js").Counts} counts */
-function sum(counts) {
-  return Object.values(counts).reduce((all, one) => all + one, 0);
 }

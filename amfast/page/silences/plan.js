@@ -6,12 +6,16 @@ import { nowMs } from "../common/clock.js";
 import * as api from "../common/api.js";
 import { midnight, writer } from "../common/days.js";
 import { draw, h, show } from "../common/dom.js";
-import { fromSilence, writeMatcher } from "../common/matchers.js";
+import { fromSilence, readMatchers, writeMatcher } from "../common/matchers.js";
+import { isAcknowledgement } from "./acknowledgements.js";
+import { windowButtons } from "./actions.js";
+import { folded } from "./folding.js";
 import { seriesId } from "./repetition.js";
 import * as user from "../common/user.js";
 
 /** @typedef {{ id: string, from: number, to: number, comment: string, matchers: string[], repeats: boolean }} Window */
-/** @typedef {{ from: number, to: number, windows: Window[], more: number, now: number }} Day */
+/** @typedef {{ from: number, to: number, windows: Window[], more: number, now: number, running: Running[] }} Day */
+/** @typedef {{ silence: api.Silence, next?: string }} Running a window that the user may end, and the id of the next */
 
 const DAYS = 7;
 /** The node names 62 windows of a series at most. */
@@ -55,14 +59,24 @@ export async function open(place, address) {
     const [silences, series] = await Promise.all([api.silences(), api.series((week + 1) * DAYS + 2)]);
     const all = windowsOf(silences, series);
     const now = nowMs();
+    const running = runningWindows(silences);
     const shown = Array.from({ length: DAYS }, (_, count) => {
       const [from, to] = [0, 1].map((more) => midnight(now, week * DAYS + count + more));
       const windows = all.filter((one) => one.from < to && one.to > from);
-      return { from, to, windows: windows.slice(0, MOST), more: windows.length - MOST, now: from <= now ? now : 0 };
+      return {
+        from,
+        to,
+        windows: windows.slice(0, MOST),
+        more: windows.length - MOST,
+        now: from <= now ? now : 0,
+        running,
+      };
     });
     show(days, shown, ({ from }) => String(from), day);
     const listed = new Set(series.map(({ silenceID }) => silenceID));
-    const holding = silences.filter(({ id = "", status }) => status?.state === "active" && !listed.has(id)).length;
+    const holding = silences
+      .filter((silence) => !isAcknowledgement(silence))
+      .filter(({ id = "", status }) => status?.state === "active" && !listed.has(id)).length;
     const text = holding === 1 ? "1 other silence that holds now" : `${holding} other silences that hold now`;
     others.replaceChildren(
       "Not shown: ",
@@ -80,8 +94,13 @@ export async function open(place, address) {
         {},
         h("a", { href: `#/silences/${id}` }, `${time(from)} to ${time(to)}`),
         h("span", {}, comment),
-        matchers.map((matcher) => h("span", { class: "label" }, matcher)),
+        matchers.map((matcher) =>
+          h("span", { class: "label" }, readMatchers(matcher).matchers.map(folded)[0] ?? matcher),
+        ),
         repeats && h("span", { class: "repeats" }, "repeats"),
+        one.running
+          .filter(({ silence }) => silence.id === id && one.now > 0 && from <= Date.parse(silence.startsAt))
+          .map(({ silence, next }) => h("p", { class: "actions" }, windowButtons(silence, next))),
       ),
     );
     return h(
@@ -118,6 +137,19 @@ function windowsOf(silences, series) {
       to: Date.parse(endsAt),
     }))
     .sort((one, other) => one.from - other.from);
+}
+
+/**
+ * @param {api.Silence[]} silences
+ * @returns {Running[]}
+ */
+function runningWindows(silences) {
+  const inState = (/** @type {string} */ state) =>
+    silences.filter(({ annotations, status }) => annotations?.amfast_repeat && status?.state === state);
+  const pending = new Map(inState("pending").map((silence) => [seriesId(silence), silence.id]));
+  return inState("active")
+    .filter(user.mayChange)
+    .map((silence) => ({ silence, next: pending.get(seriesId(silence)) }));
 }
 
 /**

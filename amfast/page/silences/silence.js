@@ -4,14 +4,26 @@
 
 import { alertsAddress } from "../common/address.js";
 import * as api from "../common/api.js";
-import { countNamed } from "./coverage.js";
-import { h, show, texted } from "../common/dom.js";
+import {
+  isAcknowledgement,
+  labelsOf,
+  linkToRest,
+  namesAlerts,
+  partsOf,
+  sharedMatchers,
+  titleOf,
+} from "./acknowledgements.js";
+import { actions } from "./actions.js";
+import { ALL_STATES, countCovered, fitsAddress, WITH_HEARTBEATS } from "./coverage.js";
+import { isLong, matcherLabel } from "./folding.js";
+import { listedOnce } from "./series.js";
+import { h, show } from "../common/dom.js";
 import { row, rowsOf } from "../alerts/group_row.js";
-import { alertCount } from "../common/labels.js";
-import { fromSilence, writeMatcher } from "../common/matchers.js";
+import { alertCount, sumOf } from "../common/labels.js";
+import { fromSilence } from "../common/matchers.js";
 import { repeatsOf, seriesId } from "./repetition.js";
 import { formatTime, utc, writeDuration } from "../common/times.js";
-import { actions, leftOf, listedOnce, authorOf } from "./silences.js";
+import { authorOf, commentOf, leftOf } from "./silences.js";
 import * as user from "../common/user.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
@@ -19,42 +31,41 @@ import * as user from "../common/user.js";
 const MOST = 50;
 const WINDOWS = 5;
 const NOT_FOUND = 404;
-const ALL = { active: true, silenced: true, inhibited: true, muted: true };
 
 /**
  * @param {HTMLElement} place
  * @param {Address} address
  */
 export async function open(place, address) {
+  const heading = h("h1", {}, "Silence");
+  const subject = h("div");
   const head = h("div");
   const covered = h("h2");
   const groups = h("ul", { class: "groups" });
   const more = h("p", { hidden: true }, h("a", {}, "Show all"));
   let shownId = address.id;
-  place.append(h("h1", {}, "Silence"), head, covered, groups, more);
+  place.append(heading, subject, head, covered, groups, more);
   await refresh();
-  return { title: "Silence", refresh: (/** @type {string} */ what) => what !== "cluster" && refresh() };
+  return { title: heading.textContent ?? "", refresh: (/** @type {string} */ what) => what !== "cluster" && refresh() };
 
   async function refresh() {
     const { silence, note } = await silenceFor(address.id, shownId);
     shownId = silence.id ?? address.id;
     const [start, end] = [new Date(silence.startsAt), new Date(silence.endsAt)];
-    const { windows, next } = await seriesOf(silence);
+    const [{ windows, next }, { parts, rest }] = await Promise.all([seriesOf(silence), partsOf(silence)]);
+    heading.textContent = isAcknowledgement(silence) ? "Acknowledgement" : "Silence";
+    // This stands apart from the time left, so that an unfolded matcher stays so.
+    show(subject, [parts], () => "subject", subjectOf);
     show(
       head,
-      [{ silence, left: leftOf(silence), windows, next, note }],
+      [{ parts, rest, left: leftOf(silence), windows, next, note }],
       () => "head",
       ({ left }) =>
         h(
           "div",
           {},
           note && h("p", { class: "facts" }, note),
-          h(
-            "p",
-            { class: "chips" },
-            silence.matchers.map((one) => texted("span", "label", writeMatcher(fromSilence(one)))),
-          ),
-          texted("p", "text", silence.comment),
+          commentOf(silence),
           h("p", { class: "facts" }, `${authorOf(silence)} · ${silence.status?.state} · ${left}`),
           h(
             "p",
@@ -73,22 +84,70 @@ export async function open(place, address) {
               ),
             ),
           ),
-          actions(silence, next) || h("p", { class: "limits" }, user.limits("change only silences")),
+          linkToRest(rest),
+          user.mayChange(silence)
+            ? actions(parts, next)
+            : h("p", { class: "limits" }, user.limits("change only silences")),
         ),
     );
-    const matchers = silence.matchers.map(fromSilence);
-    const found = await api.summary({ matchers }, { limit: MOST });
-    const named = await countNamed(silence);
-    const count = named ?? Object.values(found.total.alerts).reduce((sum, one) => sum + one, 0);
-    if (named !== undefined) {
-      const opened = await api.openGroups({ matchers }, { limit: MOST, alerts: 1 });
-      found.groups = opened.groups.filter(({ silencedBy }) => silencedBy[silence.id ?? ""]);
-    }
-    covered.textContent = `${silence.status?.state === "active" ? "Covers" : "Would cover"} ${alertCount(count)} now`;
-    more.hidden = found.next === null;
-    more.firstElementChild?.setAttribute("href", alertsAddress({ matchers, shown: ALL }));
-    show(groups, rowsOf(found.groups), ({ group }) => group.id, row);
+    const alerts = await coveredBy(parts);
+    covered.hidden = !alerts;
+    covered.textContent = `${silence.status?.state === "active" ? "Covers" : "Would cover"} ${alertCount(alerts?.count ?? 0)} now`;
+    more.hidden = !alerts?.next;
+    more.firstElementChild?.setAttribute(
+      "href",
+      alertsAddress({ matchers: alerts?.matchers ?? [], shown: ALL_STATES }),
+    );
+    show(groups, rowsOf(alerts?.groups ?? []), ({ group }) => group.id, row);
   }
+}
+
+/** @param {api.Silence[]} parts */
+function subjectOf(parts) {
+  const chips = parts.map(({ matchers }) => h("div", { class: "chips" }, matchers.map(fromSilence).map(matcherLabel)));
+  if (!namesAlerts(parts[0])) {
+    return h("div", { class: "subject" }, chips);
+  }
+  return h(
+    "div",
+    { class: "subject" },
+    h("h2", {}, titleOf(parts)),
+    h("div", { class: "chips" }, labelsOf(parts)),
+    h(
+      "details",
+      {},
+      h("summary", {}, parts.length > 1 ? `Matchers of its ${parts.length} silences` : "Matchers"),
+      chips,
+    ),
+  );
+}
+
+/**
+ * The number of covered alerts and their groups. An acknowledgement that has ended has no such alerts.
+ *
+ * @param {api.Silence[]} parts
+ */
+async function coveredBy(parts) {
+  const shared = sharedMatchers(parts);
+  const matchers = fitsAddress(shared) ? shared : shared.filter((matcher) => !isLong(matcher));
+  const wanted = { matchers, shown: WITH_HEARTBEATS };
+  if (!namesAlerts(parts[0]) && matchers === shared) {
+    const { groups, next, total } = await api.summary(wanted, { limit: MOST });
+    return { matchers, groups, next, count: sumOf(total.alerts) };
+  }
+  if (parts[0].status?.state === "expired") {
+    return undefined;
+  }
+  const [count, { groups, next }] = await Promise.all([
+    countCovered(parts),
+    api.openGroups({ ...wanted, states: ["acknowledged", "silenced"] }, { limit: MOST, alerts: 1 }),
+  ]);
+  return {
+    matchers,
+    next,
+    count,
+    groups: groups.filter(({ silencedBy }) => parts.some(({ id = "" }) => silencedBy[id])),
+  };
 }
 
 /**

@@ -1,14 +1,18 @@
 /**
- * All silences, with author, comment and time left. The one that ends next comes first.
+ * All silences, with author, comment and time left. The one that ends next comes first. Acknowledgements follow in a
+ * list of their own.
  */
 
 import { nowMs } from "../common/clock.js";
 import * as api from "../common/api.js";
 import { h, show, texted } from "../common/dom.js";
-import { alertCount } from "../common/labels.js";
+import { alertCount, withCommas } from "../common/labels.js";
 import { fromSilence, writeMatcher } from "../common/matchers.js";
 import { recall } from "../common/memory.js";
-import { notice, noticeFailure } from "../common/notices.js";
+import { byTap, isAcknowledgement, labelsOf, linkToRest, restOf, titleOf } from "./acknowledgements.js";
+import { actions } from "./actions.js";
+import { folded } from "./folding.js";
+import { listedOnce } from "./series.js";
 import { repeatsOf, seriesId } from "./repetition.js";
 import { readSearch } from "../common/search.js";
 import { formatTime, short, writeDuration } from "../common/times.js";
@@ -17,14 +21,9 @@ import * as user from "../common/user.js";
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/api.js").Silence} Silence */
 
-const MINUTE = 60_000;
-const HOUR = 60 * MINUTE;
 const FIRST = 100;
 const STATES = ["active", "pending", "expired"];
 const PAUSE_MS = 80;
-/** The next silence moves up when one expires. The second half of a double tap must not expire that one, too. */
-const SECOND_TAP_MS = 800;
-let expiredMs = 0;
 
 /**
  * @param {HTMLElement} place
@@ -50,9 +49,13 @@ export async function open(place, address) {
   const mine = h("input", { type: "checkbox" });
   const tabs = h("p", { class: "tabs", role: "group", "aria-label": "State" });
   const list = h("ul", { class: "silences" });
+  const acknowledgements = h("ul", { class: "acknowledgements" });
+  const apart = h("section", { hidden: true }, h("h2", {}, "Acknowledgements"), acknowledgements);
   const none = h("p", { class: "none", hidden: true });
   const unsearched = h("p", { class: "problem", role: "status", hidden: true });
-  const more = h("button", { class: "more", hidden: true, onclick: showAll }, "Show all");
+  const [more, moreApart] = ["Show all", "Show all acknowledgements"].map((text) =>
+    h("button", { class: "more", hidden: true, onclick: showAll }, text),
+  );
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let waiting;
   field.addEventListener("input", () => {
@@ -82,6 +85,8 @@ export async function open(place, address) {
     none,
     list,
     more,
+    apart,
+    moreApart,
   );
   await refresh();
   return {
@@ -129,61 +134,45 @@ export async function open(place, address) {
 
   function paint() {
     const words = field.value.toLowerCase().split(/\s+/).filter(Boolean);
-    const found = all.filter(
-      (one) =>
-        (words.every((word) => textOf(one).includes(word)) || described[one.id ?? ""]) &&
-        (!mine.checked || isMine(one)),
+    const matching = byTap(state === "expired" ? [...all].reverse() : all).filter(
+      (parts) =>
+        (hasWords(parts, words) || parts.some(({ id = "" }) => described[id])) && (!mine.checked || isMine(parts[0])),
     );
+    const inState = (/** @type {string} */ name) => matching.filter(([first]) => first.status?.state === name);
     tabs.replaceChildren(
-      ...STATES.map((one) => {
-        const count = found.filter((silence) => silence.status?.state === one).length;
-        return h("button", { "aria-pressed": String(one === state), onclick: () => showOnly(one) }, `${one} ${count}`);
-      }),
+      ...STATES.map((name) =>
+        h(
+          "button",
+          { "aria-pressed": String(name === state), onclick: () => showOnly(name) },
+          `${name} ${inState(name).length}`,
+        ),
+      ),
     );
-    const wanted = found.filter((one) => one.status?.state === state);
-    if (state === "expired") {
-      wanted.reverse();
-    }
-    show(
-      list,
-      wanted.slice(0, most).map((silence) => ({
-        silence,
-        left: leftOf(silence),
-        count: covered[silence.id ?? ""] ?? 0,
-        next: following.get(silence.id ?? ""),
-      })),
-      ({ silence }) => silence.id ?? "",
-      item,
-    );
+    const silenced = inState(state).filter(([first]) => !isAcknowledgement(first));
+    const acknowledged = inState(state).filter(([first]) => isAcknowledgement(first));
+    showRows(list, silenced);
+    showRows(acknowledgements, acknowledged);
     none.textContent = words.length > 0 || mine.checked ? `No ${state} silence matches this.` : `No ${state} silences.`;
-    none.hidden = wanted.length > 0;
-    more.hidden = wanted.length <= most;
+    none.hidden = silenced.length + acknowledged.length > 0;
+    apart.hidden = acknowledged.length === 0;
+    more.hidden = silenced.length <= most;
+    moreApart.hidden = acknowledged.length <= most;
   }
-}
 
-/**
- * All silences by their end, with one window for each series, and the window that follows each running one.
- */
-export async function listedOnce() {
-  const [all, series] = await Promise.all([api.silences(), api.series(1)]);
-  all.sort((one, other) => Date.parse(one.endsAt) - Date.parse(other.endsAt));
-  const current = new Map(series.map(({ id, silenceID }) => [id, silenceID]));
-  const listed = new Set(current.values());
-  const latest = new Map(all.map((one) => [seriesId(one), one]));
-  /** @type {Map<string, string>} */
-  const following = new Map();
-  const silences = all.filter((one) => {
-    const shown = current.get(seriesId(one));
-    if (!one.annotations?.amfast_repeat || listed.has(one.id ?? "")) {
-      return true;
-    }
-    if (one.status?.state === "pending" && shown) {
-      following.set(shown, one.id ?? "");
-      return false;
-    }
-    return one.status?.state !== "expired" || (!shown && latest.get(seriesId(one)) === one);
-  });
-  return { silences, following };
+  /**
+   * @param {HTMLElement} element
+   * @param {Silence[][]} entries
+   */
+  function showRows(element, entries) {
+    const rows = entries.slice(0, most).map((parts) => ({
+      parts,
+      left: leftOf(parts[0]),
+      count: parts.reduce((sum, { id = "" }) => sum + (covered[id] ?? 0), 0),
+      next: following.get(parts[0].id ?? ""),
+      rest: restOf(parts[0], all),
+    }));
+    show(element, rows, ({ parts }) => parts[0].id ?? "", item);
+  }
 }
 
 /** @param {Silence} silence */
@@ -192,11 +181,35 @@ function isMine({ createdBy }) {
   return createdBy !== "" && names.includes(createdBy);
 }
 
+/**
+ * @param {Silence[]} parts
+ * @param {string[]} words in lower case
+ */
+function hasWords(parts, words) {
+  if (words.length === 0) {
+    return true;
+  }
+  const title = isAcknowledgement(parts[0]) ? `acknowledged acknowledgements ${titleOf(parts)}` : "";
+  const text = [title, ...parts.map(textOf)].join(" ").toLowerCase();
+  return words.every((word) => text.includes(word));
+}
+
 /** @param {Silence} silence */
 function textOf(silence) {
-  const { createdBy, comment, matchers, id } = silence;
-  const written = matchers.map((matcher) => writeMatcher(fromSilence(matcher)));
-  return [createdBy, comment, id, seriesId(silence), ...written].join(" ").toLowerCase();
+  const matchers = silence.matchers.map(fromSilence);
+  // People search for `host=db1.example`, which a list of values has as `db1\.example`.
+  const labels = matchers.flatMap(({ name, op, value }) => {
+    const values = op === "=~" ? value.replace(/\\(\W)/g, "$1").split("|") : op === "=" ? [value] : [];
+    return values.map((plain) => `${name}=${plain} ${name}="${plain}"`);
+  });
+  return [
+    authorOf(silence),
+    silence.comment,
+    silence.id,
+    seriesId(silence),
+    ...matchers.map(writeMatcher),
+    ...labels,
+  ].join(" ");
 }
 
 /** @param {Silence} silence */
@@ -210,133 +223,49 @@ export function leftOf({ startsAt, endsAt, status }) {
     : `${short(end - now)} left, until ${formatTime(new Date(end))}`;
 }
 
-/** @param {{ silence: Silence, left: string, count: number, next?: string }} row with the number of covered alerts */
-function item({ silence, left, count, next }) {
+/** @param {{ parts: Silence[], left: string, count: number, next?: string, rest: Silence[] }} row */
+function item({ parts, left, count, next, rest }) {
+  const [silence] = parts;
   const state = silence.status?.state;
+  const href = `#/silences/${silence.id}`;
+  const isAcknowledged = isAcknowledgement(silence);
   return h(
     "li",
     {},
-    h(
-      "a",
-      { href: `#/silences/${silence.id}`, class: "title" },
-      silence.matchers.map((one) => h("span", { class: "label" }, writeMatcher(fromSilence(one)))),
-    ),
-    texted("span", "text", silence.comment),
+    isAcknowledged
+      ? h("div", { class: "title" }, h("a", { href }, titleOf(parts, count)), labelsOf(parts))
+      : h(
+          "a",
+          { href, class: "title" },
+          silence.matchers.map((matcher) => h("span", { class: "label" }, folded(fromSilence(matcher)))),
+        ),
+    commentOf(silence),
     h(
       "span",
       { class: "facts" },
-      `${silence.annotations?.amfast_acknowledged ? "Acknowledged by " : ""}${authorOf(silence)} · ${left}`,
+      `${isAcknowledged ? "Acknowledged by " : ""}${authorOf(silence)} · ${left}`,
       state !== "expired" &&
-        ` · ${state === "active" ? "covers" : "would cover"} ${count ? alertCount(count) : "no alerts"}`,
+        (isAcknowledged
+          ? ` · ${count ? withCommas(count) : "none"} firing`
+          : ` · ${state === "active" ? "covers" : "would cover"} ${count ? alertCount(count) : "no alerts"}`),
     ),
     silence.annotations?.amfast_repeat && h("span", { class: "repeats" }, repeatsOf(silence.annotations)),
-    actions(silence, next),
+    linkToRest(rest),
+    actions(parts, next),
   );
-}
-
-/**
- * Buttons for a silence, if the user may change it. Each action can be undone.
- *
- * @param {Silence} silence
- * @param {string} [next] the id of the window that follows it in its series
- */
-export function actions(silence, next) {
-  if (!user.mayChange(silence)) {
-    return undefined;
-  }
-  const id = silence.id ?? "";
-  const edit = (/** @type {string} */ which, /** @type {string} */ text) =>
-    h("a", { class: "button", href: `#/silences/${which}/edit` }, text);
-  if (silence.status?.state === "expired") {
-    return h("p", { class: "actions" }, edit(id, "Silence again"));
-  }
-  const isWindow = Boolean(silence.annotations?.amfast_repeat);
-  const isRunning = silence.status?.state === "active";
-  const canSkip = isWindow && (next || !isRunning);
-  return h(
-    "p",
-    { class: "actions" },
-    (isRunning || !isWindow) && h("button", { onclick: () => extend(silence).catch(noticeFailure) }, "+1 h"),
-    edit(id, !isWindow ? "Edit" : isRunning ? "Edit window" : "Edit series"),
-    isWindow && isRunning && h("button", { onclick: () => finish(silence).catch(noticeFailure) }, "Finish now"),
-    next && edit(next, "Edit series"),
-    canSkip && h("button", { onclick: () => skip(next ?? id).catch(noticeFailure) }, "Skip next"),
-    h("button", { onclick: () => expire(silence, next).catch(noticeFailure) }, isWindow ? "End series" : "Expire"),
-  );
-}
-
-/** @param {Silence} silence */
-async function extend(silence) {
-  const endsAt = new Date(Date.parse(silence.endsAt) + HOUR);
-  await api.setSilence({ ...silence, endsAt: endsAt.toISOString() });
-  const how = silence.status?.state === "active" ? "Silenced" : "Planned";
-  notice(`${how} until ${formatTime(endsAt)}`, { label: "Undo", act: () => api.setSilence(silence) });
-}
-
-/** Whether this is the second half of a double tap. */
-function isSecondTap() {
-  if (nowMs() - expiredMs < SECOND_TAP_MS) {
-    return true;
-  }
-  expiredMs = nowMs();
-  return false;
-}
-
-/** @param {Silence} running */
-async function finish(running) {
-  if (!isSecondTap()) {
-    const { next } = await api.changeWindow("finish", running.id ?? "");
-    notice(`The window is finished. ${wordsForNext(next)}`, { label: "Undo", act: () => api.setSilence(running) });
-  }
-}
-
-/** @param {string} id of the pending window */
-async function skip(id) {
-  if (!isSecondTap()) {
-    const pending = await api.silence(id);
-    const { window, next } = await api.changeWindow("skip", id);
-    notice(`Skipped ${formatTime(new Date(window.startsAt))}. ${wordsForNext(next)}`, {
-      label: "Undo",
-      act: () => api.setSilence(pending),
-    });
-  }
-}
-
-/** @param {{ startsAt: string }} [next] */
-function wordsForNext(next) {
-  return next ? `The next begins ${formatTime(new Date(next.startsAt))}.` : "It was the last one.";
-}
-
-/**
- * @param {Silence} silence
- * @param {string} [next] the id of the window that follows it, which may have been edited or skipped
- */
-async function expire(silence, next) {
-  if (isSecondTap()) {
-    return;
-  }
-  const pending = next ? await api.silence(next) : undefined;
-  await api.expire(silence.id ?? "");
-  expiredMs = nowMs();
-  // The node moves a start in the past to the present. By the id it knows the author; a series has its own for that.
-  const again = { ...silence, id: silence.annotations?.amfast_repeat ? undefined : silence.id };
-  notice(silence.annotations?.amfast_repeat ? "The series has ended" : "Expired", {
-    label: "Undo",
-    async act() {
-      const id = await api.setSilence(again);
-      const successor = pending && (await listedOnce()).following.get(id);
-      if (successor) {
-        await api.setSilence({ ...pending, id: successor });
-      }
-      if (location.hash === `#/silences/${silence.id}`) {
-        location.hash = `#/silences/${id}`;
-      }
-    },
-  });
 }
 
 /** @param {Silence} silence */
 export function authorOf({ createdBy, annotations }) {
   const editor = annotations?.amfast_changed_by;
   return `${createdBy || "No name"}${editor ? `, changed by ${editor}` : ""}`;
+}
+
+/**
+ * An acknowledgement without a comment is stored with one that says nothing new.
+ *
+ * @param {Silence} silence
+ */
+export function commentOf(silence) {
+  return !(isAcknowledgement(silence) && silence.comment === "Acknowledged") && texted("span", "text", silence.comment);
 }

@@ -162,7 +162,7 @@ def test_a_weekend_is_planned_and_skipped_and_stays_one_series_when_its_end_chan
     send(page, "The series is planned")
     (first,) = coming(node)
     assert times_of(first) == (day(2, 2), day(5, 4))
-    page.get_by_role("button", name="Skip next").click()
+    page.get_by_role("button", name="Skip the next").click()
     expect(page.locator("#notices")).to_contain_text("Skipped")
     assert [times_of(window) for window in coming(node)] == [(day(9, 2), day(12, 4))]
 
@@ -188,8 +188,8 @@ def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(no
     eventually(lambda: len(coming(node)) == 2, "the series is back")
     page.goto(f"{node.api.base_url}/#/silences/{coming(node)[0]['id']}")
     page.reload()
-    page.get_by_role("button", name="Finish now").click()
-    expect(page.locator("#notices")).to_contain_text("The window is finished. The next begins")
+    page.get_by_role("button", name="End this window").click()
+    expect(page.locator("#notices")).to_contain_text("The window has ended. The next begins")
     eventually(lambda: len(coming(node)) == 1, "only the next window is left")
     assert coming(node)[0]["annotations"]["amfast_origin"] == first
 
@@ -202,7 +202,7 @@ def test_an_earlier_last_day_does_not_bring_a_skipped_window_back(
     times = {"startsAt": day(5, 2).isoformat(), "endsAt": day(5, 4).isoformat()}
     first = node.api.add_silence(silence(matcher("job", f"last{last_day}")) | times | {"annotations": notes})
     page.goto(f"{node.api.base_url}/#/silences/{first}")
-    page.get_by_role("button", name="Skip next").click()
+    page.get_by_role("button", name="Skip the next").click()
     expect(page.locator("#notices")).to_contain_text("Skipped")
     page.get_by_role("link", name="Edit series").click()
     page.get_by_label("Last day").fill(f"{day(last_day - 365):%Y-%m-%d}")
@@ -280,7 +280,7 @@ def test_the_link_of_a_series_shows_it_when_its_first_window_is_over(node: Node,
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     first = node.api.add_silence(silence(matcher("job", "ticket")) | {"annotations": notes})
     page.goto(f"{node.api.base_url}/#/silences/{first}")
-    page.get_by_role("button", name="Finish now").click()
+    page.get_by_role("button", name="End this window").click()
     expect(page.locator("#view")).to_contain_text("The series goes on")
     page.reload()
     expect(page.locator(".windows li")).to_have_count(5)

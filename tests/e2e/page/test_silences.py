@@ -226,7 +226,7 @@ def test_an_acknowledgement_covers_the_alerts_it_names_and_its_copy_names_none(
     expect(page.locator(".covers")).to_contain_text("Covers 3 alerts now")
     page.goto(address)
     expect(page.get_by_role("heading", name="Covers 1 alert now")).to_be_visible()
-    page.get_by_role("button", name="Expire", exact=True).click()
+    page.get_by_role("button", name="Take back").first.click()
     page.get_by_role("link", name="Silence again").click()
     expect(page.locator(".covers")).to_contain_text("Covers 3 alerts now")
     with page.expect_request(lambda request: request.method == "POST") as posted:
