@@ -1,16 +1,17 @@
 /**
- * Acknowledges the alerts of a group, and takes that back. A name is asked for once, unless the node knows the user.
+ * Acknowledges the alerts of a group, amends that, and takes it back. A name is asked for once, unless the node knows
+ * the user.
  */
 
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { alertCount } from "./labels.js";
 import { recall, remember } from "./memory.js";
-import { notice, noticeFailure } from "./notices.js";
+import { notice, noticeFailure, showDialog } from "./notices.js";
 import { formatTime } from "./times.js";
 import * as user from "./user.js";
 
-/** @typedef {import("./api.js").Group} Group */
+/** @typedef {{ id: string }} Group */
 /** @typedef {import("./api.js").Wanted} Wanted */
 
 /** The form for a silence remembers its author under the same name. */
@@ -55,11 +56,29 @@ export async function acknowledge(group, wanted) {
     return false;
   }
   const count = made.reduce((sum, one) => sum + one.alerts, 0);
-  notice(`Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${remarks(made[0])}`, {
-    label: "Undo",
-    act: () => Promise.all(made.map(({ silenceID }) => api.expire(silenceID))),
-  });
+  const ids = made.map(({ silenceID }) => silenceID);
+  notice(
+    `Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${remarks(made[0])}`,
+    { label: "Comment or deadline…", act: () => amendByIds(ids) },
+    { label: "Undo", act: () => Promise.all(ids.map(api.expire)) },
+  );
   return true;
+}
+
+/**
+ * Ask for a comment and another deadline for what is acknowledged of a group.
+ *
+ * @param {Group} group
+ * @param {Wanted} wanted
+ */
+export async function amend(group, { matchers, words }) {
+  return amendByIds(Object.keys((await api.group(group.id, 1, { matchers, words }))?.silencedBy ?? {}));
+}
+
+/** @param {string[]} ids of silences */
+export async function amendByIds(ids) {
+  const { amendSilences } = await import("../group/amending.js");
+  return amendSilences(ids, user.author() || recall(AUTHOR));
 }
 
 /**
@@ -79,16 +98,9 @@ export async function takeBack(group, wanted) {
 }
 
 /** @returns {Promise<string>} the name, or an empty text if the user cancels */
-function askName() {
+async function askName() {
   const field = h("input", { autocomplete: "name", required: true, pattern: ".*\\S.*" });
-  const dialog = h(
-    "dialog",
-    // Escape closes the dialog, and must not leave the view as well.
-    {
-      class: "naming",
-      "aria-label": "Acknowledge",
-      onkeydown: (/** @type {Event} */ event) => event.stopPropagation(),
-    },
+  const answer = await showDialog("Acknowledge", (close) =>
     h(
       "form",
       { method: "dialog" },
@@ -98,20 +110,13 @@ function askName() {
         "p",
         { class: "actions" },
         h("button", { class: "main", value: "yes" }, "Acknowledge"),
-        h("button", { type: "button", onclick: () => dialog.close() }, "Cancel"),
+        h("button", { type: "button", onclick: () => close() }, "Cancel"),
       ),
     ),
   );
-  document.body.append(dialog);
-  dialog.showModal();
-  return new Promise((resolve) =>
-    dialog.addEventListener("close", () => {
-      dialog.remove();
-      const name = dialog.returnValue ? field.value.trim() : "";
-      remember(AUTHOR, name);
-      resolve(name);
-    }),
-  );
+  const name = answer ? field.value.trim() : "";
+  remember(AUTHOR, name);
+  return name;
 }
 
 /**

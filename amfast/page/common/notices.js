@@ -1,5 +1,5 @@
 /**
- * Shows for a moment what was done, with a button such as Undo.
+ * Shows for a moment what was done, with a button such as Undo, and asks in a dialog.
  */
 
 import { h } from "./dom.js";
@@ -8,32 +8,23 @@ const SHOWN_MS = 12_000;
 
 /**
  * @param {string} text
- * @param {{ label: string, act: () => unknown }} [way]
+ * @param {...{ label: string, act: () => unknown }} ways
  */
-export function notice(text, way) {
-  const place = /** @type {HTMLElement} */ (document.getElementById("notices"));
-  const shown = h("p", {}, text);
-  const remove = () => shown.remove();
-  if (way) {
-    shown.append(
-      h(
-        "button",
-        {
-          async onclick() {
-            remove();
-            try {
-              await way.act();
-            } catch (error) {
-              noticeFailure(error);
-            }
-          },
-        },
-        way.label,
-      ),
-    );
+export function notice(text, ...ways) {
+  const buttons = ways.map(({ label, act }) => h("button", { onclick: () => choose(act) }, label));
+  const shown = h("p", { class: ways.length > 1 && "choice" }, text, buttons);
+  document.getElementById("notices")?.replaceChildren(shown);
+  setTimeout(() => shown.remove(), SHOWN_MS);
+
+  /** @param {() => unknown} act */
+  async function choose(act) {
+    shown.remove();
+    try {
+      await act();
+    } catch (error) {
+      noticeFailure(error);
+    }
   }
-  place.replaceChildren(shown);
-  setTimeout(remove, SHOWN_MS);
 }
 
 /**
@@ -46,4 +37,24 @@ export function noticeFailure(error) {
   const text = `That did not work. ${error instanceof Error ? error.message : ""}`;
   const shown = h("p", { class: "failure", role: "alert" }, text, close);
   document.getElementById("notices")?.replaceChildren(shown);
+}
+
+/**
+ * @param {string} name
+ * @param {(close: (answer?: string) => void) => Element} content
+ * @returns {Promise<string>} the answer with which the dialog is closed, which is empty if the user cancels
+ */
+export function showDialog(name, content) {
+  // Escape closes the dialog, and must not leave the view as well.
+  const onkeydown = (/** @type {Event} */ event) => event.stopPropagation();
+  const dialog = h("dialog", { class: "naming", "aria-label": name, onkeydown });
+  dialog.append(content((answer = "") => dialog.close(answer)));
+  document.body.append(dialog);
+  dialog.showModal();
+  return new Promise((resolve) =>
+    dialog.addEventListener("close", () => {
+      dialog.remove();
+      resolve(dialog.returnValue);
+    }),
+  );
 }

@@ -14,12 +14,13 @@ import * as api from "../common/api.js";
 export const LOADED = 100;
 /** Groups that have all labels of a link, and maybe others. They are looked through for the one that is meant. */
 const ALIKE = 10;
+const SHOWN = { heartbeats: true };
 
 /**
  * The modules that show a group. All are loaded at once, or the first would have to arrive to name the
  * others.
  */
-const MODULES = ["./group.js", "./group_alerts.js", "./group_table.js", "./narrowing.js"];
+const MODULES = ["./group.js", "./acknowledgement.js", "./group_alerts.js", "./group_table.js", "./narrowing.js"];
 
 const first = readAddress(location.hash);
 /** What the page was opened with, until a view takes it. @type {{ hash: string, found: Promise<Found> } | undefined} */
@@ -44,41 +45,89 @@ export function findGroup(address) {
 }
 
 /**
- * A notification knows only the labels and the receiver of its group. Mostly one group has them, and comes at once. The
- * history knows the id when all alerts have ended.
+ * A notification knows the labels and the receiver of its group. The routes of two teams may share both, so the link
+ * may also search for the fingerprint of one alert. The history knows the id when that alert has ended, or all have.
  *
  * @param {Address} address
  * @returns {Promise<Found>}
  */
-async function find({ id, matchers, receiver, unread }) {
+async function find({ id, matchers, words, receiver, unread }) {
   if (id) {
-    return { id, group: await api.group(id, LOADED) };
+    return withId(id);
   }
   if (unread) {
     return undefined;
   }
   const labels = textOf(Object.fromEntries(matchers.map(({ name, value }) => [name, value])));
   const wanted = { matchers, receiver };
-  const { groups, next } = await api.openGroups(wanted, { limit: ALIKE, alerts: LOADED });
-  const group = groups.find((one) => textOf(one.labels) === labels);
-  if (group) {
-    return { id: group.id, group };
+  const [firing, withAlert] = await Promise.all([
+    findFiring(wanted, labels),
+    words.length > 0 ? firingId({ ...wanted, words }, labels) : undefined,
+  ]);
+  if (firing && words.length === 0) {
+    return firing;
   }
-  const others = next === null ? [] : (await api.summary(wanted, { limit: 1000 })).groups;
-  const other = others.find((one) => textOf(one.labels) === labels)?.id ?? (await findEnded(wanted, labels));
-  return other ? { id: other, group: await api.group(other, LOADED) } : undefined;
+  const meant = withAlert ?? (await notifiedId(wanted, labels, words[0], firing?.id));
+  return meant && meant !== firing?.id ? withId(meant) : firing;
+}
+
+/** @param {string} id */
+async function withId(id) {
+  return { id, group: await api.group(id, LOADED) };
 }
 
 /**
- * @param {import("../common/api.js").Wanted} wanted
+ * Mostly one group has the labels, and comes at once with its alerts.
+ *
+ * @param {api.Wanted} wanted
+ * @param {string} labels
+ * @returns {Promise<Found>}
+ */
+async function findFiring(wanted, labels) {
+  const { groups, next } = await api.openGroups({ ...wanted, shown: SHOWN }, { limit: ALIKE, alerts: LOADED });
+  const group = groups.find((candidate) => textOf(candidate.labels) === labels);
+  if (group) {
+    return { id: group.id, group };
+  }
+  const id = next !== null && (await firingId(wanted, labels));
+  return id ? withId(id) : undefined;
+}
+
+/**
+ * @param {api.Wanted} wanted
  * @param {string} labels
  */
-async function findEnded(wanted, labels) {
-  // The history may be switched off.
-  const { entries } = await api
-    .history({ event: "notified", limit: 50, alerts: 1 }, wanted)
-    .catch(() => ({ entries: [] }));
-  return entries.find(({ group }) => group && textOf(group.labels) === labels)?.group?.id;
+async function firingId(wanted, labels) {
+  const { groups } = await api.summary({ ...wanted, shown: SHOWN }, { limit: 1000 });
+  return groups.find((group) => textOf(group.labels) === labels)?.id;
+}
+
+/**
+ * Of the groups with these labels, the one that has notified an alert. Failing that, it is the one that fires, or the
+ * one that has notified last.
+ *
+ * @param {api.Wanted} wanted
+ * @param {string} labels
+ * @param {string} [fingerprint]
+ * @param {string} [firing] the id of such a group that has alerts now
+ */
+async function notifiedId(wanted, labels, fingerprint, firing) {
+  /** @param {{ group?: string, limit: number, alerts: number }} page */
+  const notifications = (page) =>
+    api.history({ event: "notified", ...page }, wanted).then(
+      ({ entries }) => entries,
+      () => [], // The history may be switched off.
+    );
+  const groups = (await notifications({ limit: 50, alerts: 1 })).flatMap(({ group }) => group ?? []);
+  const notified = groups.filter((group) => textOf(group.labels) === labels).map(({ id }) => id);
+  const ids = [...new Set(firing ? [firing, ...notified] : notified)];
+  for (const id of fingerprint ? ids.slice(1) : []) {
+    const entries = await notifications({ group: id, limit: 10, alerts: 1000 });
+    if (entries.some(({ alerts }) => alerts.some((alert) => alert.fingerprint === fingerprint))) {
+      return id;
+    }
+  }
+  return ids.at(0);
 }
 
 /**

@@ -1,14 +1,21 @@
 /**
  * Finds out what has become of a group that the node does not have. Its alerts may be in other groups, as after a
- * reload. They count as resolved only if the history has their end.
+ * reload. They count as resolved only if the history has their end. Alerts are followed by their fingerprints, because
+ * those of another team may have all labels of the group.
  */
 
 import { nowMs } from "../common/clock.js";
 import * as api from "../common/api.js";
 import { h } from "../common/dom.js";
 import { row, rowsOf } from "../alerts/group_row.js";
-import { labelList, shared } from "../common/labels.js";
-import { matchersFor } from "../common/matchers.js";
+import { act, acknowledge, amendByIds, takeBack } from "../common/acknowledging.js";
+import { newSilenceAddress } from "../common/address.js";
+import { labelList, PLACES, shared } from "../common/labels.js";
+import { literal } from "../common/matchers.js";
+import { ask } from "../common/request.js";
+import * as user from "../common/user.js";
+import { commentOf, namedBy } from "./acknowledgement.js";
+import { matchersOf } from "./incident_record.js";
 import { formatTime, short, utc } from "../common/times.js";
 
 /** @typedef {import("../common/api.js").Entry} Entry */
@@ -16,17 +23,30 @@ import { formatTime, short, utc } from "../common/times.js";
 /** @typedef {import("../common/api.js").Texts} Texts */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
 /** @typedef {{ at: string, by: "sender" | "expiry" | "unknown" }} End when the last alert ended, and how they did */
+/** @typedef {Entry["alerts"][number]} Member an alert that the group had */
 /**
  * @typedef {object} Fate
+ * @property {string} id
  * @property {Texts} labels that the alerts had in common
+ * @property {Matcher[]} matchers that select the alerts of the rows
  * @property {Group[]} moved the groups that have the alerts now
- * @property {Group[]} alike groups with the same labels, if there are none of those
+ * @property {Group[]} alike groups with the labels of the link, if nothing is known of its own alerts
  * @property {End} [end]
+ * @property {boolean} isInGap whether the alerts have fired so recently that their incident goes on
+ * @property {api.Silence[]} acknowledgements of that incident
+ * @property {boolean} isAllowed whether the user may act on any of the alerts
+ * @property {string} silenceAddress empty if no label is known
  * @property {string} [unread] why the history could not be asked
  */
 
 const ASKED = { limit: 20, alerts: 100 };
-const LONG = 500;
+/** An incident ends when its alert has not fired for this long, as in model/incident.py. */
+const QUIET_MS = 300_000;
+/** Alerts that were last notified so long before the group's last notification belong to an earlier outage. */
+const OUTAGE_MS = 3_600_000;
+/** So many alerts are looked for in other groups. Their labels have to fit into an address. */
+const FOLLOWED = 30;
+const EXPRESSION_CHARS = 3_000;
 const ENDS = {
   sender: { title: "Resolved at ", why: "its source resolved it" },
   expiry: {
@@ -38,46 +58,111 @@ const ENDS = {
 
 /**
  * @param {string} id of the group; empty if it is not known
- * @param {Matcher[] | undefined} named the labels of the group, if the link names it by them
- * @param {Group} [last] the group as it was last shown
+ * @param {import("../common/address.js").Address} address
+ * @param {api.OpenGroup} [last] the group as it was last shown
  * @returns {Promise<Fate>}
  */
-export async function fateOf(id, named, last) {
-  let unread;
-  /** @type {(more: { group?: string, event: string[] }, matchers?: Matcher[]) => Promise<Entry[]>} */
-  const past = (more, matchers) =>
-    api.history({ ...more, ...ASKED }, { matchers }).then(
-      ({ entries }) => entries,
-      (error) => {
-        unread = error.message;
-        return [];
-      },
-    );
-  const entries = id && !last ? await past({ group: id, event: ["fired", "notified"] }) : [];
-  const alerts = entries.flatMap((entry) => entry.alerts.map(({ labels }) => labels));
-  const labels = last?.commonLabels ?? shared(alerts);
-  const ofGroup = last?.labels ?? entries.find(({ group }) => group)?.group?.labels;
-  const broad = named ?? (ofGroup && matchersOf(ofGroup));
-  const narrow = last || alerts.length > 0 ? matchersOf(labels) : broad;
-  if (!narrow) {
-    return { labels, moved: [], alike: [], unread };
-  }
-  const [moved, story] = await Promise.all([groupsWith(narrow, id), past({ event: ["fired", "ended"] }, narrow)]);
-  const alike = moved.length === 0 && broad?.length ? await groupsWith(broad, id) : [];
-  return { labels, moved, alike, end: endIn(story), unread };
+export async function fateOf(id, address, last) {
+  const link = address.id ? { matchers: [] } : { matchers: address.matchers, receiver: address.receiver };
+  const { notifications, changes, unread } = await recordOf(id, link);
+  const members = last?.worst ?? membersIn(notifications.length > 0 ? notifications : changes);
+  const labels = last?.commonLabels ?? shared(members.map((member) => member.labels));
+  const firing = await stillFiring(members, changes);
+  const end = firing.length > 0 ? undefined : endIn(changes);
+  const isKnown = members.length > 0;
+  const matchers = isKnown ? covering(firing.length > 0 ? firing : members) : link.matchers;
+  const isInGap = Boolean(id && (end ? nowMs() - Date.parse(end.at) < QUIET_MS : last));
+  const [moved, alike, acknowledgements] = await Promise.all([
+    firing.length > 0 ? groupsWith(matchers, id) : [],
+    !isKnown && matchers.length > 0 ? groupsWith(matchers, id) : [],
+    isInGap ? acknowledgementsOf(members, labels) : [],
+    user.firstAnswer,
+  ]);
+  const isAllowed = isKnown
+    ? members.some((member) => user.maySilence(matchersOf(member.labels)))
+    : user.scopesFor(matchers).length > 0;
+  const silenceAddress = matchers.length > 0 ? newSilenceAddress(matchers, isKnown ? { from: id } : link) : "";
+  return { id, labels, matchers, moved, alike, end, isInGap, acknowledgements, isAllowed, silenceAddress, unread };
 }
 
-/** @param {Texts} labels of which long ones are left out, to keep the request short */
-function matchersOf(labels) {
-  return matchersFor(Object.fromEntries(Object.entries(labels).filter(([, value]) => value.length < LONG)));
+/**
+ * @param {string} id
+ * @param {api.Wanted} link selects the alerts where the id is not known
+ */
+async function recordOf(id, link) {
+  const entriesOf = async (/** @type {string[]} */ event) =>
+    (await api.history({ event, ...ASKED, ...(id && { group: id }) }, id ? {} : link)).entries;
+  try {
+    const [notifications, changes] = await Promise.all([entriesOf(["notified"]), entriesOf(["fired", "ended"])]);
+    return { notifications, changes };
+  } catch (error) {
+    return { notifications: [], changes: [], unread: /** @type {Error} */ (error).message };
+  }
+}
+
+/**
+ * The alerts of the last outage, each once.
+ *
+ * @param {Entry[]} entries the newest first
+ */
+function membersIn(entries) {
+  const recent = entries.filter(({ at }) => Date.parse(entries[0].at) - Date.parse(at) < OUTAGE_MS);
+  return [...new Map(recent.flatMap(({ alerts }) => alerts).map((alert) => [alert.fingerprint, alert])).values()];
+}
+
+/**
+ * @param {Member[]} members
+ * @param {Entry[]} changes the newest first
+ */
+async function stillFiring(members, changes) {
+  const lastEvents = new Map(
+    [...changes].reverse().flatMap(({ event, alerts }) => alerts.map(({ fingerprint }) => [fingerprint, event])),
+  );
+  const followed = members.filter(({ fingerprint }) => lastEvents.get(fingerprint) !== "ended").slice(0, FOLLOWED);
+  const candidates = followed.length > 0 ? await api.alerts({ matchers: covering(followed) }) : [];
+  return followed.filter((member) => candidates.some(({ fingerprint }) => fingerprint === member.fingerprint));
+}
+
+/**
+ * Matchers for some alerts and few others: their common labels, and the values of those that differ, as far as they fit.
+ *
+ * @param {Member[]} members
+ */
+function covering(members) {
+  const common = shared(members.map(({ labels }) => labels));
+  const matchers = matchersOf(common);
+  let room = EXPRESSION_CHARS;
+  for (const name of new Set(["alertname", ...PLACES, ...members.flatMap(({ labels }) => Object.keys(labels))])) {
+    const values = [...new Set(members.map(({ labels }) => labels[name] ?? ""))];
+    const value = values.sort().map(literal).join("|");
+    if (values.length > 1 && value.length <= room) {
+      matchers.push({ name, op: "=~", value });
+      room -= value.length;
+    }
+  }
+  return matchers;
 }
 
 /**
  * @param {Matcher[]} matchers
- * @param {string} id of a group to leave out
+ * @param {string} id of a group to leave out, which may just have come back
  */
 async function groupsWith(matchers, id) {
-  return (await api.summary({ matchers })).groups.filter((group) => group.id !== id);
+  const { groups } = await api.summary({ matchers, shown: { heartbeats: true } });
+  return groups.filter((group) => group.id !== id && !group.receivers.some((receiver) => receiver.groups.includes(id)));
+}
+
+/**
+ * @param {Member[]} members
+ * @param {Texts} labels that they have in common
+ */
+async function acknowledgementsOf(members, { alertname }) {
+  const fingerprints = new Set(members.map(({ fingerprint }) => fingerprint));
+  /** @type {api.Silence[]} */
+  const silences = await ask(`silences?${api.query({ matchers: alertname ? matchersOf({ alertname }) : [] })}`);
+  return silences.filter(
+    (silence) => silence.status?.state === "active" && namedBy(silence).some((named) => fingerprints.has(named)),
+  );
 }
 
 /**
@@ -113,8 +198,9 @@ function endIn(entries) {
 }
 
 /** @param {Fate} fate */
-export function describe({ labels, moved, alike, end, unread }) {
-  const list = (/** @type {Group[]} */ groups) => h("ul", { class: "groups" }, rowsOf(groups).map(row));
+export function describe(fate) {
+  const { labels, matchers, moved, alike, end, unread } = fate;
+  const list = (/** @type {Group[]} */ groups) => h("ul", { class: "groups" }, rowsOf(groups, { matchers }).map(row));
   if (moved.length > 0) {
     const text = "The group of this link is gone, as after a change of the routes. Its alerts are in these groups now.";
     return h("div", {}, h("h1", {}, "Still firing"), h("p", {}, text), list(moved));
@@ -133,10 +219,51 @@ export function describe({ labels, moved, alike, end, unread }) {
       {},
       at
         ? `The last alert ended ${short(nowMs() - at.getTime())} ago: ${why}. `
-        : "This node has no such alerts, and no record of their end. Check their source, or another node. ",
+        : "No such alerts are known, and there is no record of their end. Check their source. ",
       unread && `The history cannot be asked: ${unread}. `,
-      h("a", { href: "#/alerts" }, "What is firing now"),
     ),
-    alike.length > 0 && [h("h2", {}, "Other alerts with the labels of the group are firing"), list(alike)],
+    offers(fate),
+    h("p", {}, h("a", { href: "#/alerts" }, "What is firing now")),
+    alike.length > 0 && [h("h2", {}, "These have the labels of the link, but may be other alerts"), list(alike)],
   );
+}
+
+/**
+ * What can be done about alerts that may come back.
+ *
+ * @param {Fate} fate
+ */
+function offers({ id, end, isInGap, acknowledgements, isAllowed, silenceAddress }) {
+  const isTaken = acknowledgements.length > 0;
+  const ids = acknowledgements.map((silence) => silence.id ?? "");
+  const lines = acknowledgements.map((silence) => {
+    const until = formatTime(new Date(silence.endsAt));
+    const comment = commentOf(silence);
+    return `Acknowledged by ${silence.createdBy} until ${until} at most${comment ? `: ${comment}` : "."}`;
+  });
+  const outlook = isInGap
+    ? `If it fires again within five minutes, it is the same incident. ${isTaken ? "Its repeats and escalation wait." : "Acknowledging that holds back its repeats and escalation."}`
+    : "If it fires again, it notifies anew, unless it is silenced.";
+  const buttons = [
+    isInGap && !isTaken && button("acknowledge", "Acknowledge the incident", () => acknowledge({ id }, {})),
+    isTaken && button("amend", "Comment…", () => amendByIds(ids)),
+    isTaken && button("back", "Take back", () => takeBack({ id }, {})),
+    silenceAddress && h("a", { class: "button silencing", href: silenceAddress }, "Silence…"),
+  ];
+  return [
+    ...[...new Set(lines)].map((line) => h("p", { class: "notes" }, line)),
+    end && h("p", {}, outlook),
+    isAllowed ? h("p", { class: "actions" }, buttons) : h("p", { class: "limits" }, user.limits()),
+  ];
+}
+
+/**
+ * @param {string} kind its class
+ * @param {string} text
+ * @param {() => Promise<boolean>} action
+ */
+function button(kind, text, action) {
+  const element = h("button", { class: kind }, text);
+  element.addEventListener("click", () => act(element, action));
+  return element;
 }

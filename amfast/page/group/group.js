@@ -1,11 +1,12 @@
 /**
- * One group: its summary, its links, who is on it, when it was notified, and its alerts.
+ * One group as an incident: its summary, its links, who is on it, what each receiver has got, and its alerts.
  */
 
 import { nowMs } from "../common/clock.js";
 import { alertsAddress, groupAddress, groupSilenceAddress } from "../common/address.js";
 import * as api from "../common/api.js";
 import { afterFrame, h, link, show, texted, webAddress, withLinks } from "../common/dom.js";
+import { isAcknowledgement } from "./acknowledgement.js";
 import { findGroup, LOADED } from "./finding_group.js";
 import { alertList } from "./group_alerts.js";
 import { acknowledgeButton, notes } from "../alerts/group_row.js";
@@ -16,6 +17,7 @@ import {
   linksIn,
   MEANINGS,
   nameOf,
+  PLACES,
   sumOf,
   summaryOf,
   withCommas,
@@ -126,14 +128,19 @@ export async function open(place, address) {
   /** @param {Facts} facts */
   function paint(facts) {
     view.title = nameOf(facts.group.commonLabels, facts.worst.labels);
-    const hadFocus = document.activeElement === button();
     const ago = short(nowMs() - Date.parse(facts.group.startsAt));
-    show(
-      head,
-      [{ facts, ago }],
-      () => "about",
-      () => about(facts, address),
-    );
+    showHead({ facts, ago }, () => about(facts, address));
+  }
+
+  /**
+   * The button to acknowledge keeps the focus, also while a flapping alert comes and goes.
+   *
+   * @param {object} content
+   * @param {() => Element} make
+   */
+  function showHead(content, make) {
+    const hadFocus = document.activeElement === button();
+    show(head, [content], () => "about", make);
     if (hadFocus) {
       queueMicrotask(() => button()?.focus());
     }
@@ -142,7 +149,7 @@ export async function open(place, address) {
   /** @param {number} current */
   async function showFate(current) {
     const { fateOf, describe } = await import("./gone_group.js");
-    const fate = await fateOf(id, address.id ? undefined : address.matchers, last);
+    const fate = await fateOf(id, address, last);
     if (current !== turn) {
       return;
     }
@@ -150,12 +157,8 @@ export async function open(place, address) {
     if (fate.moved.length === 1 && isOpen) {
       location.replace(groupAddress(fate.moved[0].id, { acknowledge: address.acknowledge, moved: true }));
     }
-    show(
-      head,
-      [{ fate, minute: Math.floor(nowMs() / 60_000) }],
-      () => "about",
-      () => describe(fate),
-    );
+    view.title = fate.labels.alertname ?? view.title;
+    showHead({ fate, minute: Math.floor(nowMs() / 60_000) }, () => describe(fate));
     if (!fate.end && !isRetried) {
       isRetried = true;
       setTimeout(() => place.isConnected && askSoon(false).catch(() => {}), RECORDED_MS);
@@ -166,8 +169,8 @@ export async function open(place, address) {
   function press(event) {
     if (facts && { a: !facts.allowed.acknowledge, s: !facts.allowed.silence }[event.key]) {
       user.noticeLimits();
-    } else if (event.key === "s" && facts) {
-      location.hash = groupSilenceAddress(facts.group);
+    } else if (event.key === "s") {
+      /** @type {HTMLElement | null} */ (head.querySelector(".actions .silencing"))?.click();
     } else if (event.key === "a") {
       event.preventDefault(); // The field for the name must not get the letter.
       button()?.click();
@@ -196,9 +199,7 @@ async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
     annotations: { ...commonAnnotations, ...oldest.annotations },
     generatorURL: alerts[0]?.generatorURL ?? "",
   };
-  const acknowledgements = silences
-    .filter(({ annotations, comment }) => annotations?.amfast_acknowledged || comment.startsWith("ACK!"))
-    .map(({ id = "" }) => id);
+  const acknowledgements = silences.filter(isAcknowledgement).map(({ id = "" }) => id);
   const others = silences.filter(({ id = "" }) => !acknowledgements.includes(id));
   return { group, worst, silences: others, acknowledgements, silencedBy, inhibitors, inhibitedBy, allowed };
 }
@@ -224,7 +225,8 @@ function about(facts, address) {
     "p",
     { class: "actions" },
     active > 0 && allowed.acknowledge && acknowledgeButton(group, {}, `Acknowledge${which(active)}`),
-    allowed.silence && h("a", { class: "button", href: groupSilenceAddress(group) }, `Silence${which(count)}…`),
+    allowed.silence &&
+      h("a", { class: "button silencing", href: groupSilenceAddress(group) }, `Silence${which(count)}…`),
     linksIn({ ...worst.annotations, ...annotations }),
     source && link(source, "Graph", { class: "button" }),
   );
@@ -236,7 +238,7 @@ function about(facts, address) {
       h(
         "p",
         { class: "moved" },
-        "The group of your link is gone, as after a change of the routes. Alerts with its labels still fire, in this group.",
+        "The group of your link is gone, as after a change of the routes. Its alerts still fire, in this group.",
       ),
     h(
       "div",
@@ -254,10 +256,10 @@ function about(facts, address) {
       { class: "facts" },
       `${alertCount(count)} since `,
       h("time", { datetime: group.startsAt, title: utc(oldest) }, formatTime(oldest)),
-      ` (${short(nowMs() - oldest.getTime())}) · receiver ${group.receiver.name}`,
+      ` (${short(nowMs() - oldest.getTime())}) · ${receiversOf(group)}`,
     ),
     !address.acknowledge && actions,
-    (group.acknowledgement || group.undelivered) && notes(group, {}, allowed),
+    notes(group, {}, allowed),
     mutes(facts),
     labelList(labels, ["alertname", "severity"], (matcher) => alertsAddress({ matchers: [matcher] })),
   );
@@ -271,6 +273,7 @@ function about(facts, address) {
 function mutes({ group, silences, silencedBy, inhibitors, inhibitedBy }) {
   const count = sumOf(group.alerts);
   const inhibited = Object.values(inhibitedBy).reduce((sum, one) => sum + one, 0); // some of them may be silenced, too
+  const unnamed = Object.keys(inhibitedBy).length - inhibitors.length;
   return [
     ...silences.map((silence) =>
       h(
@@ -288,11 +291,8 @@ function mutes({ group, silences, silencedBy, inhibitors, inhibitedBy }) {
         "p",
         { class: "by" },
         `${partOf(Math.max(inhibited, group.alerts.inhibited), count)} inhibited by `,
-        inhibitors.flatMap(({ name, fingerprint }, place) => [
-          place > 0 && ", ",
-          h("a", { href: `#/alerts?filter=${encodeURIComponent(`{fingerprint="${fingerprint}"}`)}` }, name),
-        ]),
-        Object.keys(inhibitedBy).length > INHIBITORS && " and others",
+        inhibitorLinks(inhibitors),
+        unnamed > 0 && ` and ${withCommas(unnamed)} more`,
         `: ${MEANINGS.inhibited}.`,
       ),
     group.alerts.muted > 0 && h("p", { class: "by" }, `${partOf(group.alerts.muted, count)} muted: ${MEANINGS.muted}.`),
@@ -302,7 +302,47 @@ function mutes({ group, silences, silencedBy, inhibitors, inhibitedBy }) {
 /** @param {string} fingerprint of an alert that inhibits others */
 async function inhibitor(fingerprint) {
   const found = await api.alerts({ words: [fingerprint] });
-  return { fingerprint, name: nameOf(found.find((one) => one.fingerprint === fingerprint)?.labels ?? {}) };
+  return { fingerprint, labels: found.find((alert) => alert.fingerprint === fingerprint)?.labels ?? {} };
+}
+
+/**
+ * Each name once, with what tells its alerts apart: `NodeNotReady (n1, n2), RackDown`.
+ *
+ * @param {Facts["inhibitors"]} inhibitors
+ */
+function inhibitorLinks(inhibitors) {
+  /** @type {(fingerprint: string, text: string) => Element} */
+  const linkTo = (fingerprint, text) => h("a", { href: alertsAddress({ words: [fingerprint] }) }, text);
+  return [...new Set(inhibitors.map(({ labels }) => nameOf(labels)))].flatMap((name, place) => {
+    const alike = inhibitors.filter(({ labels }) => nameOf(labels) === name);
+    if (alike.length === 1) {
+      return [place > 0 && ", ", linkTo(alike[0].fingerprint, name)];
+    }
+    const telling = tellingApart(alike.map(({ labels }) => labels));
+    const links = alike
+      .map(({ fingerprint, labels }) => [fingerprint, telling.map((label) => labels[label] ?? `no ${label}`).join(" ")])
+      .sort(([, left], [, right]) => left.localeCompare(right))
+      .flatMap(([fingerprint, text], at) => [at > 0 && ", ", linkTo(fingerprint, text || fingerprint)]);
+    return [place > 0 && ", ", `${name} (`, ...links, ")"];
+  });
+}
+
+/**
+ * The name of a label in which all the alerts differ, or else of all labels in which some do.
+ *
+ * @param {api.Texts[]} alerts
+ */
+function tellingApart(alerts) {
+  const names = [...new Set([...PLACES, ...alerts.flatMap(Object.keys)])];
+  const valueCount = (/** @type {string} */ name) => new Set(alerts.map((labels) => labels[name])).size;
+  const enough = names.find((name) => valueCount(name) === alerts.length);
+  return enough ? [enough] : names.filter((name) => valueCount(name) > 1);
+}
+
+/** @param {api.Group} group */
+function receiversOf({ receiver, receivers }) {
+  const names = [...new Set([...receivers, receiver].map(({ name }) => name))];
+  return `${names.length > 1 ? "receivers" : "receiver"} ${names.join(", ")}`;
 }
 
 /**

@@ -257,7 +257,6 @@ function line({ last: entry, attempts }, namesNodes) {
       "div",
       {},
       about ? [h("strong", {}, about), " "] : [],
-      group && entry.integration && `${group.receiver.name}/`,
       words(entry),
       attempts > 1 && ` (${entry.triesAgain ? "at least " : ""}${attempts} attempts)`,
       node && h("span", { class: "facts" }, ` · ${node}`),

@@ -1,14 +1,14 @@
 /**
- * Shows when a group was and will be notified, what prevents it, and what has happened to the group.
+ * Shows when the receivers of a group's alerts were and will be notified, what prevents it, and what has happened.
  */
 
 import { nowMs } from "../common/clock.js";
-import * as api from "../common/api.js";
 import { h, show, withLinks } from "../common/dom.js";
-import { alertCount, besides, labelList, nameOf } from "../common/labels.js";
+import { alertCount, besides, labelList, nameOf, PLACES, shared } from "../common/labels.js";
 import { formatTime, utc } from "../common/times.js";
+import { commentOf } from "../group/acknowledgement.js";
+import { ENTRIES_MAX, explanationOf, historyOf } from "../group/incident_record.js";
 
-/** @typedef {import("../common/api.js").Alert} Alert */
 /** @typedef {import("../common/api.js").OpenGroup} OpenGroup */
 /** @typedef {import("../common/api.js").Texts} Texts */
 /** @typedef {import("../common/api.js").Entry} Entry */
@@ -42,10 +42,8 @@ export function notificationSections(id) {
   const history = h("section", { hidden: true }, h("h2", {}, "History"), gaps, entries, more);
   let count = PAGE;
   let askedMs = 0;
-  /** @type {Alert[]} */
-  let alerts = [];
-  /** @type {Texts} */
-  let labels = {};
+  /** @type {OpenGroup | undefined} */
+  let group;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let waiting;
   return { reasons, history, update };
@@ -53,14 +51,12 @@ export function notificationSections(id) {
   /**
    * Ask the node about the alerts of the group, but not too often while more of them arrive.
    *
-   * @param {OpenGroup | undefined} group
+   * @param {OpenGroup | undefined} current
    */
-  function update(group) {
-    const current = group?.worst ?? [];
-    const isLarge = group !== undefined && group.alerts.active > LARGE;
-    const isSame = isLarge || current.map(stateOf).join() === alerts.map(stateOf).join();
-    alerts = current;
-    labels = group?.commonLabels ?? {};
+  function update(current) {
+    const isLarge = current !== undefined && current.alerts.active > LARGE;
+    const isSame = isLarge || stateOf(current) === stateOf(group);
+    group = current;
     if (!isSame || nowMs() - askedMs >= (isLarge ? SOONEST_OF_LARGE_MS : SOONEST_MS)) {
       ask();
     }
@@ -93,12 +89,7 @@ export function notificationSections(id) {
 
   /** Gives the time at which the answer may change. */
   async function explain() {
-    const alert = alerts.find((one) => one.status.state === "active") ?? alerts[0];
-    const explained = alert && (await api.explain(alert.labels));
-    // A receiver with a minimum age has a group of its own, but says when this one escalates.
-    const others = explained?.groups.filter((group) => group.id !== id && !group.minAge) ?? [];
-    const elsewhere = others.flatMap((group) => group.integrations.map(({ sentence }) => sentence));
-    const lines = explained?.sentences.filter((sentence) => !elsewhere.includes(sentence)) ?? [];
+    const { sentences: lines, changesMs } = await explanationOf(group);
     show(
       sentences,
       lines.map((text) => ({ text, zone: formatTime(new Date(0)) })),
@@ -106,26 +97,28 @@ export function notificationSections(id) {
       ({ text }) => h("li", {}, withTimes(text)),
     );
     reasons.hidden = lines.length === 0;
-    return Date.parse(explained?.groups.find((group) => group.id === id)?.nextFlush ?? "");
+    return changesMs;
   }
 
   async function look() {
-    const found = await api.history({ group: id, limit: count, alerts: NAMED });
+    const found = await historyOf(id, group, { limit: count, alerts: NAMED });
     const { asked = [], unasked = [] } = found.cluster ?? {};
+    const labels =
+      group?.commonLabels ?? shared(found.entries.flatMap(({ alerts }) => alerts.map((alert) => alert.labels)));
     showUnasked(gaps, unasked);
     show(
       entries,
       runs(bursts(found.entries)),
-      ({ first }) => first.id,
+      ({ first }) => `${first.id} ${first.group?.id}`,
       (run) => line(run, labels, asked.length + unasked.length > 1),
     );
     history.hidden = found.entries.length === 0 && unasked.length === 0;
-    more.hidden = found.next === null;
+    more.hidden = !found.hasMore || count === ENTRIES_MAX;
   }
 
   function showMore() {
-    count *= 4;
-    look();
+    count = Math.min(count * 4, ENTRIES_MAX);
+    look().catch(unlooked);
   }
 }
 
@@ -144,9 +137,10 @@ export function showUnasked(place, unasked) {
   );
 }
 
-/** @param {Alert} alert */
-function stateOf({ fingerprint, status }) {
-  return `${fingerprint} ${status.state}`;
+/** @param {OpenGroup | undefined} group */
+function stateOf(group) {
+  const alerts = group?.worst.map(({ fingerprint, status }) => [fingerprint, status.state]);
+  return JSON.stringify([alerts, group?.acknowledgement, group?.receivers.map(({ notifiedAt }) => notifiedAt)]);
 }
 
 /**
@@ -253,9 +247,9 @@ function line({ last: entry, first, attempts }, labels, namesNodes) {
  * @returns {Child[]}
  */
 export function words(entry) {
-  const { event, total, by = {}, integration } = entry;
+  const { event, total, by = {}, group, integration } = entry;
   const alerts = `${alertCount(total)}${entry.over ? ", over by then," : ""}`;
-  const receiver = integration ? `${integration.name}[${integration.index}]` : "";
+  const receiver = integration ? `${group?.receiver.name}/${integration.name}[${integration.index}]` : "";
   switch (event) {
     case "fired":
       return [`${alerts} fired`];
@@ -285,13 +279,18 @@ export function words(entry) {
       return [
         `${alerts} ${by.acknowledgedAt ? "acknowledged" : "silenced"} by `,
         h("a", { href: `#/silences/${by.silence}` }, by.createdBy || "somebody"),
-        by.comment && ": ",
-        ...withLinks(by.comment ?? ""),
+        commentOf(by) && ": ",
+        ...withLinks(commentOf(by)),
       ];
-    case "inhibited":
-      return [`${alerts} inhibited by ${nameOf(by.labels ?? {})}`];
+    case "inhibited": {
+      const place = PLACES.map((name) => by.labels?.[name]).find(Boolean);
+      return [`${alerts} inhibited by ${nameOf(by.labels ?? {})}${place ? ` (${place})` : ""}`];
+    }
     case "muted":
-      return [`${total ? `${alerts} ` : ""}muted by the time interval ${(by.timeIntervals ?? []).join(", ")}`];
+      return [
+        `${total ? `${alerts} ` : ""}muted by the time interval ${(by.timeIntervals ?? []).join(", ")}`,
+        group && ` for ${group.receiver.name}`,
+      ];
     default:
       return wordsAround(entry);
   }

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, Route, expect
 
+from .browser_time import go_by_browser_time
 from .installation import Installation
 from .layout import BOX, measured
 
@@ -129,13 +130,13 @@ def test_the_number_of_alerts_that_a_silence_covers_is_that_of_its_latest_matche
     nodes: Installation, page: Page
 ) -> None:
     late: list[Route] = []
-    page.route("**/summary?filter=alertname*&filter=namespace*", late.append)
+    page.route("**/summary?*filter=alertname*&filter=namespace*", late.append)
     page.goto(f"{nodes.url}/#/silences/new?filter=alertname%3DKubePodCrashLooping%2Cnamespace%3Dweb")
-    with page.expect_request("**/summary?filter=alertname*&filter=namespace*"):
+    with page.expect_request("**/summary?*filter=alertname*&filter=namespace*"):
         pass
     page.get_by_role("button", name='Without namespace="web"').click()
     expect(page.locator(".covers")).to_contain_text("Covers 4 alerts")
-    with page.expect_response("**/summary?filter=alertname*&filter=namespace*"):
+    with page.expect_response("**/summary?*filter=alertname*&filter=namespace*"):
         late[0].continue_()
     page.wait_for_function("new Promise((done) => requestAnimationFrame(() => setTimeout(() => done(true))))")
     expect(page.locator(".covers")).to_contain_text("Covers 4 alerts")
@@ -143,6 +144,7 @@ def test_the_number_of_alerts_that_a_silence_covers_is_that_of_its_latest_matche
 
 def test_a_group_that_stays_open_says_how_long_it_has_been_firing(nodes: Installation, page: Page) -> None:
     page.clock.install()
+    go_by_browser_time(page)
     page.goto(f"{nodes.url}/#/group?filter=namespace%3D%22web%22")
     facts = page.locator(".about .facts")
     expect(facts).to_contain_text(re.compile(r"\(\d+m\)"))

@@ -87,7 +87,7 @@ def test_one_tap_acknowledges_for_all_three_nodes_and_another_takes_it_back(
     for page in (third, one):
         expect(page.locator(".notes")).to_contain_text("Acknowledged by bo")
     third.get_by_role("button", name="Undo").click()
-    expect(one.locator(".notes")).to_have_count(0)
+    expect(one.locator(".notes .acknowledged")).to_have_count(0)
     one.get_by_role("link", name="History").click()
     for words in ("the acknowledgement of ada was taken back by cy", "1 alert acknowledged by ada"):
         expect(one.locator(".entries")).to_contain_text(words)
@@ -179,7 +179,11 @@ def test_a_link_follows_its_alerts_to_other_routes(nodes: Installation, visitor:
         page.goto(link)
         expect(page.locator(".moved")).to_contain_text("still fire")
         expect(page.locator(".about .facts")).to_contain_text("receiver others")
+    nodes.reload(CONFIG)
     nodes.post_alerts([alert("moved", host="b")])
+    page.goto(by_id)
+    expect(page.locator(".history")).to_contain_text("host b")
+    nodes.reload(BY_HOST)
     page.goto("about:blank")
     page.goto(nodes.url + LINK.format("moved"))
     expect(page.get_by_role("heading", name="Still firing")).to_be_visible()

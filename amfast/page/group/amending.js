@@ -1,0 +1,141 @@
+/**
+ * The dialog that gives acknowledgements a comment and another deadline. It edits their silences, which name their
+ * alerts, so no alert that has fired since is acknowledged by it.
+ */
+
+import * as api from "../common/api.js";
+import { nowMs } from "../common/clock.js";
+import { h } from "../common/dom.js";
+import { alertCount } from "../common/labels.js";
+import { notice, showDialog } from "../common/notices.js";
+import { formatTime } from "../common/times.js";
+import * as user from "../common/user.js";
+import { readTime } from "../silence_form/typed_times.js";
+import { commentOf, isAcknowledgement, namedBy, withComment } from "./acknowledgement.js";
+
+/** @typedef {import("../common/api.js").Silence} Silence */
+
+const DURATIONS = ["30m", "1h", "8h", "1d"];
+const ENDED = "The acknowledgement has ended or was replaced meanwhile.";
+
+/**
+ * Whoever is on it together with colleagues changes only their own part.
+ *
+ * @param {string[]} ids of silences, of which only the acknowledgements count
+ * @param {string} author the name of the user
+ * @returns {Promise<boolean>} whether anything has changed
+ */
+export async function amendSilences(ids, author) {
+  const holding = (await Promise.all(ids.map(api.silence))).filter(isAcknowledgement).filter(holds);
+  const own = holding.filter(({ createdBy }) => createdBy === author);
+  const silences = own.length > 0 ? own : holding.filter(user.mayChange);
+  if (silences.length === 0) {
+    throw new Error(holding.length > 0 ? user.limits() : ENDED);
+  }
+  return Boolean(await showDialog("Comment and deadline", (close) => form(silences, close)));
+}
+
+/** @param {Silence} silence */
+function holds({ status }) {
+  return status?.state !== "expired";
+}
+
+/**
+ * @param {Silence[]} silences
+ * @param {(answer?: string) => void} close
+ */
+function form(silences, close) {
+  const firstEnd = new Date(Math.min(...silences.map(({ endsAt }) => Date.parse(endsAt))));
+  const comment = h("input", { value: silences.map(commentOf).find(Boolean), autocomplete: "off" });
+  const firstComment = comment.value;
+  const deadline = h("input", { placeholder: "2h, or tomorrow 9am", autocomplete: "off", oninput: showEnd });
+  const outcome = h("p", { class: "facts", role: "status" });
+  const problem = h("p", { class: "problem", role: "alert", hidden: true });
+  const save = h("button", { class: "main" }, "Save");
+  const choices = DURATIONS.map((text) => h("button", { type: "button", onclick: () => choose(text) }, text));
+  showEnd();
+  return h(
+    "form",
+    { class: "amending", onsubmit: submit },
+    h("h2", {}, titleOf(silences)),
+    h("label", {}, "Comment", comment),
+    h("label", {}, "Another deadline", deadline),
+    h("p", { class: "actions" }, choices),
+    outcome,
+    problem,
+    h("p", { class: "actions" }, save, h("button", { type: "button", onclick: () => close() }, "Cancel")),
+  );
+
+  /** The new deadline, or why it cannot be one; nothing if the old one stays. */
+  function typedEnd() {
+    const end = deadline.value.trim() ? readTime(deadline.value, "length") : undefined;
+    return end instanceof Date && end.getTime() <= nowMs() ? "That time has passed." : end;
+  }
+
+  function showEnd() {
+    const end = typedEnd() ?? firstEnd;
+    outcome.textContent =
+      end instanceof Date ? `Notifies again at ${formatTime(end)} if it still fires.` : "Write a duration or a time.";
+    problem.hidden = true;
+  }
+
+  /** @param {string} text */
+  function choose(text) {
+    deadline.value = text;
+    showEnd();
+  }
+
+  /** @param {string} text */
+  function refuse(text) {
+    problem.textContent = text;
+    problem.hidden = false;
+  }
+
+  /** @param {Event} event */
+  async function submit(event) {
+    event.preventDefault();
+    const end = typedEnd();
+    if (typeof end === "string") {
+      refuse(end);
+      return;
+    }
+    save.disabled = true;
+    try {
+      await store(silences, comment.value === firstComment ? undefined : comment.value.trim(), end);
+      close("saved");
+      notice(`Saved. Acknowledged until ${formatTime(end ?? firstEnd)}.`);
+    } catch (error) {
+      refuse(/** @type {Error} */ (error).message);
+    }
+    save.disabled = false;
+  }
+}
+
+/**
+ * An acknowledgement may have more alerts than the row from which it is changed, so the title counts them.
+ *
+ * @param {Silence[]} silences
+ */
+function titleOf(silences) {
+  const authors = [...new Set(silences.map(({ createdBy }) => createdBy))].sort().join(", ");
+  const count = new Set(silences.flatMap(namedBy)).size;
+  return count > 0 ? `${alertCount(count)} acknowledged by ${authors}` : `Acknowledged by ${authors}`;
+}
+
+/**
+ * The silences are read again, because posting one that has ended meanwhile would acknowledge its alerts anew.
+ *
+ * @param {Silence[]} silences
+ * @param {string | undefined} comment
+ * @param {Date | undefined} end
+ */
+async function store(silences, comment, end) {
+  const current = await Promise.all(silences.map(({ id = "" }) => api.silence(id)));
+  if (!current.every(holds)) {
+    throw new Error(`${ENDED} Nothing is saved.`);
+  }
+  for (const silence of current) {
+    const commented = comment === undefined ? silence : withComment(silence, comment);
+    await api.setSilence({ ...commented, endsAt: end?.toISOString() ?? silence.endsAt });
+  }
+}
