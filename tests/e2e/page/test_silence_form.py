@@ -14,6 +14,7 @@ from playwright.sync_api import Browser, Page, expect
 
 from amfast.matching.matcher import MatcherMode, parse_matchers
 from tests.e2e.api import call
+from tests.e2e.page.browser_time import go_by_browser_time
 from tests.e2e.page.conftest import Visitor
 from tests.support.reference import OurAlertmanager
 
@@ -184,6 +185,7 @@ def test_matchers_are_read_as_the_node_reads_them_or_as_they_are_meant_or_not_at
 def test_a_duration_that_cannot_be_read_holds_the_silence_back_until_it_is_corrected(
     node: OurAlertmanager, page: Page
 ) -> None:
+    go_by_browser_time(page)
     page.clock.set_fixed_time(NOW)
     page.goto(node.url + FORM)
     field = page.get_by_label("Duration")
@@ -203,6 +205,7 @@ def test_a_duration_that_cannot_be_read_holds_the_silence_back_until_it_is_corre
 
 
 def test_the_field_for_the_duration_takes_a_time_too(node: OurAlertmanager, page: Page) -> None:
+    go_by_browser_time(page)
     page.clock.set_fixed_time(NOW)
     page.goto(node.url + FORM)
     field = page.get_by_label("Duration")
@@ -215,6 +218,7 @@ def test_the_field_for_the_duration_takes_a_time_too(node: OurAlertmanager, page
 
 
 def test_a_duration_counts_from_when_the_silence_is_sent(node: OurAlertmanager, page: Page) -> None:
+    go_by_browser_time(page)
     page.clock.set_fixed_time(NOW)
     page.goto(node.url + FORM)
     page.get_by_label("Duration").fill("10m")
