@@ -131,7 +131,7 @@ function onLabels({ usual, groups, address, summary }) {
   // A phone cuts the line short, and a host that all rows have is worth knowing.
   names.sort((first, second) => Number(PLACES.includes(second)) - Number(PLACES.includes(first)));
   const isAll = groups.every(({ commonLabels }) => names.every((name) => commonLabels[name] === usual[name]));
-  const text = `${isAll ? "These" : "Most"} rows have ${names.map((name) => `${name}=${usual[name]}`).join(", ")}`;
+  const text = `${isAll ? "Shared:" : "Mostly"} ${names.map((name) => `${name}=${usual[name]}`).join(", ")}`;
   return names.length > 0 ? [{ kind: "usual", text }] : [];
 }
 

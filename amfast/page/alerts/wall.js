@@ -23,7 +23,7 @@ export function fitting(place) {
         item.classList.toggle("cut", cut.includes(item));
       }
       const left = cut.length + Number(rest.getAttribute("data-left"));
-      rest.textContent = `and ${withCommas(left)} more ${left === 1 ? "group" : "groups"}`;
+      rest.textContent = `and ${withCommas(left)} more`;
       rest.toggleAttribute("hidden", false);
       rest.classList.toggle("cut", left === 0);
     }

@@ -198,11 +198,11 @@ def test_s_silences_the_row_and_escape_keeps_the_place(nodes: Installation, lapt
 def test_the_wall_fits_the_screen_and_counts_what_has_no_room(nodes: Installation, laptop: Page) -> None:
     laptop.goto(nodes.url)
     laptop.get_by_role("link", name="Wall").click()
-    expect(laptop.locator(".wall .rest")).to_contain_text("more groups")
+    expect(laptop.locator(".wall .rest")).to_contain_text("more")
     shown = laptop.locator(".row:visible")
     expect(shown.nth(11)).to_be_visible()
     expect(shown.last).to_be_in_viewport(ratio=0.99)
-    expect(laptop.locator(".rest")).to_have_text(f"and {73 - shown.count()} more groups")
+    expect(laptop.locator(".rest")).to_have_text(f"and {73 - shown.count()} more")
     expect(laptop.get_by_role("button", name="Acknowledge")).to_have_count(0)
     assert laptop.evaluate("document.documentElement.scrollHeight") == 860
 
