@@ -224,7 +224,7 @@ def _details(group: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     by = f", by {_listed(group['matchers'])}" if group["matchers"] else ""
     yield f"  To {group['receiver']['name']}{by}, in the group {formats.labels(group['labels']) or 'of all'}."
     if group["nextFlush"]:
-        last = f"was flushed at {group['lastFlush']} and " if group["lastFlush"] else ""
+        last = f"was last due at {group['lastFlush']} and " if group["lastFlush"] else ""
         yield f"  This group {last}is due at {group['nextFlush']}."
 
 

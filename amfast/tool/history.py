@@ -344,7 +344,7 @@ def _failed(entry: Mapping[str, Any]) -> str:
     doubt = " (an attempt without an answer may have arrived)" if entry.get("mayHaveArrived") else ""
     if not (entry["triesAgain"] or entry["attempts"]):
         return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}: {_alerts(entry)}"
-    then = "tries again" if entry["triesAgain"] else "gave up until the next flush of the group"
+    then = "tries again" if entry["triesAgain"] else "gave up until the group is next due"
     attempts = "1 attempt" if entry["attempts"] == 1 else f"{entry['attempts']} attempts"
     return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}; {then} after {attempts}: {_alerts(entry)}"
 

@@ -524,7 +524,7 @@ paths:
       responses:
         '200':
           description: >-
-            An endless stream. The data of a message is `alerts`, `silences` or `cluster`. After 5 quiet seconds an
+            An endless stream. The data of a message is `alerts`, `silences` or `cluster`. After a quiet second an
             event of the type `alive` comes with the time.
           content: {text/event-stream: {schema: {type: string}}}
         '401': *unauthorized
