@@ -3,7 +3,10 @@
 The phone has a processor four times slower and 1.6 Mbit/s with a delay of 150 ms. The front page is usable when the
 first group is there. The page of one group, to which notifications link, is usable when its first alerts and all its
 links are. The longest task is processor time, which other work on the machine changes little: the least of all rounds,
-on the phone times four. Needs Chromium.
+on the phone times four.
+
+A second table says how soon a change shows through a round-robin nginx in front of the three nodes of the demo.
+Needs Chromium and nginx.
 """
 
 from __future__ import annotations
@@ -14,17 +17,39 @@ import math
 import statistics
 import sys
 import tempfile
+import time
 from collections.abc import Callable
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from playwright.sync_api import Browser, CDPSession, Page, sync_playwright
 
+from examples.cluster.demo import night
+from tests.e2e.api import Api
+from tests.e2e.page.five_teams import FiveTeams
+from tests.e2e.polling import eventually
+from tests.e2e.sink import Sink
 from tests.support.browser import launch
 from tests.support.reference import OurAlertmanager
 
-CONFIG = "route: {receiver: r, group_by: [alertname]}\nreceivers: [{name: r}]\n"
+CONFIG = """
+route:
+  receiver: chat
+  group_by: [alertname]
+  group_wait: 10s
+  routes:
+  - {matchers: [severity=critical], receiver: pager, continue: true}
+  - {matchers: [severity=critical], receiver: lead, continue: true}
+  - {receiver: chat}
+receivers:
+- {name: pager, webhook_configs: [{url: "SINK", max_alerts: 1}]}
+- {name: lead, webhook_configs: [{url: "SINK", max_alerts: 1}]}
+- {name: chat, webhook_configs: [{url: "SINK", max_alerts: 1}]}
+"""
+EXTRA = "receivers: {lead: {min_age: 1h}}"
+NOTIFIED = 'alertmanager_notifications_total{integration="webhook"}'
 BATCH = 5_000
 SLOWER = 4
 LINE = {"offline": False, "latency": 150, "downloadThroughput": 200_000, "uploadThroughput": 93_750}
@@ -48,6 +73,17 @@ _FILTER = """async () => {
   return performance.now() - began;
 }"""
 
+_WATCH_ROW = """(words) => {
+  window.shownAt = 0;
+  addEventListener("click", () => (window.clickedAt = Date.now()), { capture: true, once: true });
+  new MutationObserver((_, observer) => {
+    if ([...document.querySelectorAll(".row")].some((row) => words.every((word) => row.textContent.includes(word)))) {
+      window.shownAt = Date.now();
+      observer.disconnect();
+    }
+  }).observe(document, { subtree: true, childList: true, characterData: true });
+}"""
+
 
 class View(NamedTuple):
     """An address of the page, and the elements that make it usable."""
@@ -58,7 +94,7 @@ class View(NamedTuple):
 
 FRONT = View("/", (".row",))
 GROUP = View(
-    "/#/group?receiver=r&filter=alertname%3D%22Alert0%22%2C",
+    "/#/group?receiver=pager&filter=alertname%3D%22Alert0%22%2C",
     (".badge", ".summary", ".alerts tbody", "[href*=runbook]", "[href*=graph]", "[href*='silences/new']"),
 )
 
@@ -149,10 +185,20 @@ def evaluate(session: CDPSession, function: str) -> Any:  # noqa: ANN401 - any J
 
 def measure(browser: Browser, name: str, view: View, alerts: int, groups: int, rounds: int) -> None:
     """Print a line for the desktop and one for the phone."""
-    with tempfile.TemporaryDirectory() as folder:
-        node = OurAlertmanager(Path(folder), CONFIG)
+    with tempfile.TemporaryDirectory() as folder, closing(Sink()) as sink:
+        extra_file = Path(folder, "amfast.yml")
+        extra_file.write_text(EXTRA)
+        node = OurAlertmanager(
+            Path(folder), CONFIG.replace("SINK", sink.url()), more=[f"--config.extra={extra_file}"]
+        )
         try:
             fill(node.post_alerts, alerts, groups)
+            notifications = groups + math.ceil(groups / 3)
+            eventually(
+                lambda: Api(node.url).metric(NOTIFIED) >= notifications,
+                "the chat and the pager have all their groups",
+                within_s=120,
+            )
             for is_phone in (False, True):
                 looks = [look(browser, node.url, view, is_phone=is_phone) for _ in range(rounds)]
                 usable, size, filtered = map(statistics.median, zip(*looks, strict=True))
@@ -164,13 +210,55 @@ def measure(browser: Browser, name: str, view: View, alerts: int, groups: int, r
             node.close()
 
 
+def delays_ms(page: Page, api: Api, name: str) -> tuple[float, float]:
+    """How long the list takes to show a new alert that is posted to a node, and then its acknowledgement."""
+
+    def shown_at_ms() -> float:
+        return eventually(lambda: page.evaluate("window.shownAt"), "the change shows", within_s=90)
+
+    page.evaluate(_WATCH_ROW, [name])
+    posted_at_ms = time.time() * 1000
+    api.post_alerts(*night.FLAPPING._replace(name=name).alerts(datetime.now(UTC)))
+    alert_delay_ms = shown_at_ms() - posted_at_ms
+    page.evaluate(_WATCH_ROW, [name, "grace"])
+    page.locator(".row", has_text=name).get_by_role("button", name="Acknowledge").click()
+    return alert_delay_ms, shown_at_ms() - page.evaluate("window.clickedAt")
+
+
+def measure_balancer(browser: Browser, changes: int) -> None:
+    """Print the table of delays. The nodes take turns to get the alert, and gossip at their default pace."""
+    with tempfile.TemporaryDirectory() as folder, closing(FiveTeams(Path(folder))) as teams:
+        for node in teams:
+            node.timers = ()
+        teams.start()
+        teams.begin_night()
+        page = browser.new_page(viewport={"width": 1366, "height": 768})
+        page.add_init_script("localStorage.setItem('defaultCreator', 'grace')")
+        page.goto(teams.url)
+        page.wait_for_selector(".row")
+        rounds = []
+        for number in range(changes):
+            page.wait_for_timeout(
+                700 * (number % 5)
+            )  # The changes must not keep step with the page's timers.
+            rounds.append(delays_ms(page, teams[number % len(teams)].api, f"NewProblem{number:03}"))
+        page.close()
+    print("\n| through a balancer | shows after | at worst |")
+    print("| --- | ---: | ---: |")
+    for name, delays in zip(
+        ("a new alert", "one's own acknowledgement"), zip(*rounds, strict=True), strict=True
+    ):
+        print(f"| {name} | {statistics.median(delays):.0f} ms | {max(delays):.0f} ms |")
+
+
 def main() -> None:
-    """Print a table."""
+    """Print the tables."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--alerts", type=int, default=50_000)
     parser.add_argument("--groups", type=int, default=2_000)
     parser.add_argument("--group", type=int, nargs="*", default=(10_000, 50_000), help="alerts of one group")
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--changes", type=int, default=15, help="new alerts behind the balancer")
     chosen = parser.parse_args()
     with sync_playwright() as playwright:
         browser = launch(playwright)
@@ -182,6 +270,8 @@ def main() -> None:
             measure(browser, "front page", FRONT, chosen.alerts, chosen.groups, chosen.rounds)
         for alerts in chosen.group:
             measure(browser, f"a group of {alerts:,}", GROUP, alerts, 1, chosen.rounds)
+        if chosen.changes:
+            measure_balancer(browser, chosen.changes)
         browser.close()
 
 

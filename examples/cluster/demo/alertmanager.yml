@@ -19,6 +19,7 @@ route:
         - {matchers: [severity=critical], receiver: payments-lead, continue: true}
         - {receiver: payments-chat}
     - matchers: [team=db]
+      group_interval: 1s  # The min_age of its lead has to be at least twice this.
       routes:
         - {matchers: [severity=critical], receiver: db-pager, continue: true}
         - {matchers: [severity=critical], receiver: db-lead, continue: true}
