@@ -206,7 +206,7 @@ def test_a_person_signs_out_and_a_refusal_says_where(page: Page) -> None:
     expect(page.locator("#user")).to_contain_text("Signed in as cy")
 
 
-def test_people_get_to_another_node_when_theirs_hangs(company: Company, page: Page) -> None:
+def test_people_get_to_another_node_when_one_hangs(company: Company, page: Page) -> None:
     sign_in(page, "ada")
     before = page.request.get("/api/v2/status").json()["cluster"]["name"]
     for node in company.nodes:
@@ -215,6 +215,7 @@ def test_people_get_to_another_node_when_theirs_hangs(company: Company, page: Pa
             hanging = node.program
     hanging.signal(signal.SIGSTOP)
     try:
-        assert page.request.get("/api/v2/status", timeout=45_000).json()["cluster"]["name"] != before
+        for _ in company.nodes:  # The proxy takes them in turn.
+            assert page.request.get("/api/v2/status", timeout=45_000).json()["cluster"]["name"] != before
     finally:
         hanging.signal(signal.SIGCONT)

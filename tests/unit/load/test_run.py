@@ -89,7 +89,10 @@ def test_a_page_asks_again_when_too_many_ask_at_one_time():
             return await Run(Plan((target,), alerts=0, pages=1, duration_s=1.0)).go()
 
     kinds = asyncio.run(asyncio.wait_for(main(), 30)).tally.kinds
-    assert kinds["GET /api/v2/alerts/groups/summary?limit=50&live=true"].statuses == {"503": 1, "200": 1}
+    assert kinds["GET /api/v2/alerts/groups/summary?incidents=true&limit=50&live=true"].statuses == {
+        "503": 1,
+        "200": 1,
+    }
 
 
 def test_what_a_terminal_sends_to_all_in_the_foreground_does_not_reach_the_server(tmp_path: Path):
