@@ -67,7 +67,7 @@ def _all(about: Explanation) -> Iterator[str]:
     since_ns, until_ns = about.firing_ns or (about.now_ns, about.now_ns)
     delay = about.delay
     if about.now_ns < delay.until_ns or delay.since_ns <= since_ns < until_ns < delay.until_ns:
-        yield f"By --dispatch.start-delay, this node sends nothing before {moment(delay.until_ns)}."
+        yield f"By --dispatch.start-delay, the node sends nothing before {moment(delay.until_ns)}."
     is_due = any(one.next for group in about.groups for one in group.integrations)
     if about.turn is not None and is_due:
         yield from _turn(about, about.turn)
@@ -377,7 +377,7 @@ def _waits(about: Explanation, group: Group, coming: NextNotification) -> str:
     """Why an alert that an integration has not been notified of has to wait."""
     at = _when(coming)
     if group.held_until_ns is not None:
-        return f"until {at}, this node waits for alerts that may inhibit it"
+        return f"until {at}, the node waits for alerts that may inhibit it"
     if coming.at_ns <= about.now_ns:
         return "the notification is being sent"
     # A group that lives on only for resolutions that are held back waits for group_wait again.
@@ -525,7 +525,7 @@ def _turn(about: Explanation, turn: Turn) -> Iterator[str]:
     if turn.before and not any(group.is_flushing for group in about.groups):
         wait = format_duration(-(-turn.wait_ns // NS) * NS)
         verb = "notifies" if len(turn.before) == 1 else "notify"
-        yield f"{listed(turn.before)} {verb} first; this node does so {wait} later if they have not."
+        yield f"{listed(turn.before)} {verb} first; {turn.name} does so {wait} later if they have not."
 
 
 # Wording

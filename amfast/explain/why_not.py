@@ -50,7 +50,7 @@ def _after_earlier_page(
     name = group.receiver, integration.name
     is_recent = past.arrived_ns - past.paged_before_ns[name] < group.repeat_interval_ns
     if is_recent and _is_only_a_short_firing(past, group, integration) and reason:
-        return f"either no flush saw it ({reason}), or, {NO_NEWS}"
+        return f"either its group had no chance to notify it ({reason}), or, {NO_NEWS}"
     if reason and not _is_only_a_partial_mute(past, group, name):
         return reason
     # That page is the usual way left in which a long firing can go without a message.
@@ -244,7 +244,7 @@ def _of_unmuted_time(past: Past, route: PastRoute, before_ns: int, after_ns: int
         return ""
     elif after_ns or route.has_joined:
         interval = format_duration(route.group_interval_ns)
-        why = f"the rest of its time fell between the flushes of its group, which come every {interval}"
+        why = f"the rest of its time fell between the chances of its group to notify, which come every {interval}"
     elif before_ns <= route.group_wait_ns:
         why = f"before that, its group waited for the group_wait of {format_duration(route.group_wait_ns)}"
     else:

@@ -392,7 +392,7 @@ def test_a_node_that_knows_nothing_from_before_waits_for_what_may_inhibit():
         incident = "Its incident began at 08:00:30Z, when the cluster first had it as firing."
         assert explained(nodes) == [
             "It is not known whether page/webhook[0] has been notified: the history is switched off. "
-            "No notification is recorded: until 08:02:00Z, this node waits for alerts that may inhibit it.",
+            "No notification is recorded: until 08:02:00Z, the node waits for alerts that may inhibit it.",
             incident,
         ]
         nodes.pass_s(100)
@@ -407,7 +407,7 @@ def test_nothing_is_notified_before_the_start_delay_is_over():
         nodes.post(HOST_A)
         assert explained(nodes) == [
             "Nobody has been notified yet: the group waits until 08:03:20Z.",
-            "By --dispatch.start-delay, this node sends nothing before 08:03:20Z.",
+            "By --dispatch.start-delay, the node sends nothing before 08:03:20Z.",
         ]
 
 
@@ -431,7 +431,7 @@ def test_the_node_that_notifies_first_in_a_cluster_is_named():
         assert explained(nodes, node=0) == [waits]
         assert explained(nodes, node=2) == [
             waits,
-            "node0 and node1 notify first; this node does so 33s later if they have not.",
+            "node0 and node1 notify first; node2 does so 33s later if they have not.",
         ]
 
 

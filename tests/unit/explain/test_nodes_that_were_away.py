@@ -117,7 +117,7 @@ def test_a_page_is_not_denied_that_a_replaced_node_may_have_sent_without_an_answ
 def test_a_node_in_its_start_delay_is_not_well_and_says_when_it_will_send() -> None:
     with Nodes(CONFIG, 1, "chat pager lead", start_delay_s=600) as nodes:
         assert [finding["kind"] for finding in nodes.get("cluster")["unknown"]] == ["settling"]
-        assert "this node sends nothing before 08:10:00Z" in text(nodes)
+        assert "the node sends nothing before 08:10:00Z" in text(nodes)
         nodes.pass_s(600)
         assert nodes.get("cluster")["health"] == "ok"
         assert "start-delay" not in text(nodes)

@@ -11,7 +11,7 @@ from tests.support.nodes import Nodes
 from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, fire, said
 
 RACK = {"alertname": "RackDown"}
-BETWEEN_FLUSHES = "the rest of its time fell between the flushes of its group, which come every 5m."
+BETWEEN_FLUSHES = "the rest of its time fell between the chances of its group to notify, which come every 5m."
 
 
 @pytest.fixture(params=[1, 2], ids=["alone", "cluster"])

@@ -74,7 +74,7 @@ def test_an_inhibition_that_another_group_has_found_does_not_hide_the_group_inte
         fire(nodes, PAGE, 240)
         nodes.pass_s(3000)
         assert (
-            "RackDown until 08:01:55Z, and the rest of its time fell between the flushes of its group"
+            "RackDown until 08:01:55Z, and the rest of its time fell between the chances of its group to notify"
             in text(nodes)
         )
 
@@ -162,4 +162,6 @@ def test_a_short_relapse_without_resolutions_is_not_put_down_to_the_group_interv
     fire(nodes, alert, 200)
     nodes.pass_s(5000)
     assert "without send_resolved, the node still took the alert for notified." in text(nodes)
-    assert ("either no flush saw it (it fired for only 3m20s" in text(nodes)) != has_other
+    assert (
+        "either its group had no chance to notify it (it fired for only 3m20s" in text(nodes)
+    ) != has_other

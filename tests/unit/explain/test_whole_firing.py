@@ -203,7 +203,7 @@ def test_a_late_resolution_is_not_denied_once_the_node_has_dropped_the_alert(nod
 @pytest.mark.parametrize(
     ("extra", "lasts_s", "rest"),
     [
-        ("", 1700, "fell between the flushes of its group, which come every 30m"),
+        ("", 1700, "fell between the chances of its group to notify, which come every 30m"),
         ("receivers: {pager: {min_age: 15m}}", 1500, "was less than the min_age of 15m"),
     ],
 )

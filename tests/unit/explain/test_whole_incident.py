@@ -737,7 +737,10 @@ def test_min_age_is_not_the_reason_for_a_relapse_whose_incident_was_old_enough(t
         nodes.pass_s(40)
         nodes.post(PAGE, ends_in_s=0, began_s=140)
         nodes.until(3000)
-        assert "fell between the flushes of its group" in of_notifications(nodes, "filter=instance=a")[0]
+        assert (
+            "fell between the chances of its group to notify"
+            in of_notifications(nodes, "filter=instance=a")[0]
+        )
 
 
 def test_a_silence_that_came_soon_after_a_relapse_is_not_the_only_reason(tmp_path: Path) -> None:
@@ -754,5 +757,6 @@ def test_a_silence_that_came_soon_after_a_relapse_is_not_the_only_reason(tmp_pat
         nodes.post(PAGE, ends_in_s=0, began_s=80)
         nodes.until(3000)
         assert of_notifications(nodes, "filter=instance=a")[0].endswith(
-            "from 08:17:20Z, and the rest of its time fell between the flushes of its group, which come every 5m."
+            "from 08:17:20Z, and the rest of its time fell between the chances of its group to notify, "
+            "which come every 5m."
         )
