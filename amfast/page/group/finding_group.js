@@ -6,6 +6,7 @@
 import { nowMs } from "../common/clock.js";
 import { readAddress } from "../common/address.js";
 import * as api from "../common/api.js";
+import { ask } from "../common/request.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {{ id: string, group: import("../common/api.js").OpenGroup | undefined } | undefined} Found */
@@ -59,7 +60,7 @@ async function find({ id, matchers, words, receiver, unread }) {
     return undefined;
   }
   const labels = textOf(Object.fromEntries(matchers.map(({ name, value }) => [name, value])));
-  const wanted = { matchers, receiver };
+  const wanted = { matchers, receiver: receiverOfLink(receiver) };
   const [firing, withAlert] = await Promise.all([
     findFiring(wanted, labels),
     words.length > 0 ? firingId({ ...wanted, words }, labels) : undefined,
@@ -69,6 +70,15 @@ async function find({ id, matchers, words, receiver, unread }) {
   }
   const meant = withAlert ?? (await notifiedId(wanted, labels, words[0], firing?.id));
   return meant && meant !== firing?.id ? withId(meant) : firing;
+}
+
+/**
+ * A link has a dot for each odd character of its receiver. Templates get that name escaped, so `a.b` has become `a..b`.
+ *
+ * @param {string} expression
+ */
+export function receiverOfLink(expression) {
+  return expression.replace(/(?<!\\)\.{2,}(?![*+?{])/g, ({ length }) => `.{${Math.ceil(length / 2)},${length}}`);
 }
 
 /** @param {string} id */
@@ -84,21 +94,24 @@ async function withId(id) {
  * @returns {Promise<Found>}
  */
 async function findFiring(wanted, labels) {
-  const { groups, next } = await api.openGroups({ ...wanted, shown: SHOWN }, { limit: ALIKE, alerts: LOADED });
+  const { groups } = await api.openGroups({ ...wanted, shown: SHOWN }, { limit: ALIKE, alerts: LOADED });
   const group = groups.find((candidate) => textOf(candidate.labels) === labels);
   if (group) {
     return { id: group.id, group };
   }
-  const id = next !== null && (await firingId(wanted, labels));
+  const id = groups.length > 0 && (await firingId(wanted, labels));
   return id ? withId(id) : undefined;
 }
 
 /**
+ * This asks for plain groups, because the row of an incident may stand for a group with other labels.
+ *
  * @param {api.Wanted} wanted
  * @param {string} labels
  */
 async function firingId(wanted, labels) {
-  const { groups } = await api.summary({ ...wanted, shown: SHOWN }, { limit: 1000 });
+  /** @type {api.Summary} */
+  const { groups } = await ask(`alerts/groups/summary?${api.query(wanted, { limit: 1000 })}`);
   return groups.find((group) => textOf(group.labels) === labels)?.id;
 }
 

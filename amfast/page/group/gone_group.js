@@ -15,6 +15,7 @@ import { literal } from "../common/matchers.js";
 import { ask } from "../common/request.js";
 import * as user from "../common/user.js";
 import { commentOf, namedBy } from "./acknowledgement.js";
+import { receiverOfLink } from "./finding_group.js";
 import { matchersOf } from "./incident_record.js";
 import { formatTime, short, utc } from "../common/times.js";
 
@@ -63,9 +64,12 @@ const ENDS = {
  * @returns {Promise<Fate>}
  */
 export async function fateOf(id, address, last) {
-  const link = address.id ? { matchers: [] } : { matchers: address.matchers, receiver: address.receiver };
+  const link = address.id
+    ? { matchers: [] }
+    : { matchers: address.matchers, receiver: receiverOfLink(address.receiver) };
   const { notifications, changes, unread } = await recordOf(id, link);
-  const members = last?.worst ?? membersIn(notifications.length > 0 ? notifications : changes);
+  const recorded = last?.worst ?? membersIn(notifications.length > 0 ? notifications : changes);
+  const members = recorded.length > 0 ? recorded : await namedInLink(address);
   const labels = last?.commonLabels ?? shared(members.map((member) => member.labels));
   const firing = await stillFiring(members, changes);
   const end = firing.length > 0 ? undefined : endIn(changes);
@@ -98,6 +102,16 @@ async function recordOf(id, link) {
   } catch (error) {
     return { notifications: [], changes: [], unread: /** @type {Error} */ (error).message };
   }
+}
+
+/**
+ * The alert whose fingerprint a link has, if it fires. Without a history, nothing else is known of the group.
+ *
+ * @param {import("../common/address.js").Address} address
+ */
+async function namedInLink({ id, matchers, words }) {
+  const alerts = id || words.length === 0 ? [] : await api.alerts({ matchers, words });
+  return alerts.filter(({ fingerprint }) => words.includes(fingerprint));
 }
 
 /**

@@ -101,9 +101,9 @@ def test_a_label_shows_at_each_alert_as_soon_as_another_alert_has_a_different_on
     expect(page.locator(".alerts .labels")).to_contain_text(["host a", "host a", "host b"])
 
 
-def test_groups_of_the_same_alerts_differ_by_their_receivers(nodes: Installation, page: Page) -> None:
+def test_groups_of_the_same_alerts_are_one_row(nodes: Installation, page: Page) -> None:
     page.goto(nodes.url)
-    expect(page.locator(".receiver")).to_have_text(["receiver web-team", "receiver ops"])
+    expect(page.locator(".row", has_text="web-1")).to_have_count(1)
 
 
 def test_a_silence_that_reaches_beyond_its_group_warns(nodes: Installation, page: Page) -> None:

@@ -211,7 +211,7 @@ def test_hours_without_a_record_are_not_drawn_as_quiet_ones(nodes: Installation,
 
     nodes.post_alerts([alert("gappy")])
     page = visitor.open(nodes.url + LINK.format("gappy"))
-    page.route(re.compile(r"/history[/?]"), with_gap)
+    page.route(re.compile(r"/v2/history[/?]"), with_gap)
     page.reload()
     expect(page.locator(".day")).to_contain_text("The history has no record of 5h")
     page.set_viewport_size({"width": 1440, "height": 860})
