@@ -18,7 +18,7 @@ from amfast.matching.matcher import Matcher
 from amfast.model.duration import format_duration
 from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, label_key
-from amfast.model.own_alerts import HEARTBEAT_MISSING
+from amfast.model.own_alerts import HEARTBEAT_MISSING, USUAL_HEARTBEATS
 from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.model.silence import SilenceRefused
 from amfast.notify.pipeline import Pipeline
@@ -42,8 +42,6 @@ from amfast.web.ports import AlertFilter
 
 CHECK_INTERVAL_S: Final = 15.0
 _CHECK_SPACING_S: Final = 1.0
-_HEARTBEAT_NAMES: Final = ("Watchdog", "DeadMansSwitch")
-"""The usual rule sets give their heartbeat one of these names."""
 
 
 class OnCall:
@@ -283,7 +281,7 @@ class OnCall:
                 all(matcher.matches(labels.get(matcher.name, "")) for matcher in matchers)
                 for matchers in expected
             )
-            if is_expected or name in _HEARTBEAT_NAMES:
+            if is_expected or name in USUAL_HEARTBEATS:
                 raise NotConfirmed(
                     f"{name[:100] or 'one of the alerts'} is a heartbeat: once it is acknowledged its repeats stop, "
                     "and a dead man's switch that waits for them raises the alarm"

@@ -63,12 +63,16 @@ def incident_rows(
         if candidates := of_spot if len(of_spot) == 1 else list(filter(size, of_spot)):
             chosen = candidates[0] if len(candidates) == 1 else choose(candidates)
             rows.setdefault(chosen, IncidentRow(chosen, {})).spots[spot] = of_spot
+    yield from _merge_into_wider_rows(rows)
+    return rows
+
+
+def _merge_into_wider_rows(rows: dict[Group, IncidentRow]) -> Generator[None, None, None]:
     for looked_at, row in enumerate(list(rows.values()), 1):
         if looked_at % STEP_ITEMS == 0:
             yield
         if (wider := _wider_row(row, rows)) is not None:
             wider.spots.update(rows.pop(row.group).spots)
-    return rows
 
 
 def _wider_row(row: IncidentRow, rows: Mapping[Group, IncidentRow]) -> IncidentRow | None:

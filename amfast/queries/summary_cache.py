@@ -73,7 +73,7 @@ class SummaryCache:
             return kept.answer
 
     def _kept_for(self, query: str) -> _Summary:
-        kept = self._summaries[query] = self._summaries.pop(query, None) or _Summary()
+        kept = self._summaries[query] = self._summaries.pop(query) if query in self._summaries else _Summary()
         if len(self._summaries) > SUMMARIES_KEPT:
             del self._summaries[next(iter(self._summaries))]
         return kept

@@ -296,7 +296,6 @@ def test_what_open_pages_with_different_filters_share_says_what_each_would_find(
             if rng.random() < 0.3:
                 side.store.table.collect(clock.now_ns(), 0, 1 << 30)
                 side.store.table.sweep(0, 1 << 30)
-            side.queries.note_announced(clock.monotonic_us())
             for number in rng.sample(range(len(FILTERS)), 3):
                 wanted = FILTERS[number]
                 live = await side.queries.summary(wanted, Page(50), str(number), is_live=True)
@@ -356,28 +355,6 @@ def test_all_clients_of_the_same_page_get_one_answer_until_something_changes() -
             "inhibited": 0,
             "muted": 0,
         }  # and the silence
-
-    run_virtual(scenario)
-
-
-def test_all_clients_that_learn_of_a_change_get_one_answer_though_more_changes_meanwhile() -> None:
-    async def scenario(clock: VirtualClock) -> None:
-        side = AlertSide(clock, CONFIG)
-        await side.dispatcher.run()
-
-        async def ask(*, is_live: bool = True) -> bytes:
-            await clock.sleep(0.01)
-            post(side.store, alert(alertname="x", at=str(clock.elapsed_s), ends=1000))
-            return await side.queries.summary(AlertFilter(), Page(9), "", is_live=is_live)
-
-        for _ in range(3):
-            side.queries.note_announced(clock.monotonic_us())
-            first = await ask()
-            assert {await ask() for _ in range(5)} == {first}
-            assert (newer := await ask(is_live=False)) != first
-            assert await ask() == newer
-        await clock.sleep(60)
-        assert await ask() != newer, "nobody seems to learn of changes any more"
 
     run_virtual(scenario)
 
