@@ -21,6 +21,8 @@ import { at, deliveries, detail, failures } from "./story.js";
 const [ROOM_ON_CARD, PIXELS, FIXED_PIXELS] = [46, 17, 350];
 /** The node writes this word if the person has given no comment. */
 const NO_COMMENTS = ["", "Acknowledged"];
+const DOUBLE_TAP_MS = 800;
+const FINGER_PIXELS = 24;
 const PHONE = matchMedia("(max-width: 40rem)");
 
 /**
@@ -179,6 +181,9 @@ export function acknowledgeButton(group, wanted, text) {
 function acting(name, group, wanted) {
   return async (/** @type {Event} */ event) => {
     const button = /** @type {HTMLElement} */ (event.currentTarget);
+    if (name !== "amend") {
+      ignoreSecondTap(/** @type {MouseEvent} */ (event));
+    }
     const module = await import("../common/acknowledging.js").catch(() => undefined);
     if (module) {
       module.act(button, () => module[name](group, wanted));
@@ -186,4 +191,21 @@ function acting(name, group, wanted) {
       button.textContent = "Failed: reload the page";
     }
   };
+}
+
+/**
+ * A row moves away when it is acknowledged, so the second half of a double tap would hit the button of another one.
+ *
+ * @param {MouseEvent} first
+ */
+function ignoreSecondTap(first) {
+  const ignore = (/** @type {MouseEvent} */ next) => {
+    if (next.detail > 0 && Math.hypot(next.clientX - first.clientX, next.clientY - first.clientY) < FINGER_PIXELS) {
+      next.preventDefault();
+      next.stopPropagation();
+    }
+  };
+  const view = document.getElementById("view");
+  view?.addEventListener("click", ignore, true);
+  setTimeout(() => view?.removeEventListener("click", ignore, true), DOUBLE_TAP_MS);
 }

@@ -11,7 +11,7 @@ import { notice, noticeFailure, showDialog } from "./notices.js";
 import { formatTime } from "./times.js";
 import * as user from "./user.js";
 
-/** @typedef {{ id: string }} Group */
+/** @typedef {{ id: string, commonLabels?: api.Texts }} Group */
 /** @typedef {import("./api.js").Wanted} Wanted */
 
 /** The form for a silence remembers its author under the same name. */
@@ -57,8 +57,10 @@ export async function acknowledge(group, wanted) {
   }
   const count = made.reduce((sum, one) => sum + one.alerts, 0);
   const ids = made.map(({ silenceID }) => silenceID);
+  const name = group.commonLabels?.alertname;
+  const alerts = name ? `${alertCount(count)} of ${name}` : alertCount(count);
   notice(
-    `Acknowledged ${alertCount(count)} until ${formatTime(new Date(made[0].endsAt))}.${remarks(made[0])}`,
+    `Acknowledged ${alerts} until ${formatTime(new Date(made[0].endsAt))}.${remarks(made[0])}`,
     { label: "Comment or deadline…", act: () => amendByIds(ids) },
     { label: "Undo", act: () => Promise.all(ids.map(api.expire)) },
   );

@@ -11,6 +11,7 @@ import { matchersFor, writeMatchers } from "../common/matchers.js";
 import { noticeFailure } from "../common/notices.js";
 import { runs, SEEN_BY_ALL, showUnasked, time, words } from "./notifications.js";
 import { readSearch } from "../common/search.js";
+import { recordedLabels } from "../silences/acknowledgements.js";
 import { timeLine } from "./time_line.js";
 import { formatTime } from "../common/times.js";
 
@@ -261,9 +262,7 @@ function line({ last: entry, attempts }, namesNodes) {
       attempts > 1 && ` (${entry.triesAgain ? "at least " : ""}${attempts} attempts)`,
       node && h("span", { class: "facts" }, ` · ${node}`),
       " ",
-      entry.silence
-        ? h("span", { class: "labels" }, h("span", { class: "label" }, entry.silence.matchers.join(" or ")))
-        : labelList(common),
+      entry.silence ? h("span", { class: "labels" }, recordedLabels(entry.silence)) : labelList(common),
     ),
   );
 }

@@ -7,21 +7,18 @@ import { h } from "../common/dom.js";
 import { alertCount } from "../common/labels.js";
 import { fromSilence, readMatchers, writeMatcher } from "../common/matchers.js";
 import * as user from "../common/user.js";
+import { isAcknowledgement } from "../group/acknowledgement.js";
 import { isLong, matcherLabel } from "./folding.js";
 
 /** @typedef {import("../common/api.js").Silence} Silence */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
 /** @typedef {Pick<Silence, "annotations" | "status">} Annotated */
 
-const KARMA_PREFIX = "ACK!";
 const NAMES_SHOWN = 3;
 /** "Undo" brings the parts back one by one, each with a time of its own. */
 const SAME_TAP_MS = 10_000;
 
-/** @param {Silence} silence */
-export function isAcknowledgement({ annotations = {}, comment }) {
-  return !annotations.amfast_repeat && ("amfast_acknowledged" in annotations || comment.startsWith(KARMA_PREFIX));
-}
+export { isAcknowledgement };
 
 /**
  * Whether it is for certain alerts only. One of karma is for all that it matches.

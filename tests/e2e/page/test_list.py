@@ -233,3 +233,18 @@ def test_axe_finds_nothing_in_a_teams_list_or_in_the_choice_of_labels(url: str, 
     page.get_by_role("button", name="Labels").click()
     expect(page.get_by_role("dialog")).to_be_visible()
     assert faults(page) == []
+
+
+def test_a_double_tap_does_not_acknowledge_the_row_that_moves_up(url: str, page: Page) -> None:
+    # The time between the two taps must not depend on how busy the machine is.
+    page.add_init_script(
+        "const wait = setTimeout; setTimeout = (act, ms) => wait(act, ms === 800 ? 1e6 : ms)"
+    )
+    sign_in(page, url, "db")
+    page.locator(".acknowledge").first.click()
+    expect(page.locator("#notices")).to_contain_text("Acknowledged 1 alert of Old")
+    expect_rows(page, ["Abroad", "Mixed", "Old"])
+    page.mouse.down()
+    page.mouse.up()
+    page.get_by_role("button", name="Undo").first.click()
+    expect_rows(page, ["Old", "Abroad", "Mixed"])
