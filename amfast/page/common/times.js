@@ -18,6 +18,9 @@ const UNITS = [
 /** The formats made so far. To make one takes a phone milliseconds. @type {Map<string, Intl.DateTimeFormat>} */
 const FORMATS = new Map();
 
+// The first format takes a phone 100 ms. The document runs this module early, while it waits for the others.
+formatTime(new Date(nowMs()));
+
 /**
  * A duration in its two largest units: `2d 4h`.
  *
