@@ -164,6 +164,7 @@ class OnCall:
         values = " ".join(labels.values()).lower()
         return (
             all(matcher.matches_filter(labels, None) for matcher in wanted.matchers)
+            and not self._is_in_other_row(labels, wanted)
             and all(word.lower() in values for word in wanted.words)
             and any(
                 (takes is None or takes((route.options.receiver,)))
@@ -190,7 +191,19 @@ class OnCall:
         alerts = await self._queries.label_sets(wanted, ALERTS_MAX + 1)
         if len(alerts) > ALERTS_MAX:
             raise SilenceRefused(f"more than {ALERTS_MAX} alerts are meant: name fewer, or make a silence")
-        return alerts
+        if not wanted.without:
+            return alerts
+        kept = []
+        for labels in alerts:
+            if not self._is_in_other_row(labels, wanted):
+                kept.append(labels)
+            await self._clock.pause()
+        return kept
+
+    def _is_in_other_row(self, labels: Labels, wanted: AlertFilter) -> bool:
+        dispatcher = self._queries.dispatcher
+        routes = dispatcher.root.match(labels) if wanted.without and dispatcher is not None else ()
+        return any(route.public_id in wanted.without for route in routes)
 
     async def _matching(self, matchers: Sequence[Matcher]) -> Sequence[Labels]:
         return await self._queries.label_sets(AlertFilter(matchers), ALERTS_MAX)
@@ -209,7 +222,8 @@ class OnCall:
         audible = alerts if "muted" in also else await self._outside_intervals(alerts, wanted)
         paged = await self._paged_in_gaps(wanted, is_alone=not with_all, with_acknowledged=acknowledged)
         flapping = await self._outside_intervals(paged, wanted)
-        counts = with_silenced - len(alerts), with_all - with_silenced, len(alerts) - len(audible)
+        unmuted = await self._queries.count_of(narrow) if wanted.without else len(alerts)
+        counts = with_silenced - unmuted, with_all - with_silenced, len(alerts) - len(audible)
         return [*audible, *flapping], {
             state: max(count, 0)
             for state, count in zip(("silenced", "inhibited", "muted"), counts, strict=True)

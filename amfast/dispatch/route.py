@@ -12,6 +12,7 @@ from amfast.config.types import Route as RouteConfig
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
+from amfast.model.group_name import id_of
 from amfast.model.labels import Labels, format_labels, label_values, make_labels
 from amfast.model.shift import ALL_LABELS, NO_ROTA, Rota, Shift
 from amfast.model.timestamp import NS
@@ -73,6 +74,8 @@ class Route:
     name: str = ""
     shifts: tuple[Shift, ...] = ()
     """The hours of this route, and then those of its twins, which have the same key and receiver."""
+    asked_labels: frozenset[str] = frozenset()
+    """The names in the matchers of this route and of those above it."""
     _index: MatcherIndex[int] | None = field(init=False, repr=False, default=None)
     """The places of the children, by what they need to match; None without children."""
 
@@ -82,6 +85,11 @@ class Route:
             for place, child in enumerate(self.children):
                 index.add(place, child.matchers)
             object.__setattr__(self, "_index", index)
+
+    @property
+    def public_id(self) -> str:
+        """The id by which clients name the route."""
+        return id_of((self.name, ()))
 
     @property
     def shift(self) -> Shift:
@@ -158,6 +166,9 @@ def build_routes(config: RouteConfig) -> Route:
         seen[route.key] += 1
         name = route.key if seen[route.key] == 1 else f"{route.key}#{seen[route.key]}"
         object.__setattr__(route, "name", name)
+        for child in route.children:
+            asked_labels = route.asked_labels.union(matcher.name for matcher in child.matchers)
+            object.__setattr__(child, "asked_labels", asked_labels)
     return root
 
 

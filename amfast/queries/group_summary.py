@@ -125,7 +125,10 @@ def _heap_of_rows(
     for number, (group, incident) in enumerate(candidates, 1):
         if number % STEP_ITEMS == 0:
             yield None
-        tally = summary.of_group(group.members)
+        if incident is not None and incident.without:
+            tally = summary.of_part(group.members, incident.spots)
+        else:
+            tally = summary.of_group(group.members)
         if not tally or (asked and not any(tally[0][position] for position in asked)):
             continue
         counts, severity, starts_ns, offset_s = tally
@@ -195,11 +198,14 @@ def _all_shown(
     shown, silences = [], sources.silences
     summary.begin()
     for row in rows:
-        while (shared := summary.compare(row.group.members)) is None:
+        part = row.incident if row.incident is not None and row.incident.without else None
+        while (shared := summary.compare(row.group.members, part.spots if part else None)) is None:
             yield None
             summary.begin()
         text = _shown(row, shared or _NOTHING_SHARED)
         more: dict[str, object] = {}
+        if part is not None:
+            more["without"] = sorted(route.public_id for route in part.without)
         if shared and (varying := _varying(summary.examples, json.loads(shared[2]))):
             more["varying"] = varying
         if active := silences.active(tuple(summary.acknowledgements)):

@@ -6,7 +6,8 @@ chooses one of these groups as its row. A row is thus a real group, which can be
 An example. Critical alerts go to their team's pager and to a lead for all teams, and every alert goes to its team's
 chat. ``DiskFull`` is critical on a host of team db and on one of team web. Each spot chooses its pager's group, so each
 team has a row, and acknowledges only its own alert. Then ``DiskFull`` fires as a warning for db, which only the chat
-gets. That group becomes a row, and as it has all alerts of db's pager under the same labels, it takes that row over.
+gets. That group becomes a row, and takes over that of db's pager, as their routes differ only in the severity. A chat
+for all teams would not. Its row would be only the *part* of its group that no other row has.
 """
 
 from __future__ import annotations
@@ -27,6 +28,8 @@ class IncidentRow(NamedTuple):
     group: Group
     spots: dict[tuple[Members, ...], Sequence[Group]]
     """All groups of each spot that the row stands for, in the order of the routes."""
+    without: set[Route]
+    """Alerts of the group that also take one of these routes are in other rows."""
 
 
 def incident_rows(
@@ -53,17 +56,18 @@ def incident_rows(
         return min((group for group in best if group.labels == best[0].labels), key=size)
 
     rows: dict[Group, IncidentRow] = {}
-    spots: dict[tuple[Members, ...], None] = {}
-    while not (summary.begin() and summary.find_spots(spots)):
+    while (spots := summary.find_spots()) is None:
         yield
+        summary.begin()
     for looked_at, spot in enumerate(spots, 1):
         if looked_at % STEP_ITEMS == 0:
             yield
         of_spot = [groups[members] for members in spot if members in groups]
         if candidates := of_spot if len(of_spot) == 1 else list(filter(size, of_spot)):
             chosen = candidates[0] if len(candidates) == 1 else choose(candidates)
-            rows.setdefault(chosen, IncidentRow(chosen, {})).spots[spot] = of_spot
+            rows.setdefault(chosen, IncidentRow(chosen, {}, set())).spots[spot] = of_spot
     yield from _merge_into_wider_rows(rows)
+    yield from _mark_parts(rows)
     return rows
 
 
@@ -75,11 +79,23 @@ def _merge_into_wider_rows(rows: dict[Group, IncidentRow]) -> Generator[None, No
             wider.spots.update(rows.pop(row.group).spots)
 
 
+def _mark_parts(rows: Mapping[Group, IncidentRow]) -> Generator[None, None, None]:
+    all_spots = ((row.group, of_spot) for row in rows.values() for of_spot in row.spots.values())
+    for looked_at, (chosen, of_spot) in enumerate(all_spots, 1):
+        if looked_at % STEP_ITEMS == 0:
+            yield
+        for group in of_spot:
+            if group is not chosen and group in rows:
+                rows[group].without.add(chosen.route)
+
+
 def _wider_row(row: IncidentRow, rows: Mapping[Group, IncidentRow]) -> IncidentRow | None:
     """Find another row that shows all alerts of this one under the same labels, and not as muted if they are not."""
     for other in next(iter(row.spots.values())):
         if other is row.group or other not in rows or other.labels != row.group.labels:
             continue
+        if row.group.route.asked_labels - other.route.asked_labels - {"severity", *other.labels}:
+            continue  # The wider group may have the alerts of other teams, which one tap would then acknowledge.
         would_mute = other.members.muted_by and not row.group.members.muted_by
         if not would_mute and all(other in of_spot for of_spot in row.spots.values()):
             return rows[other]

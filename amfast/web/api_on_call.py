@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from dataclasses import replace
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -103,7 +104,7 @@ class OnCallApi:
         wanted = self._read_filter(request, budget)
         if not (wanted.matchers or wanted.group_id or wanted.words or wanted.takes_receivers):
             raise BadParameter("name the alerts with filter, or their group with id")
-        return wanted
+        return replace(wanted, without=frozenset(params_of(request.target.query).many("without")))
 
 
 def _who_takes_back(request: Request) -> str:

@@ -220,6 +220,7 @@ paths:
         unless the parameter of that name is given as true.
       tags: [amfast]
       parameters:
+      - &without {name: without, in: query, description: The `without` of a row of the summary., schema: *texts}
       - {name: confirm, in: query, description: Acknowledge heartbeats too., schema: {type: boolean, default: false}}
       requestBody:
         content:
@@ -246,6 +247,7 @@ paths:
         One of `filter`, `search`, `receiver` and `id` is required. If an acknowledgement is taken back within 30 s,
         those of other people that it has replaced hold again.
       tags: [amfast]
+      parameters: [*without]
       responses:
         '200':
           description: The silences that were expired.
@@ -749,6 +751,7 @@ components:
           description: When a receiver with a `min_age` will be notified.
           required: [minAge, at]
           properties: {minAge: *string, at: &timeOrNull {type: [string, 'null'], format: date-time}}
+        without: {<<: *texts, description: Alerts of the group that also take these routes are in other rows.}
         stage: {type: string, enum: [undelivered, escalated, unacknowledged, acknowledged, quiet]}
         receivers:
           type: array

@@ -75,6 +75,8 @@ class AlertFilter:
     """If this is not empty, only the group with this id is listed."""
     acknowledged: bool | None = None
     """Whether alerts are wanted that only acknowledgements silence. With None they go with the silenced ones."""
+    without: frozenset[str] = frozenset()
+    """Acknowledging leaves out the alerts that take a route with one of these ids. Lists do not have this filter."""
 
 
 STATES: Final = ("active", "silenced", "inhibited", "muted", "acknowledged")

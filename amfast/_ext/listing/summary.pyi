@@ -1,4 +1,4 @@
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Self, final
 
 from amfast._ext.alerts.grouping import Members
@@ -43,8 +43,13 @@ class Summary:
         nothing.
         """
 
-    def find_spots(self, distinct: dict[tuple[Members, ...], None]) -> bool:
-        """Enter the spot of each counted alert, which is all groups that it is in; False if some remain."""
+    def find_spots(self) -> Collection[tuple[Members, ...]] | None:
+        """Return the spots of the counted alerts, once; None after a step. An alert's spot is all its groups."""
+
+    def of_part(
+        self, group: Members, spots: Collection[tuple[Members, ...]]
+    ) -> tuple[tuple[int, ...], int, int, int] | tuple[()]:
+        """Return what :meth:`of_group` does, for the alerts of some spots that were found."""
 
     def collect(
         self, group: Members, by_spot: Mapping[tuple[Members, ...], tuple[dict[int, int], dict[int, int]]]
@@ -54,10 +59,12 @@ class Summary:
         Each is entered by its hash in the notification log, with the time at which its incident began.
         """
 
-    def compare(self, group: Members) -> tuple[bytes, bytes, bytes, bytes] | tuple[()] | None:
+    def compare(
+        self, group: Members, spots: Collection[tuple[Members, ...]] | None = None
+    ) -> tuple[bytes, bytes, bytes, bytes] | tuple[()] | None:
         """Return as JSON the labels and annotations that all alerts of a group share, and the others of one example.
 
-        The example is the oldest alert with the severity that :meth:`of_group` returns.
+        The example is the oldest alert with the severity that :meth:`of_group` returns. ``spots`` selects a part.
         """
 
     def total(self, severity: int) -> tuple[int, ...]:

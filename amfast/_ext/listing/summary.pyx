@@ -78,6 +78,26 @@ cdef inline void note_all(Found* found, Found* others, const int32_t* ranks) noe
         note(found, others.severity, &others.starts, ranks)
 
 
+cdef void add_tally(Tally* sum, Tally* part, bint is_muted, const int32_t* ranks) noexcept:
+    cdef int state
+    for state in range(STATES):
+        sum.counts[MUTED if is_muted and state == ACTIVE else state] += part.counts[state]
+    note_all(&sum.quiet if is_muted else &sum.unmuted, &part.unmuted, ranks)
+    note_all(&sum.quiet, &part.quiet, ranks)
+
+
+cdef tuple facts_of(Tally* tally):
+    cdef Found* found = &tally.unmuted if tally.unmuted.severity else &tally.quiet
+    if found.severity == 0:
+        return ()
+    return (
+        (tally.counts[0], tally.counts[1], tally.counts[2], tally.counts[3], tally.counts[4]),
+        found.severity - 1,
+        total_ns(&found.starts),
+        found.starts.offset_s,
+    )
+
+
 @cython.final
 @cython.no_gc_clear  # __dealloc__ needs the pool to release the pairs
 cdef class _Shared:
@@ -185,6 +205,7 @@ cdef class Summary:
     cdef int32_t weight  # the rank of ``oldest``
     cdef readonly set acknowledgements
     cdef readonly list examples
+    cdef dict first_of_spot  # several places can have the same groups; the first gets the tally of all
     cdef bytes left_out
     cdef readonly uint32_t left_out_count
 
@@ -197,6 +218,7 @@ cdef class Summary:
         bytes left_out not None=b"",
     ):
         self.left_out = left_out
+        self.first_of_spot = {}
         self.listing = listing
         self.table = listing.table
         self.states = states
@@ -324,7 +346,6 @@ cdef class Summary:
         cdef Spot* spot
         cdef Tally* tally
         cdef Members group
-        cdef int state
         while self.added_to < self.spots_size:
             if self.listing.effort >= PORTION_EFFORT:
                 return False
@@ -335,42 +356,44 @@ cdef class Summary:
             self.listing.effort += GROUP_EFFORT
             for group in <tuple>self.states.spots[self.added_to - 1]:
                 tally = self._tally_of(group)
-                if tally == NULL:
-                    continue
-                is_muted = bool(group.muted_by)
-                for state in range(STATES):
-                    tally.counts[MUTED if is_muted and state == ACTIVE else state] += spot.tally.counts[state]
-                note_all(&tally.quiet if is_muted else &tally.unmuted, &spot.tally.unmuted, self.states.ranks)
-                note_all(&tally.quiet, &spot.tally.quiet, self.states.ranks)
+                if tally != NULL:
+                    add_tally(tally, &spot.tally, bool(group.muted_by), self.states.ranks)
         return True
 
     def of_group(self, Members group not None):
         cdef Tally* tally = self._tally_of(group)
-        cdef Found* found
-        if tally == NULL:
-            return ()
-        found = &tally.unmuted if tally.unmuted.severity else &tally.quiet
-        if found.severity == 0:
-            return ()
-        return (
-            (tally.counts[0], tally.counts[1], tally.counts[2], tally.counts[3], tally.counts[4]),
-            found.severity - 1,
-            total_ns(&found.starts),
-            found.starts.offset_s,
-        )
+        return () if tally == NULL else facts_of(tally)
 
-    def find_spots(self, dict distinct not None):
+    def of_part(self, Members group not None, spots):
+        cdef Tally tally
+        cdef uint32_t number
+        memset(&tally, 0, sizeof(Tally))
+        for spot in spots:
+            number = self.first_of_spot[spot]
+            add_tally(&tally, &self.spots[number].tally, bool(group.muted_by), self.states.ranks)
+        return facts_of(&tally)
+
+    def find_spots(self):
         cdef Tally* tally
+        cdef uint32_t first
         while self.at < self.spots_size:
             if self.listing.effort >= PORTION_EFFORT:
-                return False
+                return None
             tally = &self.spots[self.at].tally
             if tally.unmuted.severity or tally.quiet.severity:
-                distinct[self.states.spots[self.at]] = None
+                first = self.first_of_spot.setdefault(self.states.spots[self.at], self.at)
+                if first != self.at:
+                    add_tally(&self.spots[first].tally, tally, False, self.states.ranks)
             self.at += 1
             self.listing.effort += ROW_EFFORT
         self.at = 0
-        return True
+        return self.first_of_spot.keys()
+
+    cdef object _spot_of(self, uint32_t id):
+        """Return the groups of an alert, or None if it has come since the alerts were counted."""
+        if id >= self.states.size or self.states.rows[id].spot == NOTHING:
+            return None
+        return self.states.spots[self.states.rows[id].spot]
 
     def collect(self, Members group not None, dict by_spot not None):
         cdef uint32_t id
@@ -382,20 +405,18 @@ cdef class Summary:
             id = group.rows[self.at]
             self.at += 1
             self.listing.effort += 2 * ROW_EFFORT
-            if id >= self.states.size or self.states.rows[id].spot == NOTHING:
-                continue
-            if self._is_left_out(id) or not self.listing._passes(id):
+            alerts = by_spot.get(self._spot_of(id))
+            if alerts is None or self._is_left_out(id) or not self.listing._passes(id):
                 continue
             state = self._state(self.states.rows[id].mutes)
-            alerts = by_spot.get(self.states.spots[self.states.rows[id].spot])
-            if alerts is not None and (state == ACTIVE or state == ACKNOWLEDGED):
+            if state == ACTIVE or state == ACKNOWLEDGED:
                 row = &self.table.rows[id]
                 alert_hash = hash_of(self.table.pool, row.labels, row.labels_size)
                 alerts[state == ACKNOWLEDGED][alert_hash] = row.incident.began_us * 1000
         self.at = 0
         return True
 
-    def compare(self, Members group not None):
+    def compare(self, Members group not None, spots=None):
         cdef uint32_t id
         cdef int32_t weight
         cdef int mutes, state
@@ -414,6 +435,8 @@ cdef class Summary:
             self.at += 1
             self.listing.effort += 2 * ROW_EFFORT
             if self._is_left_out(id) or not self.listing._passes(id):
+                continue
+            if spots is not None and self._spot_of(id) not in spots:
                 continue
             mutes = self.states.mutes_of(self.listing, id)
             if mutes == NOT_KNOWN:

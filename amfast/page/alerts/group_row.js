@@ -8,6 +8,7 @@ import { h } from "../common/dom.js";
 import { alertCount, breakable, label, MEANINGS, nameOf, summaryOf, withCommas } from "../common/labels.js";
 import { badge, kindOf } from "../common/severity.js";
 import { ago } from "../common/times.js";
+import { matchersFor } from "../common/matchers.js";
 import * as user from "../common/user.js";
 import { labelsOfRows } from "./row_labels.js";
 import { at, deliveries, detail, failures } from "./story.js";
@@ -38,12 +39,17 @@ export function rowsOf(groups, address = {}, wanted = address, usual = {}) {
   const room = isWide && !address.by ? Math.max((innerWidth - FIXED_PIXELS) / PIXELS, ROOM_ON_CARD) : ROOM_ON_CARD;
   const labels = labelsOfRows(groups, { usual, column: address.by, room });
   return groups.map((group, place) => {
+    const given = [...(wanted.matchers ?? []), ...(group.scope ?? [])];
+    // Links and silences know no routes, so the labels of a part of a group have to keep other rows out of them.
+    const ofPart = matchersFor(group.without ? group.commonLabels : {}).filter(
+      (matcher) => !user.hasScope(given, [matcher]),
+    );
     // A matcher for a label of the group itself selects all of its alerts.
-    const matchers = [...(wanted.matchers ?? []), ...(group.scope ?? [])].filter(({ name }) => !(name in group.labels));
+    const matchers = [...given, ...ofPart].filter(({ name }) => !(name in group.labels));
     return {
       group,
       address,
-      wanted: { matchers, words: wanted.words },
+      wanted: { matchers, words: wanted.words, without: group.without },
       since: ago(nowMs() - Date.parse(group.startsAt)),
       labels: labels[place],
       hasHours: isWide,

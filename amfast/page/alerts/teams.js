@@ -63,7 +63,7 @@ function withScope(part, filter, whole) {
     const value = part.commonLabels[matcher.name];
     return value ? matchersFor({ [matcher.name]: value }) : matcher;
   });
-  return whole && sumOf(whole.alerts) === sumOf(part.alerts) ? part : { ...part, scope };
+  return whole && !whole.without && sumOf(whole.alerts) === sumOf(part.alerts) ? part : { ...part, scope };
 }
 
 /**

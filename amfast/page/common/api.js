@@ -36,6 +36,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {{ labels: Texts, annotations: Texts }} oldest
  * @property {{ name: string, values: string[] }} [varying]
  * @property {"undelivered" | "escalated" | "unacknowledged" | "acknowledged" | "quiet"} stage
+ * @property {string[]} [without] the routes whose rows have the other alerts of its group
  * @property {Receiver[]} receivers of its alerts, in the order of the routes, without those that have no integrations
  * @property {{ silenceID: string, comment: string, createdBy: string, since: string, endsAt: string, authors?: string[] }} [acknowledgement]
  * @property {import("./user.js").Allowed} [allowed] the page adds this where it has asked for the alerts of the user
@@ -117,6 +118,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string[]} [words]
  * @property {string} [receiver]
  * @property {Partial<Record<string, boolean>>} [shown]
+ * @property {string[]} [without] of a row that is acknowledged or taken back
  * @property {State[]} [states] of which a group of the summary must have an alert
  */
 
@@ -338,9 +340,9 @@ export function changeWindow(action, id) {
  * @param {boolean} isConfirmed whether heartbeats are meant too
  * @returns {Promise<Acknowledged[]>}
  */
-export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
+export function acknowledge(id, { matchers, words, without = [] }, createdBy, isConfirmed) {
   const shown = { silenced: false, inhibited: false };
-  const selection = query({ matchers, words, shown }, { id, confirm: String(isConfirmed) });
+  const selection = query({ matchers, words, shown }, { id, without, confirm: String(isConfirmed) });
   const headers = { "Content-Type": "application/json" };
   return ask(`acknowledgements?${selection}`, { method: "POST", headers, body: JSON.stringify({ createdBy }) });
 }
@@ -351,8 +353,8 @@ export function acknowledge(id, { matchers, words }, createdBy, isConfirmed) {
  * @param {string} by the name of who does it, which may be empty
  * @returns {Promise<{ createdBy: string, restores?: string[], notAllowed?: number }[]>} the ended silences
  */
-export function unacknowledge(id, { matchers, words }, by) {
-  return ask(`acknowledgements?${query({ matchers, words }, { id, by })}`, { method: "DELETE" });
+export function unacknowledge(id, { matchers, words, without = [] }, by) {
+  return ask(`acknowledgements?${query({ matchers, words }, { id, without, by })}`, { method: "DELETE" });
 }
 
 /** @typedef {{ name?: string, signOutURL?: string, hasRules: boolean, may: string[], only: Texts[] }} User */

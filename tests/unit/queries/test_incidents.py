@@ -156,3 +156,22 @@ def test_a_further_group_in_a_known_outage_is_undelivered_at_once_at_every_node(
         for seconds, stage in ((9, "unacknowledged"), (2, "undelivered")):
             nodes.pass_s(seconds)
             assert [rows(nodes, "search=Later", node)[0]["stage"] for node in range(2)] == [stage] * 2
+
+
+def test_a_chat_for_all_teams_has_a_row_only_for_what_no_pager_gets() -> None:
+    config = CONFIG.replace("  - {matchers: [team=db]}\n  - {matchers: [team=web]}", "  - {receiver: chat}")
+    with Nodes(config, 1, NAMES, EXTRA) as nodes:
+        nodes.post(
+            alert("Full"), alert("Full", "web"), alert("Full", "ops", "info"), alert("Full", severity="info")
+        )
+        listed = rows(nodes)
+        assert [(row["commonLabels"]["severity"], row["alerts"]["active"]) for row in listed] == [
+            ("critical", 1),
+            ("critical", 1),
+            ("info", 2),
+        ]
+        target = "&without=".join([f"/acknowledgements?id={listed[2]['id']}", *listed[2]["without"]])
+        _, (made,) = nodes.request("POST", target, {"createdBy": "ada"})
+        assert (made["alerts"], sum(made["leftOut"].values())) == (2, 0)
+        nodes.request("POST", f"/acknowledgements?id={listed[0]['id']}", {"createdBy": "bob"})
+        assert [ended["createdBy"] for ended in nodes.request("DELETE", target)[1]] == ["ada"]
