@@ -155,8 +155,42 @@ function press(event) {
       target.blur(); // The next press of the key leads back.
     }
   } else if (event.key === "Escape" && readAddress(location.hash).view !== "alerts") {
+    releaseKey();
     history.length > 1 ? history.back() : location.assign("#/alerts");
   } else {
+    pressInView(event);
+  }
+}
+
+/** The letters of a word follow each other within this time. */
+const WORD_MS = 400;
+let typedMs = -WORD_MS;
+/** The press of `a` that waits to see whether it is a part of a word. @type {KeyboardEvent | undefined} */
+let heldKey;
+
+/**
+ * A word that misses the search field must not acknowledge anything. So no key counts soon after a letter without a
+ * meaning, and `a` only if no other letter than `j` follows at once.
+ *
+ * @param {KeyboardEvent} event
+ */
+function pressInView(event) {
+  const isShortcut = (heldKey ? "j" : "ajks").includes(event.key) && event.timeStamp - typedMs >= WORD_MS;
+  if (/^\p{L}$/u.test(event.key) && !isShortcut) {
+    [typedMs, heldKey] = [event.timeStamp, undefined];
+  } else if (event.key === "a") {
+    heldKey = event;
+    setTimeout(releaseKey, WORD_MS);
+  } else {
+    releaseKey();
+    shown?.press?.(event);
+  }
+}
+
+function releaseKey() {
+  const event = heldKey;
+  heldKey = undefined;
+  if (event) {
     shown?.press?.(event);
   }
 }
@@ -164,6 +198,7 @@ function press(event) {
 /** The link on which a finger or the mouse button is down. @type {Element | null} */
 let pressed = null;
 addEventListener("pointerdown", (event) => {
+  releaseKey();
   pressed = /** @type {Element} */ (event.target).closest('a[href^="#"]');
 });
 addEventListener("pointerup", () => {

@@ -38,6 +38,8 @@ const FIRING = ["active", "acknowledged"];
 let last;
 /** The link of the row that was left last, which gets the focus again. */
 let left = "";
+/** An acknowledged row moves down, and `j` goes on with this link, which stood below it. @type {string | null | undefined} */
+let belowAcknowledged;
 
 // The document preloads the usual list. Unless that is shown now, the browser would give the old answer hours later.
 const first = readAddress(location.hash);
@@ -56,6 +58,8 @@ export async function open(place, asked) {
     address.wall ? import("./wall.js") : undefined,
     address.scopes?.length ? import("./teams.js") : undefined,
     address.terms.length > 0 ? import("./search_terms.js") : undefined,
+    // This saves a phone the round in which it would learn that the teams need this module.
+    address.scopes?.length ? import("./urgency.js") : undefined,
   ]);
   const summary = teams?.summary.bind(null, address.scopes ?? []) ?? user.summaryWithAllowed;
   const totals = h("p", { class: "totals" });
@@ -296,7 +300,9 @@ function press(event, place, address) {
   const links = linksIn(place);
   const focused = document.activeElement?.closest(".row");
   const at = links.findIndex((link) => focused?.contains(link));
-  const to = { j: at + 1, k: Math.max(at - 1, 0) }[event.key];
+  const follower = links.findIndex((link) => link.getAttribute("href") === belowAcknowledged);
+  const to = { j: follower >= 0 ? follower : at + 1, k: Math.max(at - 1, 0) }[event.key];
+  belowAcknowledged = event.key === "a" && focused ? links[at + 1]?.getAttribute("href") : undefined;
   const aimed =
     event.key === "s" ? (focused ?? place.querySelector(".row:hover") ?? place.querySelector(".row")) : focused;
   if (to !== undefined) {
@@ -307,7 +313,6 @@ function press(event, place, address) {
     aimed?.querySelector("a")?.focus();
     location.hash = aimed?.getAttribute("data-silence") ?? location.hash;
   } else if (event.key === "a") {
-    event.preventDefault(); // The field for the name must not get the letter.
     /** @type {HTMLElement | null | undefined} */ (focused?.querySelector(".acknowledge"))?.click();
   } else if (event.key === "/") {
     event.preventDefault();

@@ -85,10 +85,18 @@ export function show(list, items, keyOf, make) {
     made.setAttribute("data-key", key);
     made.setAttribute("data-digest", digest(json));
     if (old?.contains(document.activeElement)) {
-      queueMicrotask(() => /** @type {HTMLElement | null} */ (made.querySelector("a, button"))?.focus());
+      // The item may have moved far down, as an acknowledged row does, and the screen must not follow it.
+      queueMicrotask(() =>
+        /** @type {HTMLElement | null} */ (made.querySelector("a, button"))?.focus({ preventScroll: true }),
+      );
     }
     return made;
   });
+  // Outdated children go first, or all that follow one would be moved, and lose the focus.
+  const kept = new Set(children);
+  for (const child of [...list.children].filter((child) => !kept.has(child))) {
+    child.remove();
+  }
   let at = list.firstElementChild;
   for (const child of children) {
     if (child === at) {
@@ -96,11 +104,6 @@ export function show(list, items, keyOf, make) {
     } else {
       list.insertBefore(child, at);
     }
-  }
-  while (at) {
-    const next = at.nextElementSibling;
-    at.remove();
-    at = next;
   }
 }
 

@@ -248,3 +248,23 @@ def test_a_double_tap_does_not_acknowledge_the_row_that_moves_up(url: str, page:
     page.mouse.up()
     page.get_by_role("button", name="Undo").first.click()
     expect_rows(page, ["Old", "Abroad", "Mixed"])
+
+
+def test_a_typed_word_acknowledges_nothing_and_the_screen_stays_when_a_row_moves_down(
+    url: str, page: Page
+) -> None:
+    page.set_viewport_size({"width": 390, "height": 400})
+    sign_in(page, url, "db")
+    expect_rows(page, ["Old", "Abroad", "Mixed"])
+    page.evaluate(
+        "for (const key of 'kafka') document.body.dispatchEvent(new KeyboardEvent('keydown', {key, bubbles: true}))"
+    )
+    page.wait_for_timeout(1000)
+    expect(page.locator(".acknowledged")).to_have_count(0)
+    page.keyboard.press("a")
+    expect_rows(page, ["Abroad", "Mixed", "Old"])
+    assert page.evaluate("scrollY") == 0
+    page.keyboard.press("j")
+    expect(page.locator(".open:focus")).to_have_text("Abroad")
+    page.get_by_role("button", name="Undo").click()
+    expect_rows(page, ["Old", "Abroad", "Mixed"])
