@@ -32,7 +32,7 @@ export async function amendSilences(ids, author) {
   if (silences.length === 0) {
     throw new Error(holding.length > 0 ? user.limits() : ENDED);
   }
-  return Boolean(await showDialog("Comment and deadline", (close) => form(silences, close)));
+  return Boolean(await showDialog("Comment and deadline", (close) => form(silences, author, close)));
 }
 
 /** @param {Silence} silence */
@@ -42,9 +42,10 @@ function holds({ status }) {
 
 /**
  * @param {Silence[]} silences
+ * @param {string} author
  * @param {(answer?: string) => void} close
  */
-function form(silences, close) {
+function form(silences, author, close) {
   const firstEnd = new Date(Math.min(...silences.map(({ endsAt }) => Date.parse(endsAt))));
   const comment = h("input", { value: silences.map(commentOf).find(Boolean), autocomplete: "off" });
   const firstComment = comment.value;
@@ -101,7 +102,7 @@ function form(silences, close) {
     }
     save.disabled = true;
     try {
-      await store(silences, comment.value === firstComment ? undefined : comment.value.trim(), end);
+      await store(silences, author, comment.value === firstComment ? undefined : comment.value.trim(), end);
       close("saved");
       notice(`Saved. Acknowledged until ${formatTime(end ?? firstEnd)}.`);
     } catch (error) {
@@ -123,19 +124,32 @@ function titleOf(silences) {
 }
 
 /**
+ * A comment is shown after the name of who has acknowledged, so anybody else's says whose it is.
+ *
+ * @param {string} comment
+ * @param {string} author empty if the user has given no name
+ * @param {Silence} silence
+ */
+function signed(comment, author, { createdBy }) {
+  const signature = ` (comment by ${author || "somebody"})`;
+  return comment && author !== createdBy ? comment.replace(signature, "") + signature : comment;
+}
+
+/**
  * The silences are read again, because posting one that has ended meanwhile would acknowledge its alerts anew.
  *
  * @param {Silence[]} silences
+ * @param {string} author
  * @param {string | undefined} comment
  * @param {Date | undefined} end
  */
-async function store(silences, comment, end) {
+async function store(silences, author, comment, end) {
   const current = await Promise.all(silences.map(({ id = "" }) => api.silence(id)));
   if (!current.every(holds)) {
     throw new Error(`${ENDED} Nothing is saved.`);
   }
   for (const silence of current) {
-    const commented = comment === undefined ? silence : withComment(silence, comment);
+    const commented = comment === undefined ? silence : withComment(silence, signed(comment, author, silence));
     await api.setSilence({ ...commented, endsAt: end?.toISOString() ?? silence.endsAt });
   }
 }

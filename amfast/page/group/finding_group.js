@@ -3,7 +3,6 @@
  * as soon as this module is there, while the others are still being loaded.
  */
 
-import { nowMs } from "../common/clock.js";
 import { readAddress } from "../common/address.js";
 import * as api from "../common/api.js";
 import { ask } from "../common/request.js";
@@ -15,6 +14,7 @@ import { ask } from "../common/request.js";
 export const LOADED = 100;
 /** Groups that have all labels of a link, and maybe others. They are looked through for the one that is meant. */
 const ALIKE = 10;
+const FINGERPRINT = /^[\da-f]{16}$/;
 const SHOWN = { heartbeats: true };
 
 /**
@@ -30,8 +30,6 @@ if (early) {
   early.found.catch(() => {}); // The view that takes the result gets the error.
   // The view gets this error when it imports the module.
   Promise.all(MODULES.map((path) => import(path))).catch(() => {});
-  // Formatting the first time takes a phone 100 ms, which it can spend while it waits for the answer.
-  import("../common/times.js").then(({ formatTime }) => formatTime(new Date(nowMs())));
 }
 
 /**
@@ -79,6 +77,25 @@ async function find({ id, matchers, words, receiver, unread }) {
  */
 export function receiverOfLink(expression) {
   return expression.replace(/(?<!\\)\.{2,}(?![*+?{])/g, ({ length }) => `.{${Math.ceil(length / 2)},${length}}`);
+}
+
+/** @param {Address} address which has no id if it is the link of a notification */
+export function fingerprintIn({ id, words }) {
+  return id ? undefined : words.find((word) => FINGERPRINT.test(word));
+}
+
+/**
+ * The fingerprint in the link of a notification, if the group fires without that alert.
+ *
+ * @param {api.OpenGroup} group
+ * @param {Address} address
+ */
+export async function missingFrom(group, address) {
+  const linked = fingerprintIn(address);
+  if (!linked || group.worst.some(({ fingerprint }) => fingerprint === linked)) {
+    return undefined;
+  }
+  return group.worst.length >= LOADED && (await api.group(group.id, 1, { words: [linked] })) ? undefined : linked;
 }
 
 /** @param {string} id */

@@ -9,13 +9,14 @@ import * as api from "../common/api.js";
 import { h } from "../common/dom.js";
 import { row, rowsOf } from "../alerts/group_row.js";
 import { act, acknowledge, amendByIds, takeBack } from "../common/acknowledging.js";
-import { newSilenceAddress } from "../common/address.js";
-import { labelList, PLACES, shared } from "../common/labels.js";
+import { groupAddress, newSilenceAddress } from "../common/address.js";
+import { besides, labelList, PLACES, shared } from "../common/labels.js";
 import { literal } from "../common/matchers.js";
 import { ask } from "../common/request.js";
 import * as user from "../common/user.js";
 import { commentOf, namedBy } from "./acknowledgement.js";
-import { receiverOfLink } from "./finding_group.js";
+import { fingerprintIn, receiverOfLink } from "./finding_group.js";
+import { differences } from "./group_alerts.js";
 import { matchersOf } from "./incident_record.js";
 import { formatTime, short, utc } from "../common/times.js";
 
@@ -28,6 +29,9 @@ import { formatTime, short, utc } from "../common/times.js";
 /**
  * @typedef {object} Fate
  * @property {string} id
+ * @property {api.Wanted} wanted selects the alerts of the group that the buttons are for
+ * @property {Member[]} members
+ * @property {boolean} isOfOthers whether the alert of the link is not among them
  * @property {Texts} labels that the alerts had in common
  * @property {Matcher[]} matchers that select the alerts of the rows
  * @property {Group[]} moved the groups that have the alerts now
@@ -56,18 +60,21 @@ const ENDS = {
   },
   unknown: { title: "Ended at ", why: "its source resolved it, or stopped sending it" },
 };
+/** The labels of a fingerprint never change, so a refresh need not look for them again. @type {Member | undefined} */
+let lastRecorded;
 
 /**
  * @param {string} id of the group; empty if it is not known
  * @param {import("../common/address.js").Address} address
+ * @param {import("./narrowing.js").Wanted} wanted of its alerts
  * @param {api.OpenGroup} [last] the group as it was last shown
  * @returns {Promise<Fate>}
  */
-export async function fateOf(id, address, last) {
+export async function fateOf(id, address, wanted, last) {
   const link = address.id
     ? { matchers: [] }
     : { matchers: address.matchers, receiver: receiverOfLink(address.receiver) };
-  const { notifications, changes, unread } = await recordOf(id, link);
+  const { notifications, changes, unread } = await recordOf(id, id ? { matchers: wanted.matchers } : link);
   const recorded = last?.worst ?? membersIn(notifications.length > 0 ? notifications : changes);
   const members = recorded.length > 0 ? recorded : await namedInLink(address);
   const labels = last?.commonLabels ?? shared(members.map((member) => member.labels));
@@ -77,8 +84,8 @@ export async function fateOf(id, address, last) {
   const matchers = isKnown ? covering(firing.length > 0 ? firing : members) : link.matchers;
   const isInGap = Boolean(id && (end ? nowMs() - Date.parse(end.at) < QUIET_MS : last));
   const [moved, alike, acknowledgements] = await Promise.all([
-    firing.length > 0 ? groupsWith(matchers, id) : [],
-    !isKnown && matchers.length > 0 ? groupsWith(matchers, id) : [],
+    firing.length > 0 ? groupsWith({ matchers }, id) : [],
+    !isKnown && matchers.length > 0 ? groupsWith({ matchers }, id) : [],
     isInGap ? acknowledgementsOf(members, labels) : [],
     user.firstAnswer,
   ]);
@@ -86,16 +93,82 @@ export async function fateOf(id, address, last) {
     ? members.some((member) => user.maySilence(matchersOf(member.labels)))
     : user.scopesFor(matchers).length > 0;
   const silenceAddress = matchers.length > 0 ? newSilenceAddress(matchers, isKnown ? { from: id } : link) : "";
-  return { id, labels, matchers, moved, alike, end, isInGap, acknowledgements, isAllowed, silenceAddress, unread };
+  const linked = fingerprintIn(address);
+  const isOfOthers = Boolean(linked) && isKnown && !members.some(({ fingerprint }) => fingerprint === linked);
+  return {
+    id,
+    isOfOthers,
+    wanted,
+    members,
+    labels,
+    matchers,
+    moved,
+    alike,
+    end,
+    isInGap,
+    acknowledgements,
+    isAllowed,
+    silenceAddress,
+    unread,
+  };
 }
 
 /**
- * @param {string} id
- * @param {api.Wanted} link selects the alerts where the id is not known
+ * What has become of the alert of a link, whose group fires without it.
+ *
+ * @param {string} fingerprint
+ * @param {api.OpenGroup} group
+ * @param {api.OpenGroup} [last] the group as it was last shown with that alert
+ * @returns {Promise<Fate>}
  */
-async function recordOf(id, link) {
+export async function fateOfAlert(fingerprint, { id, worst }, last) {
+  const isLinked = (/** @type {Member} */ alert) => alert.fingerprint === fingerprint;
+  const seen = last?.worst.find(isLinked);
+  const member = seen ?? (await recordedAlert(id, fingerprint));
+  const [members, labels] = [member ? [member] : [], member?.labels ?? {}];
+  // Another alert may have all labels of this one, and more.
+  const wider = worst.filter((alert) => Object.keys(besides(labels, alert.labels)).length === 0);
+  const absent = Object.fromEntries(wider.flatMap((alert) => Object.keys(alert.labels).map((name) => [name, ""])));
+  const matchers = member ? matchersOf({ ...absent, ...labels }) : [];
+  const [changes, moved] = await Promise.all([
+    member
+      ? api.history({ event: ["fired", "ended"], limit: 1, alerts: 1 }, { matchers }).catch(() => undefined)
+      : undefined,
+    groupsWith({ matchers, words: [fingerprint] }, id),
+    user.firstAnswer,
+  ]);
+  const end = endIn(changes?.entries ?? []);
+  const isInGap = end ? nowMs() - Date.parse(end.at) < QUIET_MS : Boolean(seen);
+  return {
+    ...{ id, wanted: { matchers }, members, labels, matchers, moved, alike: [], end, isInGap },
+    acknowledgements: isInGap ? await acknowledgementsOf(members, labels) : [],
+    isOfOthers: false,
+    isAllowed: user.maySilence(matchers),
+    silenceAddress: member ? newSilenceAddress(matchers) : "",
+  };
+}
+
+/**
+ * @param {string} id of a group that had the alert
+ * @param {string} fingerprint
+ */
+async function recordedAlert(id, fingerprint) {
+  if (lastRecorded?.fingerprint !== fingerprint) {
+    const { notifications, changes } = await recordOf(id, {});
+    lastRecorded = [...notifications, ...changes]
+      .flatMap(({ alerts }) => alerts)
+      .find((alert) => alert.fingerprint === fingerprint);
+  }
+  return lastRecorded;
+}
+
+/**
+ * @param {string} id empty if it is not known
+ * @param {api.Wanted} wanted
+ */
+async function recordOf(id, wanted) {
   const entriesOf = async (/** @type {string[]} */ event) =>
-    (await api.history({ event, ...ASKED, ...(id && { group: id }) }, id ? {} : link)).entries;
+    (await api.history({ event, ...ASKED, ...(id && { group: id }) }, wanted)).entries;
   try {
     const [notifications, changes] = await Promise.all([entriesOf(["notified"]), entriesOf(["fired", "ended"])]);
     return { notifications, changes };
@@ -158,11 +231,11 @@ function covering(members) {
 }
 
 /**
- * @param {Matcher[]} matchers
+ * @param {api.Wanted} wanted
  * @param {string} id of a group to leave out, which may just have come back
  */
-async function groupsWith(matchers, id) {
-  const { groups } = await api.summary({ matchers, shown: { heartbeats: true } });
+async function groupsWith(wanted, id) {
+  const { groups } = await api.summary({ ...wanted, shown: { heartbeats: true } });
   return groups.filter((group) => group.id !== id && !group.receivers.some((receiver) => receiver.groups.includes(id)));
 }
 
@@ -236,9 +309,30 @@ export function describe(fate) {
         : "No such alerts are known, and there is no record of their end. Check their source. ",
       unread && `The history cannot be asked: ${unread}. `,
     ),
-    offers(fate),
+    fate.isOfOthers &&
+      h("p", { class: "part" }, "The alert of your link was not found among these, which may be another team's."),
+    fate.isInGap && differences(fate.members, labels, fate.id, fate.wanted),
+    offers(fate, "the incident"),
     h("p", {}, h("a", { href: "#/alerts" }, "What is firing now")),
     alike.length > 0 && [h("h2", {}, "These have the labels of the link, but may be other alerts"), list(alike)],
+  );
+}
+
+/** @param {Fate} fate of the alert of a link */
+export function describeAlert(fate) {
+  const { members, labels, moved, end } = fate;
+  const state =
+    moved.length > 0
+      ? h("a", { href: groupAddress(moved[0].id, fate.wanted) }, "It fires in another group")
+      : end
+        ? `${ENDS[end.by].title}${formatTime(new Date(end.at))}`
+        : "It is gone, but not known to be resolved";
+  return h(
+    "div",
+    { class: "of-link" },
+    h("p", {}, h("b", {}, "The alert of your link. "), state, "."),
+    labelList(labels, []),
+    members.length > 0 && moved.length === 0 && offers(fate, "this alert"),
   );
 }
 
@@ -246,8 +340,9 @@ export function describe(fate) {
  * What can be done about alerts that may come back.
  *
  * @param {Fate} fate
+ * @param {string} subject what the button acknowledges
  */
-function offers({ id, end, isInGap, acknowledgements, isAllowed, silenceAddress }) {
+function offers({ id, wanted, end, isInGap, acknowledgements, isAllowed, silenceAddress }, subject) {
   const isTaken = acknowledgements.length > 0;
   const ids = acknowledgements.map((silence) => silence.id ?? "");
   const lines = acknowledgements.map((silence) => {
@@ -259,9 +354,9 @@ function offers({ id, end, isInGap, acknowledgements, isAllowed, silenceAddress 
     ? `If it fires again within five minutes, it is the same incident. ${isTaken ? "Its repeats and escalation wait." : "Acknowledging that holds back its repeats and escalation."}`
     : "If it fires again, it notifies anew, unless it is silenced.";
   const buttons = [
-    isInGap && !isTaken && button("acknowledge", "Acknowledge the incident", () => acknowledge({ id }, {})),
+    isInGap && !isTaken && button("acknowledge", `Acknowledge ${subject}`, () => acknowledge({ id }, wanted)),
     isTaken && button("amend", "Comment…", () => amendByIds(ids)),
-    isTaken && button("back", "Take back", () => takeBack({ id }, {})),
+    isTaken && button("back", "Take back", () => takeBack({ id }, wanted)),
     silenceAddress && h("a", { class: "button silencing", href: silenceAddress }, "Silence…"),
   ];
   return [

@@ -7,8 +7,8 @@ import { alertsAddress, groupAddress, groupSilenceAddress } from "../common/addr
 import * as api from "../common/api.js";
 import { afterFrame, h, link, show, texted, webAddress, withLinks } from "../common/dom.js";
 import { isAcknowledgement } from "./acknowledgement.js";
-import { findGroup, LOADED } from "./finding_group.js";
-import { alertList } from "./group_alerts.js";
+import { findGroup, LOADED, missingFrom } from "./finding_group.js";
+import { alertList, differences } from "./group_alerts.js";
 import { acknowledgeButton, notes } from "../alerts/group_row.js";
 import {
   alertCount,
@@ -22,15 +22,28 @@ import {
   summaryOf,
   withCommas,
 } from "../common/labels.js";
-import { together } from "../frame/live.js";
+import { writeMatcher } from "../common/matchers.js";
+import { noteFailure, together } from "../frame/live.js";
 import { badge } from "../common/severity.js";
 import { formatTime, short, utc } from "../common/times.js";
 import * as user from "../common/user.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/api.js").OpenGroup} OpenGroup */
-/** @typedef {Awaited<ReturnType<typeof factsOf>>} Facts */
+/** @typedef {import("./narrowing.js").Wanted} Wanted */
+/**
+ * Which alerts of a group the head of the view is about.
+ *
+ * @typedef {object} Scope
+ * @property {Wanted} wanted selects them
+ * @property {number} more how many other alerts the group has
+ * @property {boolean} isOfOthers whether none of them is what the link or the filter means
+ * @property {import("./gone_group.js").Fate} [linked] what has become of the alert of the link, if it is not among them
+ */
+/** @typedef {Awaited<ReturnType<typeof factsOf>> & Scope} Facts */
 
+/** @type {Wanted} */
+const ALL = { matchers: [], words: [] };
 const INHIBITORS = 5;
 /** The history gets the end of an alert a moment after the list has lost it. */
 const RECORDED_MS = 2_000;
@@ -54,16 +67,18 @@ export async function open(place, address) {
   const hash = location.hash;
   const head = h("div", { class: "about" });
   const side = h("div", { class: "column" });
-  /** @type {((group: OpenGroup | undefined) => void) | undefined} */
+  /** @type {ReturnType<typeof import("./group_aside.js").aside> | undefined} */
   let showAside;
-  const list = alertList(id, address.id ? address : { matchers: [], words: [], sort: "" });
+  const list = alertList(id, address.id ? address : { ...ALL, sort: "" }, () => askSoon(false).catch(noteFailure));
   const view = { title: "Group", refresh, press };
   const askSoon = together(async (isLive) => take(id ? await api.group(id, LOADED, { isLive }) : undefined, isLive));
   /** @type {Facts | undefined} */
   let facts;
   /** @type {OpenGroup | undefined} */
   let last;
-  let [turn, isRetried] = [0, false];
+  /** @type {typeof import("./gone_group.js") | undefined} */
+  let gone;
+  let [turn, isRetried, isAmbiguous] = [0, false, false];
   place.append(h("div", { class: "column" }, head, list.section), side);
   await take(found?.group);
   if (address.acknowledge) {
@@ -71,8 +86,9 @@ export async function open(place, address) {
   }
   return view;
 
+  /** The button for the focus and the key. Beside other active alerts, the person has to choose which are meant. */
   function button() {
-    return /** @type {HTMLElement | null} */ (head.querySelector(".actions .acknowledge"));
+    return isAmbiguous ? null : /** @type {HTMLElement | null} */ (head.querySelector(".actions .acknowledge"));
   }
 
   /** @param {string} what */
@@ -91,21 +107,28 @@ export async function open(place, address) {
    */
   async function take(group, isLive) {
     const current = ++turn;
-    const taken = group && (await factsOf(group));
+    const meant = group && (await meantOf(group, isLive));
+    const taken = meant && { ...(await factsOf(meant.part)), ...meant.scope };
     if (current !== turn) {
       return;
     }
+    if (!taken && facts?.linked) {
+      last = undefined; // The group has had other alerts since, which only the history knows.
+    }
     facts = taken;
     if (facts) {
-      [last, isRetried] = [group, false];
+      if (!facts.isOfOthers) {
+        [last, isRetried] = [meant?.part, false];
+      }
       paint(facts);
+      awaitRecord(facts.linked);
     } else {
       await showFate(current);
     }
     if (id && current === turn) {
       list.update(group, facts?.acknowledgements ?? [], isLive);
       afterFrame(() =>
-        finish(group).catch(() =>
+        finish(group, meant?.part).catch(() =>
           side.replaceChildren(
             h("p", { class: "problem" }, "Notifications and history could not be loaded. Reload the page."),
           ),
@@ -115,32 +138,61 @@ export async function open(place, address) {
   }
 
   /**
+   * @param {OpenGroup} group
+   * @param {boolean} [isLive]
+   * @returns {Promise<{ part: OpenGroup, scope: Scope }>}
+   */
+  async function meantOf(group, isLive) {
+    const wanted = list.entered();
+    const whole = { wanted: ALL, more: 0, isOfOthers: false };
+    if (wanted.matchers.length + wanted.words.length > 0) {
+      const part = await api.group(id, LOADED, { ...wanted, isLive });
+      return part
+        ? { part, scope: { wanted, more: sumOf(group.alerts) - sumOf(part.alerts), isOfOthers: false } }
+        : { part: group, scope: { ...whole, isOfOthers: true } };
+    }
+    const missing = await missingFrom(group, address);
+    if (!missing) {
+      return { part: group, scope: whole };
+    }
+    gone ??= await import("./gone_group.js");
+    const linked = await gone.fateOfAlert(missing, group, last);
+    return { part: group, scope: { ...whole, isOfOthers: true, linked } };
+  }
+
+  /**
    * Add what the first view must not wait for.
    *
    * @param {OpenGroup | undefined} group
+   * @param {OpenGroup | undefined} part that the head is about
    */
-  async function finish(group) {
+  async function finish(group, part) {
     const [{ aside }] = await Promise.all([import("./group_aside.js"), import("../common/acknowledging.js")]);
     showAside ??= aside(side, id);
-    showAside(group);
+    showAside(group, part);
   }
 
   /** @param {Facts} facts */
   function paint(facts) {
     view.title = nameOf(facts.group.commonLabels, facts.worst.labels);
     const ago = short(nowMs() - Date.parse(facts.group.startsAt));
-    showHead({ facts, ago }, () => about(facts, address));
+    showHead({ facts, ago }, facts.isOfOthers && facts.group.alerts.active > 0, () =>
+      about(facts, address, facts.linked && gone?.describeAlert(facts.linked)),
+    );
   }
 
   /**
    * The button to acknowledge keeps the focus, also while a flapping alert comes and goes.
    *
    * @param {object} content
+   * @param {boolean} hasOthers whether a button is for other alerts than the link or the filter means
    * @param {() => Element} make
    */
-  function showHead(content, make) {
+  function showHead(content, hasOthers, make) {
     const hadFocus = document.activeElement === button();
-    show(head, [content], () => "about", make);
+    isAmbiguous = hasOthers;
+    // With another key, the focus does not pass to the button of other alerts.
+    show(head, [content], () => (isAmbiguous ? "ambiguous" : "about"), make);
     if (hadFocus) {
       queueMicrotask(() => button()?.focus());
     }
@@ -148,18 +200,28 @@ export async function open(place, address) {
 
   /** @param {number} current */
   async function showFate(current) {
-    const { fateOf, describe } = await import("./gone_group.js");
-    const fate = await fateOf(id, address, last);
+    gone ??= await import("./gone_group.js");
+    const { fateOf, describe } = gone;
+    const fate = await fateOf(id, address, list.entered(), last);
+    // Without a history, the id of the link's group is known only once it fires again.
+    const isBack = !id && fate.moved.length === 1 && Boolean((await findGroup(address))?.group);
     if (current !== turn) {
       return;
     }
     const isOpen = place.isConnected || location.hash === hash;
-    if (fate.moved.length === 1 && isOpen) {
-      location.replace(groupAddress(fate.moved[0].id, { acknowledge: address.acknowledge, moved: true }));
+    if (fate.moved.length === 1 && !fate.isOfOthers && isOpen) {
+      location.replace(
+        groupAddress(fate.moved[0].id, { ...fate.wanted, acknowledge: address.acknowledge, moved: !isBack }),
+      );
     }
     view.title = fate.labels.alertname ?? view.title;
-    showHead({ fate, minute: Math.floor(nowMs() / 60_000) }, () => describe(fate));
-    if (!fate.end && !isRetried) {
+    showHead({ fate, minute: Math.floor(nowMs() / 60_000) }, fate.isOfOthers, () => describe(fate));
+    awaitRecord(fate);
+  }
+
+  /** @param {import("./gone_group.js").Fate} [fate] */
+  function awaitRecord(fate) {
+    if (fate && !fate.end && !isRetried) {
       isRetried = true;
       setTimeout(() => place.isConnected && askSoon(false).catch(() => {}), RECORDED_MS);
     }
@@ -201,15 +263,17 @@ async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
   };
   const acknowledgements = silences.filter(isAcknowledgement).map(({ id = "" }) => id);
   const others = silences.filter(({ id = "" }) => !acknowledgements.includes(id));
-  return { group, worst, silences: others, acknowledgements, silencedBy, inhibitors, inhibitedBy, allowed };
+  const members = alerts.map(({ labels }) => ({ labels }));
+  return { group, worst, members, silences: others, acknowledgements, silencedBy, inhibitors, inhibitedBy, allowed };
 }
 
 /**
  * @param {Facts} facts
  * @param {Address} address
+ * @param {Element} [linked] tells of the alert of the link, if that is not among these
  */
-function about(facts, address) {
-  const { group, worst, allowed } = facts;
+function about(facts, address, linked) {
+  const { group, worst, allowed, wanted, more, isOfOthers } = facts;
   const { active } = group.alerts;
   const { commonLabels: labels, commonAnnotations: annotations } = group;
   const count = sumOf(group.alerts);
@@ -220,17 +284,31 @@ function about(facts, address) {
   );
   const source = webAddress(worst.generatorURL);
   const which = (/** @type {number} */ alerts) =>
-    !allowed.isAll ? " yours" : count > 1 ? ` ${alertCount(alerts)}` : "";
+    !allowed.isAll
+      ? " yours"
+      : isOfOthers
+        ? ` ${alertCount(alerts).replace(" ", " other ")}`
+        : count + more > 1
+          ? ` ${alertCount(alerts)}`
+          : "";
   const buttons = h(
     "p",
     { class: "actions" },
-    active > 0 && allowed.acknowledge && acknowledgeButton(group, {}, `Acknowledge${which(active)}`),
+    active > 0 && allowed.acknowledge && acknowledgeButton(group, wanted, `Acknowledge${which(active)}`),
     allowed.silence &&
-      h("a", { class: "button silencing", href: groupSilenceAddress(group) }, `Silence${which(count)}…`),
+      h(
+        "a",
+        { class: "button silencing", href: groupSilenceAddress(group, wanted) },
+        `Silence${isOfOthers && allowed.isAll ? " the group" : which(count)}…`,
+      ),
     linksIn({ ...worst.annotations, ...annotations }),
     source && link(source, "Graph", { class: "button" }),
   );
-  const actions = [!allowed.isAll && h("p", { class: "limits" }, user.limits()), buttons.hasChildNodes() && buttons];
+  const actions = [
+    (address.acknowledge || !address.id) && active > 0 && differences(facts.members, labels, group.id, wanted),
+    !allowed.isAll && h("p", { class: "limits" }, user.limits()),
+    buttons.hasChildNodes() && buttons,
+  ];
   return h(
     "div",
     {},
@@ -246,6 +324,8 @@ function about(facts, address) {
       badge(worst.labels.severity ?? ""),
       h("h1", {}, breakable(nameOf(labels, worst.labels))),
     ),
+    linked,
+    scopeNote(facts),
     address.acknowledge && actions,
     summary && texted("p", "text summary", summary),
     others.map(([name, value]) =>
@@ -259,10 +339,27 @@ function about(facts, address) {
       ` (${short(nowMs() - oldest.getTime())}) · ${receiversOf(group)}`,
     ),
     !address.acknowledge && actions,
-    notes(group, {}, allowed),
+    notes(group, wanted, allowed),
     mutes(facts),
     labelList(labels, ["alertname", "severity"], (matcher) => alertsAddress({ matchers: [matcher] })),
   );
+}
+
+/**
+ * Says that the head is about a part of the group, or about other alerts than were asked for.
+ *
+ * @param {Facts} facts
+ */
+function scopeNote({ group, wanted, more, isOfOthers, linked }) {
+  if (isOfOthers) {
+    const text = linked
+      ? "Other alerts fire, which may be another team's: "
+      : "No alert matches your filter now. These others fire: ";
+    return h("p", { class: "part" }, text, labelList(group.commonLabels, Object.keys(group.labels)));
+  }
+  const filter = [...wanted.matchers.map(writeMatcher), ...wanted.words].join(", ");
+  const whole = h("a", { href: groupAddress(group.id) }, `The group has ${withCommas(more)} more`);
+  return more > 0 && h("p", { class: "part" }, `Only the alerts with ${filter}. `, whole, ".");
 }
 
 /**

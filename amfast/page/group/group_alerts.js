@@ -15,6 +15,7 @@ import {
   labelList,
   linksIn,
   MEANINGS,
+  PLACES,
   shared,
   sumOf,
   summaryOf,
@@ -39,6 +40,8 @@ const MOST = 1000;
 const FEW = 8;
 /** A group with up to this many alerts is listed whole without being asked for. */
 const WHOLE = 300;
+/** Above a button there is room for so many labels, and values of each. */
+const [DIFFERING, VALUES] = [2, 4];
 const NOTHING = { labels: {}, annotations: {} };
 /** @type {Record<State, string>} */
 const EXPLAINED = {
@@ -49,10 +52,11 @@ const EXPLAINED = {
 /**
  * @param {string} id of the group
  * @param {import("./narrowing.js").Wanted & { sort: string }} first what the address asks for
+ * @param {() => void} onEntered is called when a matcher or a word is entered or removed
  */
-export function alertList(id, first) {
+export function alertList(id, first, onEntered) {
   let { sort } = first;
-  const narrow = narrowing(id, first, askAgain, () => sort);
+  const narrow = narrowing(id, first, onSearch, () => sort);
   const found = h("p", { class: "facts", role: "status" });
   const silence = h("a", {}, "Silence these");
   const above = h("div", { class: "above" });
@@ -91,7 +95,7 @@ export function alertList(id, first) {
   /** @type {string[]} */
   let acknowledgements = [];
   narrow.element.addEventListener("input", aimSilence);
-  return { section, update, search: () => narrow.element.hidden || narrow.focus() };
+  return { section, update, entered: narrow.entered, search: () => narrow.element.hidden || narrow.focus() };
 
   /**
    * @param {OpenGroup | undefined} current with the first alerts
@@ -108,6 +112,14 @@ export function alertList(id, first) {
     ask(isLive).catch((error) => {
       found.replaceChildren(h("span", { class: "problem" }, `These may not be the alerts asked for. ${error.message}`));
     });
+  }
+
+  /** @param {boolean} isEntered */
+  function onSearch(isEntered) {
+    askAgain();
+    if (isEntered) {
+      onEntered();
+    }
   }
 
   function showAll() {
@@ -210,6 +222,34 @@ export function alertList(id, first) {
     const { matchers, words } = narrow.written();
     silence.href = newSilenceAddress([...matchersFor(group?.labels ?? {}), ...matchers], { from: id, words });
   }
+}
+
+/**
+ * Says whose alerts a button is for, as several teams may share a group. Whatever label names the owner has few values.
+ * Each value leads to its alerts alone.
+ *
+ * @param {{ labels: Texts }[]} alerts which may be only the worst ones
+ * @param {Texts} common the labels that all have
+ * @param {string} id of the group
+ * @param {api.Wanted} wanted
+ */
+export function differences(alerts, common, id, { matchers = [], words }) {
+  const names = new Set(alerts.flatMap(({ labels }) => Object.keys(besides(labels, common))));
+  const rank = (/** @type {{ name: string, values: string[] }} */ { name, values }) =>
+    name === "team" ? 0 : name === "severity" ? MOST : values.length + (PLACES.includes(name) ? LOADED : 0);
+  const parts = [...names]
+    .map((name) => ({ name, values: [...new Set(alerts.map(({ labels }) => labels[name] ?? ""))].sort() }))
+    .sort((left, right) => rank(left) - rank(right))
+    .slice(0, DIFFERING)
+    .flatMap(({ name, values }, place) => [
+      `${place > 0 ? "; " : ""}${name} `,
+      ...values.slice(0, VALUES).flatMap((value, at) => {
+        const href = groupAddress(id, { matchers: [...matchers, { name, op: "=", value }], words, acknowledge: true });
+        return [at > 0 && ", ", h("a", { href }, value.replace(/(?<=^.{30}).+/su, "…") || "none")];
+      }),
+      (values.length > VALUES || values.length === 1) && " and others",
+    ]);
+  return parts.length > 0 && h("p", { class: "whose" }, "These are alerts of ", parts, ".");
 }
 
 /**

@@ -2,17 +2,19 @@
  * What stands beside a group: its notifications, its last day and its history. The first view does not wait for it.
  */
 
-import { nowMs } from "../common/clock.js";
 import { h } from "../common/dom.js";
-import { sumOf } from "../common/labels.js";
 import { knownSinceMs, lastDay } from "./last_day.js";
 import { notificationSections } from "../history/notifications.js";
+import { paced } from "./pacing.js";
 
-/** Counting the day of a large group takes the history a while, so it is asked at most this often. */
-const [LARGE, LARGE_MS] = [100, 10_000];
+/** @typedef {import("../common/api.js").OpenGroup | undefined} Group */
+
+/** Counting a day takes the history a while, so it is asked at most this often. */
+const DAY_PAUSE_MS = 10_000;
 
 /**
- * Returns a function to call with the group whenever that may have changed, or with nothing once it is gone.
+ * Returns a function to call with the group and its filtered part whenever they may have changed, or with nothing once
+ * the group is gone.
  *
  * @param {HTMLElement} place
  * @param {string} id of the group
@@ -21,16 +23,18 @@ export function aside(place, id) {
   const sections = notificationSections(id);
   const day = h("section", { class: "day" });
   const known = knownSinceMs();
-  let askedMs = 0;
+  /** @type {Group} */
+  let group;
+  const askForDay = paced(showDay, place, DAY_PAUSE_MS);
   place.append(sections.reasons, day, sections.history);
-  return (/** @type {import("../common/api.js").OpenGroup | undefined} */ group) => {
-    sections.update(group);
-    if (!group || sumOf(group.alerts) < LARGE || nowMs() - askedMs >= LARGE_MS) {
-      const began = nowMs();
-      askedMs = began;
-      lastDay(id, known, group)
-        .catch(() => []) // The section of the history says what has failed.
-        .then((content) => began === askedMs && day.replaceChildren(...content));
-    }
+  return (/** @type {Group} */ current, /** @type {Group} */ part) => {
+    group = current;
+    sections.update(part);
+    askForDay();
   };
+
+  async function showDay() {
+    // The section of the history says what has failed.
+    day.replaceChildren(...(await lastDay(id, known, group).catch(() => [])));
+  }
 }

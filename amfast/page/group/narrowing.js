@@ -16,7 +16,7 @@ const PAUSE_MS = 80;
 /**
  * @param {string} id of the group
  * @param {Wanted} first what was entered before
- * @param {() => void} onChange
+ * @param {(isEntered: boolean) => void} onChange
  * @param {() => string} sorted gives the order of the table, which stands in the address too
  */
 export function narrowing(id, first, onChange, sorted) {
@@ -40,7 +40,7 @@ export function narrowing(id, first, onChange, sorted) {
       const { words } = readSearch(field.value); // a matcher counts when it is complete, and that only Enter says
       if (words.join() !== typed.join()) {
         typed = words;
-        onChange();
+        onChange(false);
       }
     }, PAUSE_MS);
   });
@@ -60,6 +60,7 @@ export function narrowing(id, first, onChange, sorted) {
     add,
     written,
     writeAddress,
+    entered: () => ({ matchers, words }),
     wanted: () => ({ matchers, words: [...words, ...typed] }),
     focus: () => field.focus(),
   };
@@ -90,7 +91,7 @@ export function narrowing(id, first, onChange, sorted) {
     ({ matchers, words } = wanted);
     writeAddress();
     showChips();
-    onChange();
+    onChange(true);
   }
 
   /** The address serves to come back, and to show the search to others. */

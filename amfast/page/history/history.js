@@ -235,7 +235,13 @@ function noisiest(all, asked) {
     return h("tr", {}, h("th", { scope: "row" }, h("a", { href }, breakable(alertname))), numbers);
   });
   const heads = ["Name", "Times fired", "Different alerts", "Notified"].map((text) => h("th", { scope: "col" }, text));
-  return h("table", { class: "noisiest" }, h("thead", {}, h("tr", {}, heads)), h("tbody", {}, rows));
+  return h(
+    "div",
+    {},
+    h("table", { class: "noisiest" }, h("thead", {}, h("tr", {}, heads)), h("tbody", {}, rows)),
+    all.slice(0, NOISIEST).some(({ fired }) => fired === 0) &&
+      h("p", { class: "facts" }, "Alerts that fired 0 times began before the counted time, and were notified in it."),
+  );
 }
 
 /**

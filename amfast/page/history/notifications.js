@@ -8,6 +8,7 @@ import { alertCount, besides, labelList, nameOf, PLACES, shared } from "../commo
 import { formatTime, utc } from "../common/times.js";
 import { commentOf } from "../group/acknowledgement.js";
 import { ENTRIES_MAX, explanationOf, historyOf } from "../group/incident_record.js";
+import { paced } from "../group/pacing.js";
 
 /** @typedef {import("../common/api.js").OpenGroup} OpenGroup */
 /** @typedef {import("../common/api.js").Texts} Texts */
@@ -46,6 +47,7 @@ export function notificationSections(id) {
   let group;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let waiting;
+  const ask = paced(load, reasons);
   return { reasons, history, update };
 
   /**
@@ -62,7 +64,7 @@ export function notificationSections(id) {
     }
   }
 
-  async function ask() {
+  async function load() {
     askedMs = nowMs();
     // If one request fails, the rest of the view still works.
     const [flushMs] = await Promise.all([explain().catch(unexplained), look().catch(unlooked)]);
@@ -118,7 +120,7 @@ export function notificationSections(id) {
 
   function showMore() {
     count = Math.min(count * 4, ENTRIES_MAX);
-    look().catch(unlooked);
+    ask();
   }
 }
 

@@ -6,7 +6,7 @@ import re
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Route, expect
 
 from tests.e2e.api import alert
 from tests.e2e.polling import eventually
@@ -124,6 +124,18 @@ def test_a_comment_does_not_bring_back_what_a_colleague_has_taken_back(
     expect(page.locator("dialog .problem")).to_contain_text("Nothing is saved")
 
 
+def test_a_comment_of_a_colleague_says_whose_it_is(installation: Installation, page: Page) -> None:
+    notified(installation, "signed", "db1")
+    follow_link(page, installation, "signed")
+    page.get_by_role("button", name="Acknowledge").click()
+    expect(page.locator(".notes")).to_contain_text("Acknowledged by ada")
+    page.evaluate("localStorage.setItem('defaultCreator', 'bob')")
+    page.locator(".notes").get_by_role("button", name="Comment").press("Enter")
+    page.get_by_label("Comment", exact=True).fill("Me too")
+    page.keyboard.press("Enter")
+    expect(page.locator(".notes")).to_contain_text("Me too (comment by bob)")
+
+
 def test_a_group_tells_of_all_receivers_and_not_of_reloads(installation: Installation, page: Page) -> None:
     notified(installation, "story", "db1")
     installation.reload(CONFIG)
@@ -140,3 +152,123 @@ def test_inhibiting_alerts_of_one_name_are_told_apart(installation: Installation
     expect(page.locator(".by")).to_contain_text("inhibited by DemoDown (a, b, c)")
     page.locator(".by").get_by_role("link", name="b").click()
     expect(page.locator(".row")).to_contain_text("cause")
+
+
+def shared_by_teams(nodes: Installation, case: str) -> tuple[dict[str, Any], str]:
+    """Fire an alert of team a and one of team b in one group. Return the first, and the query of its link."""
+    alerts = [alert(case, team=team) for team in "ab"]
+    nodes.post_alerts(alerts)
+    fingerprint, *_ = eventually(
+        lambda: [
+            sent["fingerprint"]
+            for message in nodes.sink.of(case)
+            for sent in message.body["alerts"]
+            if sent["labels"]["team"] == "a"
+        ],
+        "team a is notified",
+    )
+    return alerts[0], f"receiver=chat&search={fingerprint}"
+
+
+def acknowledged_teams(nodes: Installation, case: str) -> list[str]:
+    silences = eventually(lambda: silences_of(nodes, case), "the acknowledgement has arrived")
+    return [
+        matcher["value"]
+        for silence in silences
+        for matcher in silence["matchers"]
+        if matcher["name"] == "team"
+    ]
+
+
+def test_in_a_shared_group_the_alert_of_a_link_is_acknowledged_alone_in_its_gap(
+    installation: Installation, page: Page
+) -> None:
+    linked, query = shared_by_teams(installation, "sibling")
+    follow_link(page, installation, "sibling", query)
+    expect(page.get_by_role("button", name="Acknowledge 2 alerts")).to_be_focused()
+    installation.post_alerts([ended(linked)])
+    for _ in ("while it is open", "when it is opened"):
+        expect(page.get_by_role("button", name="Acknowledge 1 other alert")).to_be_visible()
+        expect(page.locator(".of-link")).to_contain_text("Resolved at")
+        expect(page.locator("button:focus")).to_have_count(0)
+        page.reload()
+    page.get_by_role("button", name="Acknowledge this alert").click()
+    expect(page.locator(".of-link")).to_contain_text("Acknowledged by ada")
+    assert acknowledged_teams(installation, "sibling") == ["a"]
+    assert_accessible(page)
+    page.get_by_role("button", name="Acknowledge 1 other alert").click()
+    expect(page.locator(".notes .acknowledged")).to_be_visible()
+    page.locator(".of-link").get_by_role("button", name="Take back").press("Enter")
+    page.get_by_role("button", name="Acknowledge this alert").press("Enter")
+    expect(page.locator(".of-link")).to_contain_text("Acknowledged by ada")
+    page.locator(".of-link").get_by_role("link", name="Silence…").click()
+    expect(page.get_by_role("button", name='Without team="a"')).to_be_visible()
+
+
+def test_a_shared_group_is_not_taken_for_an_alert_that_no_history_knows(
+    installation: Installation, page: Page
+) -> None:
+    shared_by_teams(installation, "unknown")
+    follow_link(page, installation, "unknown", "receiver=chat&search=0123456789abcdef")
+    expect(page.locator(".part")).to_contain_text("may be another team's")
+    expect(page.locator(".history")).to_be_visible()
+    expect(page.locator("button:focus, .of-link button")).to_have_count(0)
+    installation.post_alerts([ended(alert("unknown", team=team)) for team in "ab"])
+    expect(page.get_by_role("heading", name="Resolved at")).to_be_visible()
+    page.reload()
+    expect(page.locator(".part")).to_contain_text("not found among these")
+    expect(page.locator(".history")).to_be_visible()
+    expect(page.locator("button:focus")).to_have_count(0)
+
+
+def test_a_relapse_without_a_history_is_no_change_of_the_routes(
+    installation: Installation, page: Page
+) -> None:
+    linked, query = shared_by_teams(installation, "relapse")
+    installation.post_alerts([ended(linked), ended(alert("relapse", team="b"))])
+    page.route("**/history?*", lambda route: route.fulfill(json={"entries": [], "next": None}))
+    follow_link(page, installation, "relapse", query)
+    expect(page.get_by_role("heading", name="Not known to be resolved")).to_be_visible()
+    installation.post_alerts([alert("relapse", team="a")])
+    expect(page.get_by_role("heading", name="DemoDown")).to_be_visible()
+    expect(page.locator(".moved")).to_have_count(0)
+    page.unroute_all(behavior="ignoreErrors")
+
+
+def test_a_shared_group_names_its_teams_and_a_filter_narrows_its_buttons(
+    installation: Installation, page: Page
+) -> None:
+    page.set_viewport_size({"width": 390, "height": 844})
+    follow_link(page, installation, "narrowed", shared_by_teams(installation, "narrowed")[1])
+    expect(page.locator(".whose")).to_have_text("These are alerts of team a, b.")
+    expect(page.locator(".explanation:below(.listed)")).to_be_visible()
+    page.locator(".whose").get_by_role("link", name="b").click()
+    expect(page.locator(".part")).to_contain_text("The group has 1 more")
+    page.get_by_role("button", name="Acknowledge 1 alert").click()
+    assert acknowledged_teams(installation, "narrowed") == ["b"]
+    page.get_by_role("button", name='Without team="b"').press("Enter")
+    expect(page.get_by_role("link", name="Silence 2 alerts…")).to_be_visible()
+
+
+def test_a_storm_does_not_ask_a_slow_history_again(installation: Installation, page: Page) -> None:
+    held: list[Route] = []
+    notified(installation, "storm", "db1")
+    page.route(re.compile(r"/history\?.*group="), lambda route, _: held.append(route))
+    follow_link(page, installation, "storm")
+    expect(page.locator(".explanation")).to_be_visible()
+    for count in (2, 3):
+        installation.post_alerts([alert("storm", host=f"db{count}")])
+        expect(page.locator(".about .facts")).to_contain_text(f"{count} alerts since")
+    assert len(held) == 2  # One is for the entries, and one for the last day.
+    page.goto("about:blank")
+    for route in held:
+        route.abort()
+    page.unroute_all(behavior="ignoreErrors")
+
+
+def test_the_history_says_why_a_noisy_alert_has_not_fired(installation: Installation, page: Page) -> None:
+    older = {"noisiest": [{"alertname": "Old", "fired": 0, "alerts": 0, "notifications": 6}]}
+    page.route("**/history/counts?*", lambda route: route.fulfill(json=route.fetch().json() | older))
+    page.goto(f"{installation.url}/#/history")
+    expect(page.get_by_text("Alerts that fired 0 times began before")).to_be_visible()
+    page.unroute_all(behavior="ignoreErrors")
