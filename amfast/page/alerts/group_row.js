@@ -5,8 +5,17 @@
 import { nowMs } from "../common/clock.js";
 import { alertsAddress, groupAddress, groupSilenceAddress, STATES } from "../common/address.js";
 import { h } from "../common/dom.js";
-import { alertCount, breakable, label, MEANINGS, nameOf, summaryOf, withCommas } from "../common/labels.js";
-import { badge, kindOf } from "../common/severity.js";
+import {
+  alertCount,
+  badge,
+  breakable,
+  kindOf,
+  label,
+  MEANINGS,
+  nameOf,
+  summaryOf,
+  withCommas,
+} from "../common/labels.js";
 import { ago } from "../common/times.js";
 import { matchersFor } from "../common/matchers.js";
 import * as user from "../common/user.js";

@@ -6,10 +6,8 @@ import { alertsAddress, newSilenceAddress, STATES } from "../common/address.js";
 import * as api from "../common/api.js";
 import { completing } from "../common/completion.js";
 import { h } from "../common/dom.js";
-import { MEANINGS, withCommas } from "../common/labels.js";
-import { literal, writeMatcher } from "../common/matchers.js";
-import { readListSearch } from "../common/search.js";
-import { afterNumber, kindOf } from "../common/severity.js";
+import { afterNumber, kindOf, MEANINGS, withCommas } from "../common/labels.js";
+import { literal, readListSearch, writeMatcher } from "../common/matchers.js";
 import * as user from "../common/user.js";
 
 /** @typedef {import("../common/address.js").Address} Address */

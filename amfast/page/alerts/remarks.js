@@ -4,9 +4,8 @@
 
 import { alertsAddress, STATES } from "../common/address.js";
 import { h, show } from "../common/dom.js";
-import { alertCount, MEANINGS, PLACES, sumOf, withCommas } from "../common/labels.js";
+import { alertCount, kindOf, MEANINGS, PLACES, sumOf, withCommas } from "../common/labels.js";
 import { writeMatcher } from "../common/matchers.js";
-import { kindOf } from "../common/severity.js";
 import * as user from "../common/user.js";
 import { inStates } from "./list_filters.js";
 import { hiddenLabels } from "./row_labels.js";

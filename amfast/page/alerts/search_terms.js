@@ -5,8 +5,7 @@
 
 import { STATES } from "../common/address.js";
 import * as api from "../common/api.js";
-import { literal } from "../common/matchers.js";
-import { readSearch } from "../common/search.js";
+import { literal, readSearch } from "../common/matchers.js";
 
 /** @typedef {{ name: string, isNegative: boolean, values: string[] }} Term with the states or receivers that it names */
 /** @typedef {{ states?: api.State[], isUnprocessed?: boolean, receiver?: string, problems: string[], remarks: string[] }} Meaning */

@@ -2,7 +2,7 @@
  * Orders the rows of several answers as the node orders those of one.
  */
 
-import { KIND_ORDER, kindOf } from "../common/severity.js";
+import { KIND_ORDER, kindOf } from "../common/labels.js";
 
 /** @typedef {import("../common/api.js").Group} Group */
 

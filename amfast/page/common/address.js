@@ -2,8 +2,7 @@
  * Reads addresses, in all the spellings that templates, runbooks and chats use, and makes the addresses of the views.
  */
 
-import { matchersFor, readMatchers, writeMatchers } from "./matchers.js";
-import { readListSearch, writeWords } from "./search.js";
+import { matchersFor, readListSearch, readMatchers, writeMatchers, writeWords } from "./matchers.js";
 
 /** @typedef {import("./matchers.js").Matcher} Matcher */
 /** @typedef {Partial<Record<import("./api.js").State, boolean>>} Shown */

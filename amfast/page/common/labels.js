@@ -1,5 +1,5 @@
 /**
- * Puts alerts into words: their number, and a name, a summary and links from their labels and annotations.
+ * Puts alerts into words: their number, and a name, a severity, a summary and links from their labels and annotations.
  */
 
 import { h, link, texted, webAddress } from "./dom.js";
@@ -161,4 +161,38 @@ export function shared(all) {
  */
 export function besides(texts, others) {
   return Object.fromEntries(Object.entries(texts).filter(([name, value]) => others[name] !== value));
+}
+
+/** The node sorts by severity, and knows the same names. @type {[string, RegExp][]} */
+const KINDS = [
+  ["critical", /^(critical|crit|page|fatal|emergency|disaster|p0|p1|sev0|sev1)$/i],
+  ["error", /^(error|major|high|severe|p2|sev2)$/i],
+  ["warning", /^(warning|warn|minor|medium|moderate)$/i],
+  ["info", /^(info|information|informational|notice|low)$/i],
+  ["least", /^(none|debug|ok)$/i],
+];
+
+/** The kinds, the worst first. */
+export const KIND_ORDER = ["critical", "error", "warning", "other", "info", "least"];
+
+/** @param {string} severity */
+export function kindOf(severity) {
+  return KINDS.find(([, names]) => names.test(severity))?.[0] ?? "other";
+}
+
+/**
+ * A severity as it follows a number: `8 critical`, but `1 of severity none`.
+ *
+ * @param {string} severity
+ */
+export function afterNumber(severity) {
+  if (["other", "least"].includes(kindOf(severity))) {
+    return severity ? `of severity ${severity}` : "without severity";
+  }
+  return severity;
+}
+
+/** @param {string} severity */
+export function badge(severity) {
+  return h("span", { class: `badge ${kindOf(severity)}` }, severity || "no severity");
 }

@@ -4,9 +4,8 @@
 
 import * as api from "../common/api.js";
 import * as frame from "./frame.js";
-import { withCommas } from "../common/labels.js";
+import { kindOf, withCommas } from "../common/labels.js";
 import { together, watch } from "./live.js";
-import { kindOf } from "../common/severity.js";
 
 /** @typedef {import("../common/api.js").Wanted} Wanted */
 

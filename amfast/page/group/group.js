@@ -12,19 +12,19 @@ import { alertList, differences } from "./group_alerts.js";
 import { acknowledgeButton, notes } from "../alerts/group_row.js";
 import {
   alertCount,
+  badge,
   breakable,
   labelList,
   linksIn,
   MEANINGS,
   nameOf,
   PLACES,
-  sumOf,
   summaryOf,
+  sumOf,
   withCommas,
 } from "../common/labels.js";
 import { writeMatcher } from "../common/matchers.js";
 import { noteFailure, together } from "../frame/live.js";
-import { badge } from "../common/severity.js";
 import { formatTime, short, utc } from "../common/times.js";
 import * as user from "../common/user.js";
 

@@ -10,6 +10,7 @@ import { LOADED } from "./finding_group.js";
 import { alertTable } from "./group_table.js";
 import {
   alertCount,
+  badge,
   besides,
   breakable,
   labelList,
@@ -17,13 +18,12 @@ import {
   MEANINGS,
   PLACES,
   shared,
-  sumOf,
   summaryOf,
+  sumOf,
   withCommas,
 } from "../common/labels.js";
 import { matchersFor } from "../common/matchers.js";
 import { narrowing } from "./narrowing.js";
-import { badge } from "../common/severity.js";
 import { formatTime, utc } from "../common/times.js";
 import * as user from "../common/user.js";
 

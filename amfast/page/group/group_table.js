@@ -4,8 +4,7 @@
 
 import { nowMs } from "../common/clock.js";
 import { growing, h, show } from "../common/dom.js";
-import { label, PLACES, summaryOf } from "../common/labels.js";
-import { badge, KIND_ORDER, kindOf } from "../common/severity.js";
+import { badge, KIND_ORDER, kindOf, label, PLACES, summaryOf } from "../common/labels.js";
 import { ago } from "../common/times.js";
 
 /** @typedef {import("../common/api.js").Alert} Alert */

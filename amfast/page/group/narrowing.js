@@ -5,8 +5,7 @@
 import { groupAddress } from "../common/address.js";
 import { completing } from "../common/completion.js";
 import { h } from "../common/dom.js";
-import { writeMatcher } from "../common/matchers.js";
-import { readSearch } from "../common/search.js";
+import { readSearch, writeMatcher } from "../common/matchers.js";
 
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
 /** @typedef {{ matchers: Matcher[], words: string[] }} Wanted */

@@ -7,14 +7,13 @@ import { nowMs } from "../common/clock.js";
 import * as api from "../common/api.js";
 import { h, show, texted } from "../common/dom.js";
 import { alertCount, withCommas } from "../common/labels.js";
-import { fromSilence, writeMatcher } from "../common/matchers.js";
+import { fromSilence, readSearch, writeMatcher } from "../common/matchers.js";
 import { recall } from "../common/memory.js";
 import { byTap, isAcknowledgement, labelsOf, linkToRest, restOf, titleOf } from "./acknowledgements.js";
 import { actions } from "./actions.js";
 import { folded } from "./folding.js";
 import { listedOnce } from "./series.js";
 import { repeatsOf, seriesId } from "./repetition.js";
-import { readSearch } from "../common/search.js";
 import { formatTime, short, writeDuration } from "../common/times.js";
 import * as user from "../common/user.js";
 
