@@ -48,6 +48,7 @@ const NAVIGATION = /** @type {Record<string, string>} */ ({
 
 /** The document preloads the user, so the answer is mostly there. If it is late, the alerts are shown without it. */
 const USER_WAIT_MS = 100;
+const FRAME_WAIT_MS = 500;
 const userOrTimeout = Promise.race([user.firstAnswer, new Promise((resolve) => setTimeout(resolve, USER_WAIT_MS))]);
 /** The rules for which the view was made. */
 let shownRules = "";
@@ -248,10 +249,13 @@ watch(async (what) => {
     frame.showTitle(view.title);
   }
 });
+const firstView = route();
 // The first view must not wait for the number in the tab. If that cannot be loaded, the header says why.
-route().then(() => import("./frame/tab.js").catch(() => {}));
-setTimeout(() => {
-  // The first view must not wait for the browser's storage, nor for events.
-  showZone();
-  frame.start();
-});
+firstView.then(() => import("./frame/tab.js").catch(() => {}));
+// Nor must it wait for the browser's storage or for events, unless it is late itself.
+Promise.race([firstView, new Promise((resolve) => setTimeout(resolve, FRAME_WAIT_MS))]).then(() =>
+  setTimeout(() => {
+    showZone();
+    frame.start();
+  }),
+);

@@ -1,7 +1,8 @@
-"""Serves the web page from the unchanged files of ``amfast/page``."""
+"""Serves the web page from the files of ``amfast/page``."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Awaitable, Iterator
 from importlib import resources
 from importlib.resources.abc import Traversable
@@ -26,6 +27,12 @@ _POLICY: Final = (
     "base-uri 'none'; form-action 'none'; frame-ancestors 'self'"
 )
 """Whatever an alert holds, nothing runs and nothing is loaded that does not come from this node."""
+_COMMENT: Final = re.compile(rb"^ *(?://.*|/\*(?:[^*]|\*(?!/))*\*/)$", re.MULTILINE)
+
+
+def without_comments(source: bytes) -> bytes:
+    """Blank the lines that are only comments, which are a quarter of what a phone loads. Line numbers stay."""
+    return _COMMENT.sub(lambda comment: b"\n" * comment[0].count(b"\n"), source)
 
 
 def _read(folder: Traversable, prefix: str = "") -> Iterator[tuple[str, bytes]]:
@@ -33,7 +40,7 @@ def _read(folder: Traversable, prefix: str = "") -> Iterator[tuple[str, bytes]]:
         if entry.is_dir():
             yield from _read(entry, f"{prefix}{entry.name}/")
         elif Path(entry.name).suffix in _TYPES:
-            yield prefix + entry.name, entry.read_bytes()
+            yield prefix + entry.name, without_comments(entry.read_bytes())
 
 
 def _with_one_stylesheet(files: dict[str, bytes]) -> dict[str, bytes]:

@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from amfast.config.receivers import BUILT
+from amfast.web.page import without_comments
 from tests.e2e.polling import eventually
 from tests.support.aws import environment
 from tests.support.certificates import Authority
@@ -161,7 +162,9 @@ def test_a_node_serves_its_own_page_and_explains_errors_after_its_files_have_cha
     at_start = node.modules()
     change(node.package)
     assert node.get("/").body == (PACKAGE / "page/index.html").read_bytes()
-    assert node.get("/page/alerts/alerts.js").body == (PACKAGE / "page/alerts/alerts.js").read_bytes()
+    assert node.get("/page/alerts/alerts.js").body == without_comments(
+        (PACKAGE / "page/alerts/alerts.js").read_bytes()
+    )
     for coding in ("gzip", "zstd"):
         assert node.get("/page/page.css", f"Accept-Encoding: {coding}").header("content-encoding") == coding
     for target in ("/metrics", "/api/v2/status", "/api/v2/alerts/groups", "/api/v2/silences"):

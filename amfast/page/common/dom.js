@@ -7,7 +7,7 @@
 const SVG = "http://www.w3.org/2000/svg";
 const LONG = 500;
 /** Items that are made at a time. A whole list of them would keep a phone busy for too long. */
-const SCREEN = 8;
+const SCREEN = 5;
 
 /**
  * An element with attributes and children. A function is a listener (`onclick`), true an attribute without a value, and
