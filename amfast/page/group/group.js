@@ -66,6 +66,7 @@ export async function open(place, address) {
   const id = found?.id ?? "";
   const hash = location.hash;
   const head = h("div", { class: "about" });
+  const rest = h("div");
   const side = h("div", { class: "column" });
   /** @type {ReturnType<typeof import("./group_aside.js").aside> | undefined} */
   let showAside;
@@ -79,7 +80,7 @@ export async function open(place, address) {
   /** @type {typeof import("./gone_group.js") | undefined} */
   let gone;
   let [turn, isRetried, isAmbiguous] = [0, false, false];
-  place.append(h("div", { class: "column" }, head, list.section), side);
+  place.append(h("div", { class: "column" }, head, rest, list.section), side);
   await take(found?.group);
   if (address.acknowledge) {
     afterFrame(() => button()?.focus());
@@ -168,7 +169,7 @@ export async function open(place, address) {
    */
   async function finish(group, part) {
     const [{ aside }] = await Promise.all([import("./group_aside.js"), import("../common/acknowledging.js")]);
-    showAside ??= aside(side, id);
+    showAside ??= aside(side, id, rest, address.id ? [] : address.matchers);
     showAside(group, part);
   }
 

@@ -46,7 +46,7 @@ const NOTHING = { labels: {}, annotations: {} };
 /** @type {Record<State, string>} */
 const EXPLAINED = {
   ...MEANINGS,
-  unprocessed: "the node is still checking silences and inhibitions, and counts them as active",
+  unprocessed: "the cluster is still checking silences and inhibitions, and counts them as active",
 };
 
 /**

@@ -2,7 +2,11 @@
  * What stands beside a group: its notifications, its last day and its history. The first view does not wait for it.
  */
 
-import { h } from "../common/dom.js";
+import { alertsAddress, groupAddress } from "../common/address.js";
+import * as api from "../common/api.js";
+import { h, show } from "../common/dom.js";
+import { alertCount, sumOf } from "../common/labels.js";
+import { matchersFor } from "../common/matchers.js";
 import { knownSinceMs, lastDay } from "./last_day.js";
 import { notificationSections } from "../history/notifications.js";
 import { paced } from "./pacing.js";
@@ -18,23 +22,82 @@ const DAY_PAUSE_MS = 10_000;
  *
  * @param {HTMLElement} place
  * @param {string} id of the group
+ * @param {HTMLElement} rest for a note on those alerts of the incident that the group lacks
+ * @param {import("../common/matchers.js").Matcher[]} [matchers] for the labels of the group, if a link has them
  */
-export function aside(place, id) {
+export function aside(place, id, rest, matchers = []) {
   const sections = notificationSections(id);
   const day = h("section", { class: "day" });
   const known = knownSinceMs();
   /** @type {Group} */
   let group;
+  let ofLabels = matchers;
   const askForDay = paced(showDay, place, DAY_PAUSE_MS);
+  const askForRest = paced(() => (group ? showRest(rest, group) : showStillFiring(rest, ofLabels)), place);
   place.append(sections.reasons, day, sections.history);
   return (/** @type {Group} */ current, /** @type {Group} */ part) => {
     group = current;
+    ofLabels = current ? matchersFor(current.labels) : ofLabels;
     sections.update(part);
     askForDay();
+    askForRest();
   };
 
   async function showDay() {
     // The section of the history says what has failed.
     day.replaceChildren(...(await lastDay(id, known, group).catch(() => [])));
   }
+}
+
+/**
+ * A pager's link acts only on what has paged. The row in the list may also have warnings that only the chat gets.
+ *
+ * @param {HTMLElement} place
+ * @param {Group} group
+ */
+async function showRest(place, group) {
+  const others = group?.receivers.flatMap(({ groups }) => groups).filter((id) => id !== group.id) ?? [];
+  if (!group || others.length === 0) {
+    place.replaceChildren();
+    return;
+  }
+  // The header says if the server does not answer.
+  const summary = await api.summary({ matchers: matchersFor(group.labels) }, { isLive: true }).catch(() => undefined);
+  const wider = (summary?.groups ?? [])
+    .filter((row) => others.includes(row.id) && !row.without)
+    .map((row) => ({ id: row.id, more: sumOf(row.alerts) - sumOf(group.alerts) }))
+    .filter(({ more }) => more > 0);
+  show(
+    place,
+    wider,
+    ({ id }) => id,
+    ({ id, more }) =>
+      h(
+        "p",
+        { class: "by" },
+        `This incident also has ${alertCount(more)} that ${group.receiver.name} does not get. `,
+        h("a", { href: groupAddress(id) }, "Open the whole incident"),
+      ),
+  );
+}
+
+/**
+ * A page may have ended while its incident goes on as a warning. Such alerts may also be another team's, so this only
+ * leads to the list.
+ *
+ * @param {HTMLElement} place
+ * @param {import("../common/matchers.js").Matcher[]} matchers
+ */
+async function showStillFiring(place, matchers) {
+  const summary =
+    matchers.length > 0 && (await api.summary({ matchers }, { limit: 1, isLive: true }).catch(() => undefined));
+  const count = summary ? sumOf(summary.total.alerts) : 0;
+  show(place, count > 0 ? [count] : [], String, () =>
+    h(
+      "p",
+      { class: "by" },
+      "Still firing with the same labels, on other routes: ",
+      h("a", { href: alertsAddress({ matchers }) }, alertCount(count)),
+    ),
+  );
 }

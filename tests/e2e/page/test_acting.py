@@ -22,7 +22,7 @@ route:
   group_wait: 0s
   group_interval: 1s
   routes:
-  - {{matchers: [host=~"db.*"], receiver: pager, continue: true}}
+  - {{matchers: [host=~"db.*", severity!=minor], receiver: pager, continue: true}}
   - {{matchers: [host=~"db.*"], receiver: chat}}
 receivers:
 - {{name: pager, webhook_configs: [{{url: "{SINK}"}}]}}
@@ -69,6 +69,7 @@ def test_the_link_of_a_resolved_group_neither_shows_nor_silences_the_alerts_of_a
         expect(page.get_by_role("heading", name="Resolved at")).to_be_visible()
         for receiver in ("pager", "chat"):
             expect(page.locator(".history")).to_contain_text(f"{receiver}/webhook[0] was notified")
+        expect(page.locator(".view")).to_contain_text("on other routes: 1 alert")
         expect(page.locator(".view")).not_to_contain_text("web1")
     page.get_by_role("link", name="Silence…").click()
     expect(page.get_by_role("button", name='Without host=~"db1|db2"')).to_be_visible()
@@ -272,3 +273,13 @@ def test_the_history_says_why_a_noisy_alert_has_not_fired(installation: Installa
     page.goto(f"{installation.url}/#/history")
     expect(page.get_by_text("Alerts that fired 0 times began before")).to_be_visible()
     page.unroute_all(behavior="ignoreErrors")
+
+
+def test_the_link_of_a_pager_leads_on_to_the_alerts_that_only_the_chat_gets(
+    installation: Installation, page: Page
+) -> None:
+    installation.post_alerts([alert("wider", host="db1"), alert("wider", host="db2", severity="minor")])
+    follow_link(page, installation, "wider")
+    expect(page.locator(".view")).to_contain_text("also has 1 alert that pager does not get")
+    page.get_by_role("link", name="Open the whole incident").click()
+    expect(page.get_by_role("button", name="Acknowledge 2 alerts")).to_be_visible()
