@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Generator, Iterable, Mapping, Sequence
 from functools import lru_cache
 from heapq import heappop, heappush
 from typing import Final, NamedTuple
@@ -34,6 +34,7 @@ _NOTHING_SHARED: Final = (b"{}",) * 4
 _PLACES: Final = ("pod", "instance", "host", "hostname", "node", "service")
 """These labels say best where an alert is, in this order."""
 _VALUE_CHARS_MAX: Final = 200
+_ROUTED_VALUES_MAX: Final = 50
 
 
 class Sources(NamedTuple):
@@ -206,6 +207,7 @@ def _all_shown(
         more: dict[str, object] = {}
         if part is not None:
             more["without"] = sorted(route.public_id for route in part.without)
+            more["routedBy"] = _routed_by(part, summary.labels_by_place.values())
         if shared and (varying := _varying(summary.examples, json.loads(shared[2]))):
             more["varying"] = varying
         if active := silences.active(tuple(summary.acknowledgements)):
@@ -220,6 +222,13 @@ def _all_shown(
             delivery = {"stage": Stage(row.stage).name.lower(), "receivers": receivers}
         shown[number] = _with_members(shown[number], delivery)
     return shown
+
+
+def _routed_by(part: IncidentRow, alerts: Collection[Mapping[str, str]]) -> dict[str, list[str]]:
+    """The values that a part of a group has of the labels by which the rest was routed to other rows."""
+    names = sorted({name for route in part.without for name in route.asked_labels})
+    by_name = {name: {labels.get(name, "") for labels in alerts} for name in names}
+    return {name: sorted(values) for name, values in by_name.items() if 0 < len(values) <= _ROUTED_VALUES_MAX}
 
 
 def _with_members(json_object: bytes, members: Mapping[str, object]) -> bytes:

@@ -752,6 +752,10 @@ components:
           required: [minAge, at]
           properties: {minAge: *string, at: &timeOrNull {type: [string, 'null'], format: date-time}}
         without: {<<: *texts, description: Alerts of the group that also take these routes are in other rows.}
+        routedBy:
+          type: object
+          description: With `without`, the values that the row's alerts have of the labels which those routes ask for.
+          additionalProperties: *texts
         stage: {type: string, enum: [undelivered, escalated, unacknowledged, acknowledged, quiet]}
         receivers:
           type: array

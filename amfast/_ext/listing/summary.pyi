@@ -17,6 +17,8 @@ class Summary:
     """After :meth:`compare`: the silences, active or not, that match the group's acknowledged alerts."""
     examples: list[dict[str, str]]
     """After :meth:`compare`: the labels of a few alerts that are as bad as the worst."""
+    labels_by_place: dict[int, dict[str, str]]
+    """After :meth:`compare` of a part: the labels of one of each set of alerts that the routes cannot tell apart."""
     left_out_count: int
 
     def __new__(

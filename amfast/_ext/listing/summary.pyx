@@ -205,6 +205,7 @@ cdef class Summary:
     cdef int32_t weight  # the rank of ``oldest``
     cdef readonly set acknowledgements
     cdef readonly list examples
+    cdef readonly dict labels_by_place
     cdef dict first_of_spot  # several places can have the same groups; the first gets the tally of all
     cdef bytes left_out
     cdef readonly uint32_t left_out_count
@@ -428,6 +429,7 @@ cdef class Summary:
             self.oldest = None
             self.acknowledgements = set()
             self.examples = []
+            self.labels_by_place = {}
         while self.at < group.size:
             if self.listing.effort >= PORTION_EFFORT:
                 return None
@@ -449,6 +451,9 @@ cdef class Summary:
             if state == ACTIVE and not is_muted:
                 weight += UNMUTED
             row = &self.table.rows[id]
+            if spots is not None and row.place not in self.labels_by_place:
+                self.labels_by_place[row.place] = self.table._texts(row.labels, row.labels_size)
+                self.listing.effort += ROW_EFFORT * row.labels_size
             if state == ACKNOWLEDGED:
                 self.acknowledgements.update(<tuple>row.silenced)
             form = &self.table.forms[row.current_form]

@@ -13,6 +13,7 @@ import {
   label,
   MEANINGS,
   nameOf,
+  sumOf,
   summaryOf,
   withCommas,
 } from "../common/labels.js";
@@ -49,10 +50,7 @@ export function rowsOf(groups, address = {}, wanted = address, usual = {}) {
   const labels = labelsOfRows(groups, { usual, column: address.by, room });
   return groups.map((group, place) => {
     const given = [...(wanted.matchers ?? []), ...(group.scope ?? [])];
-    // Links and silences know no routes, so the labels of a part of a group have to keep other rows out of them.
-    const ofPart = matchersFor(group.without ? group.commonLabels : {}).filter(
-      (matcher) => !user.hasScope(given, [matcher]),
-    );
+    const ofPart = matchersOfPart(group).filter((matcher) => !user.hasScope(given, [matcher]));
     // A matcher for a label of the group itself selects all of its alerts.
     const matchers = [...given, ...ofPart].filter(({ name }) => !(name in group.labels));
     return {
@@ -64,6 +62,16 @@ export function rowsOf(groups, address = {}, wanted = address, usual = {}) {
       hasHours: isWide,
     };
   });
+}
+
+/**
+ * Links and silences know no routes, so the labels of a part of a group have to keep other rows out of them.
+ *
+ * @param {Group} group
+ */
+function matchersOfPart({ without, routedBy, commonLabels, varying, alerts }) {
+  const hosts = varying?.values.length === sumOf(alerts) && { [varying.name]: varying.values };
+  return without ? matchersFor({ ...routedBy, ...hosts, ...commonLabels }) : [];
 }
 
 /** @param {Row} facts */
@@ -105,7 +113,7 @@ function where(labels, address) {
   const filtered = (matcher) => alertsAddress({ ...address, matchers: [...(address.matchers ?? []), matcher] });
   const elements = labels.flatMap(({ name, values, isPartial }) => [
     ...values.map((value, place) => label(name, value, filtered, place === 0)),
-    isPartial && h("span", { class: "partial" }),
+    isPartial && h("span", { class: "partial" }, "+ more"),
   ]);
   return h("span", { class: "labels" }, elements);
 }

@@ -66,12 +66,17 @@ function outstanding(receivers) {
   const waiting = working.filter((receiver) => receiver.lacks && !receiver.escalatesAt && !muted.includes(receiver));
   const lacking = namesBy(waiting, ({ notifiedAt, lacks = 0 }) => (notifiedAt ? `${alertCount(lacks)} not` : "Not"));
   const coming = working
-    .filter(({ escalatesAt, notifiedAt }) => escalatesAt && !notifiedAt)
+    .filter(({ escalatesAt }) => escalatesAt)
     .sort((first, second) => Date.parse(first.escalatesAt ?? "") - Date.parse(second.escalatesAt ?? ""));
   return [
     ...lacking.map(({ text, names }) => h("span", {}, `${text} yet sent to ${names}`)),
     coming.length > 0 &&
-      h("span", {}, `Escalates to ${withTimes(coming, "escalatesAt")}`, detail(" unless somebody acknowledges")),
+      h(
+        "span",
+        {},
+        `Escalates${coming[0].notifiedAt ? " again" : ""} to ${withTimes(coming, "escalatesAt")}`,
+        detail(" unless somebody acknowledges"),
+      ),
     ...namesBy(muted, ({ mutedBy = [] }) => mutedBy.join(", ")).map(({ text, names }) =>
       h("span", {}, `Muted for ${names}`, detail(` by the time interval ${text}`)),
     ),

@@ -170,6 +170,7 @@ def test_a_chat_for_all_teams_has_a_row_only_for_what_no_pager_gets() -> None:
             ("critical", 1),
             ("info", 2),
         ]
+        assert listed[2]["routedBy"] == {"severity": ["info"], "team": ["db", "ops"]}
         target = "&without=".join([f"/acknowledgements?id={listed[2]['id']}", *listed[2]["without"]])
         _, (made,) = nodes.request("POST", target, {"createdBy": "ada"})
         assert (made["alerts"], sum(made["leftOut"].values())) == (2, 0)
