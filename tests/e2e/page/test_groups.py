@@ -8,11 +8,12 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Page, expect
 
 from .browser_time import go_by_browser_time
 from .installation import Installation
 from .layout import BOX, measured
+from .slow_answers import hold
 
 CONFIG = """
 route:
@@ -129,15 +130,14 @@ def test_a_silence_is_narrowed_by_labels_of_the_alerts_that_it_covers(
 def test_the_number_of_alerts_that_a_silence_covers_is_that_of_its_latest_matchers(
     nodes: Installation, page: Page
 ) -> None:
-    late: list[Route] = []
-    page.route("**/summary?*filter=alertname*&filter=namespace*", late.append)
+    release = hold(page, "**/summary?*filter=alertname*&filter=namespace*")
     page.goto(f"{nodes.url}/#/silences/new?filter=alertname%3DKubePodCrashLooping%2Cnamespace%3Dweb")
     with page.expect_request("**/summary?*filter=alertname*&filter=namespace*"):
         pass
     page.get_by_role("button", name='Without namespace="web"').click()
     expect(page.locator(".covers")).to_contain_text("Covers 4 alerts")
     with page.expect_response("**/summary?*filter=alertname*&filter=namespace*"):
-        late[0].continue_()
+        release()
     page.wait_for_function("new Promise((done) => requestAnimationFrame(() => setTimeout(() => done(true))))")
     expect(page.locator(".covers")).to_contain_text("Covers 4 alerts")
 

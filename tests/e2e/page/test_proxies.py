@@ -233,16 +233,18 @@ def test_the_page_passes_over_nodes_that_are_dead_frozen_or_behind(
 ) -> None:
     page = open_live(visitor, installation.url)
     expect(page.locator("#node")).to_have_text("3 nodes")
+    frozen = []
     nodes = [
         lambda route: route.abort(),
         lambda route: route.fulfill(status=502),
-        lambda _route: None,
+        frozen.append,
         lambda route: route.fulfill(json="old", headers={"Amfast-Behind": "true"}),
         lambda route: route.fulfill(json="new"),
     ]
     turns = chain(nodes, repeat(nodes[-1]))
     page.route("**/api/v2/series", lambda route, _request: next(turns)(route))
     assert page.evaluate("import('./page/common/request.js').then(({ask}) => ask('series'))") == "new"
+    frozen[0].abort()
 
 
 @pytest.mark.parametrize("ahead_s", [180, -7200])

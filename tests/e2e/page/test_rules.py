@@ -17,6 +17,7 @@ from tests.e2e.polling import eventually
 from tests.e2e.programs import Programs
 
 from .conftest import PHONE, Visitor
+from .slow_answers import hold
 
 CONFIG = "route: {receiver: people, group_by: [case]}\nreceivers: [{name: people}]\n"
 PROXY = {"from": ["127.0.0.1"], "user_header": "X-User", "groups_header": "X-Groups"}
@@ -270,14 +271,12 @@ def test_where_anybody_may_read_one_can_still_give_a_password(
 
 def test_the_list_is_shown_while_the_node_has_not_said_who_is_signed_in(node: Node, visitor: Visitor) -> None:
     node.api.post_alerts(alert("early"))
-    held: list[Route] = []
     visitor.context.set_extra_http_headers({"X-User": "ada", "X-Groups": "staff"})
-    visitor.context.route("**/api/v2/user", lambda route: held.append(route))  # noqa: PLW0108 - which looks at its arguments
     page = visitor.open()
+    release = hold(page, "**/api/v2/user")
     page.goto(f"{node.api.base_url}/#/alerts?search=early", wait_until="commit")
     expect(button(page, "Acknowledge")).to_be_visible()
-    for route in held:
-        route.continue_()
+    release()
     expect(button(page, "Acknowledge")).to_have_count(0)
 
 
