@@ -208,6 +208,10 @@ def _all_shown(
         if part is not None:
             more["without"] = sorted(route.public_id for route in part.without)
             more["routedBy"] = _routed_by(part, summary.labels_by_place.values())
+        elif shared and row.incident is not None:
+            common = json.loads(shared[0])
+            if names := row.group.route.asked_labels.intersection(common) - {"severity"}:
+                more["routedBy"] = {name: [common[name]] for name in sorted(names)}
         if shared and (varying := _varying(summary.examples, json.loads(shared[2]))):
             more["varying"] = varying
         if active := silences.active(tuple(summary.acknowledgements)):

@@ -754,7 +754,7 @@ components:
         without: {<<: *texts, description: Alerts of the group that also take these routes are in other rows.}
         routedBy:
           type: object
-          description: With `without`, the values that the row's alerts have of the labels which those routes ask for.
+          description: The row's values of the labels that its route asks for, or else the routes of `without`.
           additionalProperties: *texts
         stage: {type: string, enum: [undelivered, escalated, unacknowledged, acknowledged, quiet]}
         receivers:

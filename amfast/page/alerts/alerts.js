@@ -177,6 +177,10 @@ export async function open(place, asked) {
       ([tab]) => tab.follow({ ...wanted, matchers: [...address.matchers, ...(found?.scope ?? [])] }, found),
       () => {}, // The header says that the node does not answer.
     );
+    import("./moving_rows.js").then(
+      ({ guard }) => guard(list),
+      () => {},
+    );
     if (list.querySelector(".hours")) {
       import("./row_hours.js").then(
         (hours) => hours.follow(list),

@@ -226,9 +226,10 @@ export function groupAddress(id, { matchers = [], words = [], sort = "", acknowl
  * @param {import("./api.js").Group} group
  * @param {{ matchers?: Matcher[], words?: string[] }} [wanted]
  */
-export function groupSilenceAddress({ id, labels, commonLabels }, { matchers = [], words = [] } = {}) {
+export function groupSilenceAddress({ id, labels, commonLabels, routedBy }, { matchers = [], words = [] } = {}) {
   const { alertname } = commonLabels;
-  const own = Object.keys(labels).length > 0 ? { ...labels, ...(alertname && { alertname }) } : commonLabels;
+  const own =
+    Object.keys(labels).length > 0 ? { ...labels, ...(alertname && { alertname }), ...routedBy } : commonLabels;
   const more = matchers.filter(({ name }) => !(name in own));
   return newSilenceAddress([...matchersFor(own), ...more], { from: id, words });
 }

@@ -92,7 +92,9 @@ export async function fateOf(id, address, wanted, last) {
   const isAllowed = isKnown
     ? members.some((member) => user.maySilence(matchersOf(member.labels)))
     : user.scopesFor(matchers).length > 0;
-  const silenceAddress = matchers.length > 0 ? newSilenceAddress(matchers, isKnown ? { from: id } : link) : "";
+  // Only some alerts of a large group are known, and a silence that names them would miss the others.
+  const silenced = members.length >= ASKED.alerts ? matchersOf(labels) : matchers;
+  const silenceAddress = silenced.length > 0 ? newSilenceAddress(silenced, isKnown ? { from: id } : link) : "";
   const linked = fingerprintIn(address);
   const isOfOthers = Boolean(linked) && isKnown && !members.some(({ fingerprint }) => fingerprint === linked);
   return {
@@ -284,6 +286,15 @@ function endIn(entries) {
   return at ? { at, by } : undefined;
 }
 
+/**
+ * Whether the alerts differ in more than their hosts, so that some may be another team's.
+ *
+ * @param {Fate} fate
+ */
+export function isMixed({ members, labels }) {
+  return members.some((member) => Object.keys(besides(member.labels, labels)).some((name) => !PLACES.includes(name)));
+}
+
 /** @param {Fate} fate */
 export function describe(fate) {
   const { labels, matchers, moved, alike, end, unread } = fate;
@@ -312,7 +323,7 @@ export function describe(fate) {
     fate.isOfOthers &&
       h("p", { class: "part" }, "The alert of your link was not found among these, which may be another team's."),
     fate.isInGap && differences(fate.members, labels, fate.id, fate.wanted),
-    offers(fate, "the incident"),
+    offers(fate, isMixed(fate) ? "all of these" : "the incident"),
     h("p", {}, h("a", { href: "#/alerts" }, "What is firing now")),
     alike.length > 0 && [h("h2", {}, "These have the labels of the link, but may be other alerts"), list(alike)],
   );

@@ -202,7 +202,7 @@ export async function open(place, address) {
   /** @param {number} current */
   async function showFate(current) {
     gone ??= await import("./gone_group.js");
-    const { fateOf, describe } = gone;
+    const { fateOf, describe, isMixed } = gone;
     const fate = await fateOf(id, address, list.entered(), last);
     // Without a history, the id of the link's group is known only once it fires again.
     const isBack = !id && fate.moved.length === 1 && Boolean((await findGroup(address))?.group);
@@ -216,7 +216,7 @@ export async function open(place, address) {
       );
     }
     view.title = fate.labels.alertname ?? view.title;
-    showHead({ fate, minute: Math.floor(nowMs() / 60_000) }, fate.isOfOthers, () => describe(fate));
+    showHead({ fate, minute: Math.floor(nowMs() / 60_000) }, fate.isOfOthers || isMixed(fate), () => describe(fate));
     awaitRecord(fate);
   }
 

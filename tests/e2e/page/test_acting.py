@@ -283,3 +283,32 @@ def test_the_link_of_a_pager_leads_on_to_the_alerts_that_only_the_chat_gets(
     expect(page.locator(".view")).to_contain_text("also has 1 alert that pager does not get")
     page.get_by_role("link", name="Open the whole incident").click()
     expect(page.get_by_role("button", name="Acknowledge 2 alerts")).to_be_visible()
+
+
+def test_a_click_does_not_acknowledge_a_row_that_has_just_moved_under_the_mouse(
+    installation: Installation, page: Page
+) -> None:
+    # Time advances only when it is read, so that a busy machine does not delay the click.
+    page.add_init_script("let ticks = 0; performance.now = () => ++ticks / 1000")
+    installation.post_alerts([alert("moving-a", severity="warning")])
+    page.goto(f"{installation.url}/#/alerts?search=moving")
+    page.locator(".acknowledge").hover()
+    page.evaluate("import('./page/alerts/moving_rows.js').then(() => {})")
+    installation.post_alerts([alert("moving-b", severity="critical")])
+    expect(page.locator(".row")).to_have_count(2)
+    page.mouse.down()
+    page.mouse.up()
+    expect(page.locator("#notices")).to_contain_text("the rows have just moved")
+
+
+def test_a_gap_of_two_teams_puts_no_button_in_focus_and_a_large_one_is_silenced_whole(
+    installation: Installation, page: Page
+) -> None:
+    alerts = [alert("gaps", host=f"web{number}", team="ab"[number % 2]) for number in range(130)]
+    installation.post_alerts(alerts)
+    eventually(lambda: installation.sink.of("gaps"), "the chat is notified")
+    follow_link(page, installation, "gaps", "receiver=chat")
+    expect(page.locator(".acknowledge")).to_be_visible()
+    installation.post_alerts(list(map(ended, alerts)))
+    expect(page.get_by_role("button", name="Acknowledge all of these")).not_to_be_focused()
+    expect(page.get_by_role("link", name="Silence…")).not_to_have_attribute("href", re.compile("host"))

@@ -75,6 +75,7 @@ def test_a_row_tells_of_all_receivers_by_whichever_group_it_is_asked_for() -> No
         told = [
             (receiver["name"], "notifiedAt" in receiver, receiver["lacks"]) for receiver in row["receivers"]
         ]
+        assert row["routedBy"] == {"team": ["db"]}
         assert told == [("db", True, 1), ("lead", False, 2), ("chat", True, 1)]
         for query in ("receiver=chat", f"id={story(row)['lead']['groups'][0]}"):
             assert [other["receivers"] for other in rows(nodes, query)] == [row["receivers"]]
