@@ -85,14 +85,14 @@ def lead_to_index(prefix: str, request: Request) -> Response:
 
 
 def _answer(request: Request, name: str) -> Response | Awaitable[Response]:
-    """Serve a file so that browsers cache it, but revalidate it at each use."""
+    """Serve a file so that browsers cache it, but revalidate it at each use unless it is a number for the tab."""
     body = _FILES.get(name)
     if body is None:
         return text_error(404, "404 page not found")
     tag = f'"{xxh3_64(body).hexdigest()}"'
     headers = (
         ("Content-Type", _TYPES[Path(name).suffix]),
-        ("Cache-Control", "no-cache"),
+        ("Cache-Control", "max-age=86400" if name.startswith("icons/") else "no-cache"),
         ("ETag", tag),
         ("Content-Security-Policy", _POLICY),
         ("Referrer-Policy", "same-origin"),

@@ -33,7 +33,6 @@ export class Unreached extends Failed {
 const TRIES = 4;
 /** Other requests come in between, so even a balancer that takes turns may choose a dead node several times. */
 const NODES_TRIED = 6;
-const AT_ONCE_MAX = 3;
 const BUSY = 503;
 const [UNAUTHORIZED, FORBIDDEN, NOT_FOUND] = [401, 403, 404];
 const NO_NODE = [502, 504];
@@ -150,10 +149,13 @@ function fromAnyNode(send, timeout, patienceMs) {
         tries < NODES_TRIED && tryNext();
       }
     }
-    timer = setInterval(
-      () => cluster.hasSeveralNodes && waiting.size < AT_ONCE_MAX && tries < NODES_TRIED && tryNext(),
-      patienceMs,
-    );
+    timer = setInterval(() => {
+      if (cluster.hasSeveralNodes && tries < NODES_TRIED) {
+        // A browser has only six connections, so the older of two attempts that hang gives way to another.
+        const [older, newer] = waiting;
+        newer ? older.abort() : tryNext();
+      }
+    }, patienceMs);
     tryNext();
   });
 }

@@ -5,17 +5,19 @@
 import * as api from "../common/api.js";
 import * as frame from "./frame.js";
 import { kindOf, withCommas } from "../common/labels.js";
-import { together, watch } from "./live.js";
+import { ROOT, together, watch } from "./live.js";
 
 /** @typedef {import("../common/api.js").Wanted} Wanted */
 
 const MOST_IN_ICON = 99;
+const [ICON_TRIES, ICON_PATIENCE_MS] = [5, 1_000];
 const icon = /** @type {HTMLLinkElement} */ (document.querySelector("link[rel=icon]"));
 const plainIcon = icon.getAttribute("href") ?? "";
 
 /** The filter of the list that was shown last, so that a team counts its own alerts. @type {Wanted} */
 let wanted = {};
 let turn = 0;
+let wantedIcon = plainIcon;
 
 /**
  * Count the alerts of a list's filter. Words and severities are left out of it, as they would hide critical alerts.
@@ -50,7 +52,25 @@ function showCount(found) {
   frame.showCount(count === undefined ? "(?) " : count > 0 ? `(${withCommas(count)}) ` : "");
   const name = count === undefined ? "unknown" : count > MOST_IN_ICON ? "many" : count;
   const href = name ? `page/icons/${name}.svg` : plainIcon;
-  if (icon.getAttribute("href") !== href) {
+  if (wantedIcon !== href) {
+    wantedIcon = href;
+    showIcon(href);
+  }
+}
+
+/**
+ * The icon is first brought into the cache. The browser's own request to a frozen node would keep a connection busy.
+ *
+ * @param {string} href
+ */
+async function showIcon(href) {
+  for (let tries = 0; tries < ICON_TRIES && wantedIcon === href; tries++) {
+    const loading = fetch(ROOT + href, { signal: AbortSignal.timeout(ICON_PATIENCE_MS) });
+    if (await loading.then((answer) => answer.text()).catch((error) => error.name === "TypeError")) {
+      break;
+    }
+  }
+  if (wantedIcon === href) {
     icon.setAttribute("href", href);
   }
 }
