@@ -58,7 +58,7 @@ class Watchers:
         )
         self._heartbeats.expect(coordinator.config.extra.expect)
         self._reminders = Reminders(
-            store, queries.mutes.silences, self._count, queries.alerts_state, clock, url
+            store, queries.mutes.silences, self._count, queries.firing_state, clock, url
         )
 
     async def begin(self, tasks: Tasks, is_settled: Callable[[], bool]) -> None:

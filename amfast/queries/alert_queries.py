@@ -185,11 +185,14 @@ class AlertQueries:
         yield from self._in_groups(listing, query) if in_groups else _portions(query, listing, listing.alerts)
         return f"{listing.tag:x}.{hash(before) & HASH_MAX:x}".encode()
 
+    def firing_state(self) -> object:
+        """Return a value that changes when alerts fire, resolve or are inhibited."""
+        return firing_checksum(self._store.table, self._clock.now_ns()), self.mutes.inhibitions
+
     def alerts_state(self) -> object:
-        """Return a value that changes when alerts fire, resolve, escalate, are inhibited or fail to be notified."""
+        """Return a value that changes with ``firing_state``, and when alerts are notified or fail to be."""
         deliveries = deliveries_state(self.dispatcher) if self.dispatcher else None
-        firing = firing_checksum(self._store.table, self._clock.now_ns())
-        return firing, self.mutes.inhibitions, deliveries, self._store.places.epoch
+        return self.firing_state(), deliveries, self._store.places.epoch
 
     async def summary(
         self, wanted: AlertFilter, page: Page, query: str | None = None, *, is_live: bool = False
