@@ -92,7 +92,7 @@ def test_browsers_keep_the_page_until_it_is_another(node: Node) -> None:
 
 
 @pytest.mark.parametrize(
-    "path", ["", "none.js", "..%2fpages.py", "../web/pages.py", "views", "%00", "index.html%00.js"]
+    "path", ["", "none.js", "..%2fpages.py", "../web/pages.py", "alerts", "%00", "index.html%00.js"]
 )
 def test_nothing_but_the_page_is_served_with_it(node: Node, path: str) -> None:
     assert node.ask("GET", f"/page/{path}").status in (301, 307, 404)

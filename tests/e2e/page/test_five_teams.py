@@ -112,7 +112,8 @@ def test_an_alert_at_any_node_shows_and_so_do_ones_own_acknowledgement_and_its_e
         problem, now = night.FLAPPING._replace(name=f"NewProblem{number}"), datetime.now(UTC)
         row = row_of(page, problem.name)
         node.api.post_alerts(*problem.alerts(now))
-        row.get_by_role("button", name="Acknowledge").click()
+        # A click would be refused, because the row has only just come under the resting pointer.
+        row.get_by_role("button", name="Acknowledge").press("Enter")
         expect(row).to_contain_text("grace")
         node.api.post_alerts(*problem.alerts(now, lasting=timedelta(0)))
         expect(row).to_have_count(0)

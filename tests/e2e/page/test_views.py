@@ -96,7 +96,8 @@ def test_an_alert_is_silenced_with_the_keyboard_alone(nodes: Installation, page:
     expect(page.locator(".covers")).to_contain_text("Covers 1 alert")
     press("Tab")
     press("Tab")
-    page.keyboard.type("team=web")
+    press("Tab")
+    page.keyboard.type("cluster=eu")
     expect(page.locator(".suggestion:visible")).to_have_count(1)
     press("Escape")  # closes the suggestions
     press("Escape")  # leaves the field
