@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import replace
 from typing import Final
 
-from amfast._ext.alerts.fingerprint import alert_hash
+from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
 from amfast.config.extra import Extra
@@ -161,11 +161,11 @@ class OnCall:
 
     def _is_wanted(self, labels: Labels, wanted: AlertFilter) -> bool:
         dispatcher, takes = self._queries.dispatcher, wanted.takes_receivers
-        values = " ".join(labels.values()).lower()
+        values, fingerprint = " ".join(labels.values()).lower(), f"{label_fingerprint(labels):016x}"
         return (
             all(matcher.matches_filter(labels, None) for matcher in wanted.matchers)
             and not self._is_in_other_row(labels, wanted)
-            and all(word.lower() in values for word in wanted.words)
+            and all(word in values or word == fingerprint for word in map(str.lower, wanted.words))
             and any(
                 (takes is None or takes((route.options.receiver,)))
                 and wanted.group_id in ("", id_of((route.name, route.group_values(labels))))

@@ -53,7 +53,20 @@ export function deliveries({ receivers, alerts }) {
     escalated !== "" && h("span", { class: "escalated" }, h("b", {}, "Escalated"), ` to ${escalated}`),
     direct !== "" && h("span", {}, `Notified ${direct}`),
     ...(alerts.active > 0 ? outstanding(receivers) : []),
+    alerts.active === 0 && Boolean(alerts.acknowledged) && neverNotified(receivers),
   ];
+}
+
+/**
+ * An acknowledgement ends the attempts, so a pager that was down never gets these alerts.
+ *
+ * @param {Receiver[]} receivers
+ */
+function neverNotified(receivers) {
+  const left = receivers.filter(
+    ({ notifiedAt, minAge, undelivered }) => !notifiedAt && !minAge && !undelivered?.length,
+  );
+  return left.length > 0 && h("span", {}, `Not sent to ${left.map(({ name }) => name).join(", ")}`);
 }
 
 /** @param {Receiver[]} receivers of active alerts */

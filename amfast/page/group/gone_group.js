@@ -82,11 +82,14 @@ export async function fateOf(id, address, wanted, last) {
   const end = firing.length > 0 ? undefined : endIn(changes);
   const isKnown = members.length > 0;
   const matchers = isKnown ? covering(firing.length > 0 ? firing : members) : link.matchers;
-  const isInGap = Boolean(id && (end ? nowMs() - Date.parse(end.at) < QUIET_MS : last));
+  const linked = fingerprintIn(address);
+  // Without a history, only the node knows whether the alert of the link is in a gap. If it is not, the node refuses.
+  const unrecorded = linked && unread && !isKnown ? [linked] : [];
+  const isInGap = unrecorded.length > 0 || Boolean(id && (end ? nowMs() - Date.parse(end.at) < QUIET_MS : last));
   const [moved, alike, acknowledgements] = await Promise.all([
     firing.length > 0 ? groupsWith({ matchers }, id) : [],
     !isKnown && matchers.length > 0 ? groupsWith({ matchers }, id) : [],
-    isInGap ? acknowledgementsOf(members, labels) : [],
+    isInGap ? acknowledgementsOf([...unrecorded, ...members.map(({ fingerprint }) => fingerprint)], labels) : [],
     user.firstAnswer,
   ]);
   const isAllowed = isKnown
@@ -95,12 +98,11 @@ export async function fateOf(id, address, wanted, last) {
   // Only some alerts of a large group are known, and a silence that names them would miss the others.
   const silenced = members.length >= ASKED.alerts ? matchersOf(labels) : matchers;
   const silenceAddress = silenced.length > 0 ? newSilenceAddress(silenced, isKnown ? { from: id } : link) : "";
-  const linked = fingerprintIn(address);
   const isOfOthers = Boolean(linked) && isKnown && !members.some(({ fingerprint }) => fingerprint === linked);
   return {
     id,
     isOfOthers,
-    wanted,
+    wanted: unrecorded.length > 0 ? { matchers, words: unrecorded } : wanted,
     members,
     labels,
     matchers,
@@ -143,7 +145,7 @@ export async function fateOfAlert(fingerprint, { id, worst }, last) {
   const isInGap = end ? nowMs() - Date.parse(end.at) < QUIET_MS : Boolean(seen);
   return {
     ...{ id, wanted: { matchers }, members, labels, matchers, moved, alike: [], end, isInGap },
-    acknowledgements: isInGap ? await acknowledgementsOf(members, labels) : [],
+    acknowledgements: isInGap ? await acknowledgementsOf([fingerprint], labels) : [],
     isOfOthers: false,
     isAllowed: user.maySilence(matchers),
     silenceAddress: member ? newSilenceAddress(matchers) : "",
@@ -242,15 +244,14 @@ async function groupsWith(wanted, id) {
 }
 
 /**
- * @param {Member[]} members
- * @param {Texts} labels that they have in common
+ * @param {string[]} fingerprints
+ * @param {Texts} labels that these alerts have in common
  */
-async function acknowledgementsOf(members, { alertname }) {
-  const fingerprints = new Set(members.map(({ fingerprint }) => fingerprint));
+async function acknowledgementsOf(fingerprints, { alertname }) {
   /** @type {api.Silence[]} */
   const silences = await ask(`silences?${api.query({ matchers: alertname ? matchersOf({ alertname }) : [] })}`);
   return silences.filter(
-    (silence) => silence.status?.state === "active" && namedBy(silence).some((named) => fingerprints.has(named)),
+    (silence) => silence.status?.state === "active" && namedBy(silence).some((named) => fingerprints.includes(named)),
   );
 }
 
@@ -323,10 +324,18 @@ export function describe(fate) {
     fate.isOfOthers &&
       h("p", { class: "part" }, "The alert of your link was not found among these, which may be another team's."),
     fate.isInGap && differences(fate.members, labels, fate.id, fate.wanted),
-    offers(fate, isMixed(fate) ? "all of these" : "the incident"),
+    offers(fate, subjectOf(fate)),
     h("p", {}, h("a", { href: "#/alerts" }, "What is firing now")),
     alike.length > 0 && [h("h2", {}, "These have the labels of the link, but may be other alerts"), list(alike)],
   );
+}
+
+/** @param {Fate} fate */
+function subjectOf(fate) {
+  if (fate.members.length === 0) {
+    return "the alert of your link";
+  }
+  return isMixed(fate) ? "all of these" : "the incident";
 }
 
 /** @param {Fate} fate of the alert of a link */

@@ -11,6 +11,7 @@ from playwright.sync_api import Page, Route, expect
 from tests.e2e.api import alert
 from tests.e2e.polling import eventually
 
+from .conftest import Visitor
 from .installation import SINK, Installation
 from .test_access import AXE, faults
 from .test_night import ended
@@ -312,3 +313,19 @@ def test_a_gap_of_two_teams_puts_no_button_in_focus_and_a_large_one_is_silenced_
     installation.post_alerts(list(map(ended, alerts)))
     expect(page.get_by_role("button", name="Acknowledge all of these")).not_to_be_focused()
     expect(page.get_by_role("link", name="Silence…")).not_to_have_attribute("href", re.compile("host"))
+
+
+def test_without_a_history_the_alert_of_a_link_is_still_acknowledged_in_its_gap(
+    installation: Installation, visitor: Visitor
+) -> None:
+    page = visitor.open()
+    linked, query = shared_by_teams(installation, "unrecorded")
+    installation.post_alerts([ended(linked), ended(alert("unrecorded", team="b"))])
+    page.route("**/history?*", lambda route: route.fulfill(status=404, json="the history is off"))
+    follow_link(page, installation, "unrecorded", query)
+    page.get_by_role("button", name="Acknowledge the alert of your link").click()
+    expect(page.locator(".notes")).to_contain_text("Acknowledged by ada")
+    assert acknowledged_teams(installation, "unrecorded") == ["a"]
+    page.get_by_role("button", name="Take back").press("Enter")
+    expect(page.locator(".notes")).to_have_count(0)
+    page.unroute_all(behavior="ignoreErrors")

@@ -268,3 +268,12 @@ def test_a_typed_word_acknowledges_nothing_and_the_screen_stays_when_a_row_moves
     expect(page.locator(".open:focus")).to_have_text("Abroad")
     page.get_by_role("button", name="Undo").click()
     expect_rows(page, ["Old", "Abroad", "Mixed"])
+
+
+def test_an_acknowledged_row_still_says_which_receiver_has_never_got_it(url: str, page: Page) -> None:
+    sign_in(page, url, "web")
+    row = page.locator(".row", has_text="Lost")
+    row.locator(".acknowledge").press("Enter")
+    expect(row).to_contain_text(re.compile("Acknowledged by ada.*Not sent to pager"))
+    row.get_by_role("button", name="Take back").press("Enter")
+    expect(row.locator(".acknowledge")).to_be_visible()
