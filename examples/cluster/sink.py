@@ -60,7 +60,10 @@ def start(
         def log_message(self, *_: object) -> None:
             """Say nothing of requests as such."""
 
-    server = ThreadingHTTPServer((host, port), Handler)
+    class Server(ThreadingHTTPServer):
+        request_queue_size = 1024  # In a storm, many notifications connect at the same moment.
+
+    server = Server((host, port), Handler)
     threading.Thread(target=server.serve_forever, name="sink", daemon=True).start()
     return server
 

@@ -12,6 +12,8 @@ import { recall, remember } from "../common/memory.js";
 /** A row shows these in places of their own. */
 export const IN_HEADING = ["alertname", "severity"];
 const HIDDEN = "hiddenLabels";
+/** One tap acknowledges a whole row, so it has to show if its alerts differ in one of these. */
+const OWNERS = ["team", "env", "environment"];
 const NEARLY_ALL = 0.8;
 const FEWEST_SHARING = 3;
 /** The margins of a value, and the words "+ more", are as wide as this many characters. */
@@ -84,6 +86,7 @@ export function labelsOfRows(groups, { usual, column, room }) {
     const hasSummary = summaryOf({ ...group.oldest.annotations, ...group.commonAnnotations }) !== "";
     const ranked = new Set([
       ...names.filter((name) => (name in labels || name in usual) && variety(name) > 1),
+      ...mixedLabels(group, usual).filter((name) => !leftOut.includes(name)),
       ...(varying && !leftOut.includes(varying.name) ? [varying.name] : []),
       ...PLACES.filter((name) => names.includes(name)).slice(0, 1),
       ...names.filter((name) => name in usual),
@@ -92,6 +95,18 @@ export function labelsOfRows(groups, { usual, column, room }) {
     ]);
     return fitting(group, [...ranked], room, usual);
   });
+}
+
+/**
+ * The labels in which the alerts of a row differ, although a reader would take them to be alike.
+ *
+ * @param {Group} group
+ * @param {Texts} usual
+ */
+function mixedLabels({ oldest, varying }, usual) {
+  return Object.keys(oldest.labels).filter(
+    (name) => name !== varying?.name && (name in usual || OWNERS.includes(name)),
+  );
 }
 
 /**
@@ -104,11 +119,16 @@ export function labelsOfRows(groups, { usual, column, room }) {
  * @param {Texts} usual
  * @returns {RowLabel[]}
  */
-function fitting({ labels, commonLabels, varying, alerts }, names, room, usual) {
-  const valuesOf = (/** @type {string} */ name) => (name === varying?.name ? varying.values : [commonLabels[name]]);
-  const widthOf = (/** @type {string} */ name) => name.length + valuesOf(name)[0].length + MARGINS;
+function fitting(group, names, room, usual) {
+  const { labels, commonLabels, oldest, varying, alerts } = group;
+  const [mixed, ofOldest] = [mixedLabels(group, usual), { ...commonLabels, ...oldest.labels }];
+  const valuesOf = (/** @type {string} */ name) => (name === varying?.name ? varying.values : [ofOldest[name]]);
+  const widthOf = (/** @type {string} */ name) =>
+    name.length + valuesOf(name)[0].length + MARGINS + (mixed.includes(name) ? MORE : 0);
   const isWhere = (/** @type {string} */ name) => name in labels || name === varying?.name || PLACES.includes(name);
-  const certain = names.filter((name, place) => place === 0 || (place === 1 && isWhere(name)) || name in usual);
+  const certain = names.filter(
+    (name, place) => place === 0 || (place === 1 && isWhere(name)) || name in usual || mixed.includes(name),
+  );
   let left = room - (varying && sumOf(alerts) > 2 ? MORE : 0) - certain.reduce((sum, name) => sum + widthOf(name), 0);
   const fits = (/** @type {number} */ width) => {
     left -= width;
@@ -119,6 +139,10 @@ function fitting({ labels, commonLabels, varying, alerts }, names, room, usual) 
       return [];
     }
     const values = valuesOf(name).filter((value, place) => place === 0 || fits(value.length + MARGINS));
-    return { name, values, isPartial: name === varying?.name && values.length < sumOf(alerts) };
+    return {
+      name,
+      values,
+      isPartial: mixed.includes(name) || (name === varying?.name && values.length < sumOf(alerts)),
+    };
   });
 }

@@ -45,6 +45,8 @@ import { formatTime, short, utc } from "../common/times.js";
  */
 
 const ASKED = { limit: 20, alerts: 100 };
+/** The alert of a link may be anywhere in the record of a large notification. */
+const SEARCHED = { limit: 20, alerts: 1000 };
 /** An incident ends when its alert has not fired for this long, as in model/incident.py. */
 const QUIET_MS = 300_000;
 /** Alerts that were last notified so long before the group's last notification belong to an earlier outage. */
@@ -96,9 +98,10 @@ export async function fateOf(id, address, wanted, last) {
     ? members.some((member) => user.maySilence(matchersOf(member.labels)))
     : user.scopesFor(matchers).length > 0;
   // Only some alerts of a large group are known, and a silence that names them would miss the others.
-  const silenced = members.length >= ASKED.alerts ? matchersOf(labels) : matchers;
+  const isCut = members.length >= ASKED.alerts;
+  const silenced = isCut ? matchersOf(labels) : matchers;
   const silenceAddress = silenced.length > 0 ? newSilenceAddress(silenced, isKnown ? { from: id } : link) : "";
-  const isOfOthers = Boolean(linked) && isKnown && !members.some(({ fingerprint }) => fingerprint === linked);
+  const isOfOthers = Boolean(linked) && isKnown && !isCut && !members.some(({ fingerprint }) => fingerprint === linked);
   return {
     id,
     isOfOthers,
@@ -153,12 +156,30 @@ export async function fateOfAlert(fingerprint, { id, worst }, last) {
 }
 
 /**
+ * Whether the alert of a link has recovered, while the same alert on another pod or host has gone on firing.
+ *
+ * @param {Fate} fate of the alert of the link
+ * @param {api.OpenGroup} group
+ */
+export function goesOnElsewhere({ members, labels, end }, { worst }) {
+  const endedMs = end ? Date.parse(end.at) : nowMs();
+  const isSibling = (/** @type {api.Alert} */ alert) =>
+    Object.keys({ ...besides(labels, alert.labels), ...besides(alert.labels, labels) }).every(isOfInstance);
+  return members.length > 0 && worst.some((alert) => Date.parse(alert.startsAt) <= endedMs && isSibling(alert));
+}
+
+/** @param {string} name of a label */
+function isOfInstance(name) {
+  return name === "uid" || (name !== "service" && PLACES.includes(name));
+}
+
+/**
  * @param {string} id of a group that had the alert
  * @param {string} fingerprint
  */
 async function recordedAlert(id, fingerprint) {
   if (lastRecorded?.fingerprint !== fingerprint) {
-    const { notifications, changes } = await recordOf(id, {});
+    const { notifications, changes } = await recordOf(id, {}, SEARCHED);
     lastRecorded = [...notifications, ...changes]
       .flatMap(({ alerts }) => alerts)
       .find((alert) => alert.fingerprint === fingerprint);
@@ -170,9 +191,9 @@ async function recordedAlert(id, fingerprint) {
  * @param {string} id empty if it is not known
  * @param {api.Wanted} wanted
  */
-async function recordOf(id, wanted) {
+async function recordOf(id, wanted, page = ASKED) {
   const entriesOf = async (/** @type {string[]} */ event) =>
-    (await api.history({ event, ...ASKED, ...(id && { group: id }) }, wanted)).entries;
+    (await api.history({ event, ...page, ...(id && { group: id }) }, wanted)).entries;
   try {
     const [notifications, changes] = await Promise.all([entriesOf(["notified"]), entriesOf(["fired", "ended"])]);
     return { notifications, changes };
@@ -338,8 +359,11 @@ function subjectOf(fate) {
   return isMixed(fate) ? "all of these" : "the incident";
 }
 
-/** @param {Fate} fate of the alert of a link */
-export function describeAlert(fate) {
+/**
+ * @param {Fate} fate of the alert of a link
+ * @param {Texts} shown the labels that the view has already
+ */
+export function describeAlert(fate, shown) {
   const { members, labels, moved, end } = fate;
   const state =
     moved.length > 0
@@ -351,7 +375,7 @@ export function describeAlert(fate) {
     "div",
     { class: "of-link" },
     h("p", {}, h("b", {}, "The alert of your link. "), state, "."),
-    labelList(labels, []),
+    labelList(besides(labels, shown), []),
     members.length > 0 && moved.length === 0 && offers(fate, "this alert"),
   );
 }
@@ -362,21 +386,30 @@ export function describeAlert(fate) {
  * @param {Fate} fate
  * @param {string} subject what the button acknowledges
  */
-function offers({ id, wanted, end, isInGap, acknowledgements, isAllowed, silenceAddress }, subject) {
-  const isTaken = acknowledgements.length > 0;
-  const ids = acknowledgements.map((silence) => silence.id ?? "");
+function offers({ id, wanted, members, end, isInGap, acknowledgements, isAllowed, silenceAddress }, subject) {
+  const named = new Set(acknowledgements.flatMap(namedBy));
+  const open = members.filter(({ fingerprint }) => !named.has(fingerprint));
+  const isTaken = acknowledgements.length > 0 && open.length === 0;
+  const isOwn = (/** @type {Member} */ member) => user.maySilence(matchersOf(member.labels));
+  const foreign = members.filter((member) => !isOwn(member)).map(({ fingerprint }) => fingerprint);
+  const ids = acknowledgements
+    .filter((silence) => !namedBy(silence).some((fingerprint) => foreign.includes(fingerprint)))
+    .map((silence) => silence.id ?? "");
+  const isPartly = acknowledgements.length > 0 && !isTaken;
+  const canAcknowledge = isInGap && (isPartly ? open.some(isOwn) : !isTaken);
   const lines = acknowledgements.map((silence) => {
     const until = formatTime(new Date(silence.endsAt));
     const comment = commentOf(silence);
-    return `Acknowledged by ${silence.createdBy} until ${until} at most${comment ? `: ${comment}` : "."}`;
+    return `${isPartly ? "Partly acknowledged" : "Acknowledged"} by ${silence.createdBy} until ${until} at most${comment ? `: ${comment}` : "."}`;
   });
   const outlook = isInGap
     ? `If it fires again within five minutes, it is the same incident. ${isTaken ? "Its repeats and escalation wait." : "Acknowledging that holds back its repeats and escalation."}`
     : "If it fires again, it notifies anew, unless it is silenced.";
   const buttons = [
-    isInGap && !isTaken && button("acknowledge", `Acknowledge ${subject}`, () => acknowledge({ id }, wanted)),
-    isTaken && button("amend", "Comment…", () => amendByIds(ids)),
-    isTaken && button("back", "Take back", () => takeBack({ id }, wanted)),
+    canAcknowledge &&
+      button("acknowledge", `Acknowledge ${isPartly ? "the rest" : subject}`, () => acknowledge({ id }, wanted)),
+    ids.length > 0 && button("amend", "Comment…", () => amendByIds(ids)),
+    ids.length > 0 && button("back", "Take back", () => takeBack({ id }, wanted)),
     silenceAddress && h("a", { class: "button silencing", href: silenceAddress }, "Silence…"),
   ];
   return [

@@ -118,7 +118,7 @@ export async function open(place, address) {
     }
     facts = taken;
     if (facts) {
-      if (!facts.isOfOthers) {
+      if (!facts.isOfOthers && !facts.linked) {
         [last, isRetried] = [meant?.part, false];
       }
       paint(facts);
@@ -158,7 +158,7 @@ export async function open(place, address) {
     }
     gone ??= await import("./gone_group.js");
     const linked = await gone.fateOfAlert(missing, group, last);
-    return { part: group, scope: { ...whole, isOfOthers: true, linked } };
+    return { part: group, scope: { ...whole, isOfOthers: !gone.goesOnElsewhere(linked, group), linked } };
   }
 
   /**
@@ -178,7 +178,11 @@ export async function open(place, address) {
     view.title = nameOf(facts.group.commonLabels, facts.worst.labels);
     const ago = short(nowMs() - Date.parse(facts.group.startsAt));
     showHead({ facts, ago }, facts.isOfOthers && facts.group.alerts.active > 0, () =>
-      about(facts, address, facts.linked && gone?.describeAlert(facts.linked)),
+      about(
+        facts,
+        address,
+        facts.linked && gone?.describeAlert(facts.linked, facts.isOfOthers ? {} : facts.group.commonLabels),
+      ),
     );
   }
 
@@ -325,7 +329,7 @@ function about(facts, address, linked) {
       badge(worst.labels.severity ?? ""),
       h("h1", {}, breakable(nameOf(labels, worst.labels))),
     ),
-    linked,
+    isOfOthers && linked,
     scopeNote(facts),
     address.acknowledge && actions,
     summary && texted("p", "text summary", summary),
@@ -341,6 +345,7 @@ function about(facts, address, linked) {
     ),
     !address.acknowledge && actions,
     notes(group, wanted, allowed),
+    !isOfOthers && linked,
     mutes(facts),
     labelList(labels, ["alertname", "severity"], (matcher) => alertsAddress({ matchers: [matcher] })),
   );

@@ -115,7 +115,10 @@ function isSecondTap() {
 async function finish(running) {
   if (!isSecondTap()) {
     const { next } = await api.changeWindow("finish", running.id ?? "");
-    notice(`The window has ended. ${wordsForNext(next)}`, { label: "Undo", act: () => api.setSilence(running) });
+    notice(`The window ends in two seconds. ${wordsForNext(next)}`, {
+      label: "Undo",
+      act: () => api.setSilence(running),
+    });
   }
 }
 

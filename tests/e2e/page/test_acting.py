@@ -8,7 +8,9 @@ from typing import Any
 
 from playwright.sync_api import Page, Route, expect
 
-from tests.e2e.api import alert
+from amfast._ext.alerts.fingerprint import label_fingerprint
+from amfast.model.labels import make_labels
+from tests.e2e.api import alert, call
 from tests.e2e.polling import eventually
 
 from .conftest import Visitor
@@ -329,3 +331,36 @@ def test_without_a_history_the_alert_of_a_link_is_still_acknowledged_in_its_gap(
     page.get_by_role("button", name="Take back").press("Enter")
     expect(page.locator(".notes")).to_have_count(0)
     page.unroute_all(behavior="ignoreErrors")
+
+
+def test_a_link_whose_host_has_recovered_acknowledges_the_other_hosts_with_one_tap(
+    installation: Installation, page: Page
+) -> None:
+    recovered, *_ = notified(installation, "hosts", "db1", "db2", "db3")
+    installation.post_alerts([ended(recovered)])
+    fingerprint = label_fingerprint(make_labels(recovered["labels"]))
+    follow_link(page, installation, "hosts", f"receiver=pager&search={fingerprint:016x}")
+    expect(page.locator(".of-link")).to_contain_text("Resolved at")
+    page.reload()
+    expect(page.get_by_role("button", name="Acknowledge 2 alerts")).to_be_focused()
+    expect(page.locator(".view")).not_to_contain_text("another team")
+
+
+def test_in_a_gap_the_rest_of_a_partly_acknowledged_incident_can_be_acknowledged(
+    installation: Installation, page: Page
+) -> None:
+    alerts = notified(installation, "partly", "db1", "db2")
+    address = f"{installation.url}/api/v2/acknowledgements?filter=case%3Dpartly&filter=host%3Ddb1"
+    assert call("POST", address, {"createdBy": "bo"})[0] == 200
+    installation.post_alerts(list(map(ended, alerts)))
+    follow_link(page, installation, "partly")
+    expect(page.locator(".notes")).to_contain_text("Partly acknowledged by bo")
+    page.get_by_role("button", name="Acknowledge the rest").click()
+    expect(page.locator(".view")).to_contain_text("Its repeats and escalation wait")
+    expect(page.locator(".notes")).to_have_count(2)
+
+
+def test_a_row_shows_that_its_alerts_are_of_several_teams(installation: Installation, page: Page) -> None:
+    installation.post_alerts([alert("mixed", team=team, host=f"web-{team}") for team in "ab"])
+    page.goto(f"{installation.url}/#/alerts?filter=case%3Dmixed")
+    expect(page.locator(".row .labels")).to_contain_text(re.compile(r"team [ab].*\+ more.*web-a"))

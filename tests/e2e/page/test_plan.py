@@ -189,7 +189,7 @@ def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(no
     page.goto(f"{node.api.base_url}/#/silences/{coming(node)[0]['id']}")
     page.reload()
     page.get_by_role("button", name="End this window").click()
-    expect(page.locator("#notices")).to_contain_text("The window has ended. The next begins")
+    expect(page.locator("#notices")).to_contain_text("The window ends in two seconds. The next begins")
     eventually(lambda: len(coming(node)) == 1, "only the next window is left")
     assert coming(node)[0]["annotations"]["amfast_origin"] == first
 
