@@ -120,6 +120,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string} [receiver]
  * @property {Partial<Record<string, boolean>>} [shown]
  * @property {string[]} [without] of a row that is acknowledged or taken back
+ * @property {Wanted} [inGap] selects an alert that does not fire at the moment, and is acknowledged with these
  * @property {State[]} [states] of which a group of the summary must have an alert
  */
 

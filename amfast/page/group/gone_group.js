@@ -162,7 +162,8 @@ export async function fateOfAlert(fingerprint, { id, worst }, last) {
  * @param {api.OpenGroup} group
  */
 export function goesOnElsewhere({ members, labels, end }, { worst }) {
-  const endedMs = end ? Date.parse(end.at) : nowMs();
+  // The history has only the second in which an alert has ended.
+  const endedMs = end ? Date.parse(end.at) + 1000 : nowMs();
   const isSibling = (/** @type {api.Alert} */ alert) =>
     Object.keys({ ...besides(labels, alert.labels), ...besides(alert.labels, labels) }).every(isOfInstance);
   return members.length > 0 && worst.some((alert) => Date.parse(alert.startsAt) <= endedMs && isSibling(alert));

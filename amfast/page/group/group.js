@@ -288,18 +288,21 @@ function about(facts, address, linked) {
     ([, value]) => value && value !== summary && !webAddress(value.trim()),
   );
   const source = webAddress(worst.generatorURL);
+  const inGap = isOfOthers ? undefined : unacknowledgedInGap(facts.linked);
   const which = (/** @type {number} */ alerts) =>
     !allowed.isAll
       ? " yours"
       : isOfOthers
         ? ` ${alertCount(alerts).replace(" ", " other ")}`
-        : count + more > 1
+        : count + more > 1 || alerts > 1
           ? ` ${alertCount(alerts)}`
           : "";
   const buttons = h(
     "p",
     { class: "actions" },
-    active > 0 && allowed.acknowledge && acknowledgeButton(group, wanted, `Acknowledge${which(active)}`),
+    active > 0 &&
+      allowed.acknowledge &&
+      acknowledgeButton(group, { ...wanted, inGap }, `Acknowledge${which(active + (inGap ? 1 : 0))}`),
     allowed.silence &&
       h(
         "a",
@@ -351,6 +354,11 @@ function about(facts, address, linked) {
   );
 }
 
+/** @param {import("./gone_group.js").Fate} [linked] */
+function unacknowledgedInGap(linked) {
+  return linked?.isInGap && linked.isAllowed && linked.acknowledgements.length === 0 ? linked.wanted : undefined;
+}
+
 /**
  * Says that the head is about a part of the group, or about other alerts than were asked for.
  *
@@ -358,8 +366,9 @@ function about(facts, address, linked) {
  */
 function scopeNote({ group, wanted, more, isOfOthers, linked }) {
   if (isOfOthers) {
+    const isOfTeam = Boolean(group.labels.team) || (linked?.labels.team ?? "") === group.commonLabels.team;
     const text = linked
-      ? "Other alerts fire, which may be another team's: "
+      ? `Other alerts fire${isOfTeam ? "" : ", which may be another team's"}: `
       : "No alert matches your filter now. These others fire: ";
     return h("p", { class: "part" }, text, labelList(group.commonLabels, Object.keys(group.labels)));
   }

@@ -333,7 +333,7 @@ def test_without_a_history_the_alert_of_a_link_is_still_acknowledged_in_its_gap(
     page.unroute_all(behavior="ignoreErrors")
 
 
-def test_a_link_whose_host_has_recovered_acknowledges_the_other_hosts_with_one_tap(
+def test_a_link_whose_host_has_recovered_acknowledges_it_and_the_other_hosts_with_one_tap(
     installation: Installation, page: Page
 ) -> None:
     recovered, *_ = notified(installation, "hosts", "db1", "db2", "db3")
@@ -342,8 +342,11 @@ def test_a_link_whose_host_has_recovered_acknowledges_the_other_hosts_with_one_t
     follow_link(page, installation, "hosts", f"receiver=pager&search={fingerprint:016x}")
     expect(page.locator(".of-link")).to_contain_text("Resolved at")
     page.reload()
-    expect(page.get_by_role("button", name="Acknowledge 2 alerts")).to_be_focused()
+    expect(page.get_by_role("button", name="Acknowledge 3 alerts")).to_be_focused()
     expect(page.locator(".view")).not_to_contain_text("another team")
+    page.keyboard.press("Enter")
+    expect(page.locator("#notices")).to_contain_text("Acknowledged 3 alerts")
+    expect(page.locator(".of-link")).to_contain_text("Acknowledged by ada")
 
 
 def test_in_a_gap_the_rest_of_a_partly_acknowledged_incident_can_be_acknowledged(

@@ -75,7 +75,11 @@ def test_each_problem_has_one_row_with_its_whole_story_and_what_needs_a_person_c
             expect(row_of(page, name)).to_contain_text(phrase, ignore_case=True)
 
 
-@pytest.mark.parametrize(("screen", "problems"), [(LAPTOP, 12), (PHONE, 4)], ids=["laptop", "phone"])
+@pytest.mark.parametrize(
+    ("screen", "problems"),
+    [(LAPTOP, 12), (PHONE, 4), ({**PHONE, "height": 664}, 4)],
+    ids=["laptop", "phone", "phone with bars"],
+)
 def test_the_first_screen_shows_many_different_problems(
     teams: FiveTeams, page: Page, screen: dict[str, int], problems: int
 ) -> None:
