@@ -42,6 +42,12 @@ from amfast.web.ports import AlertFilter
 
 CHECK_INTERVAL_S: Final = 15.0
 _CHECK_SPACING_S: Final = 1.0
+_OF_INSTANCE: Final = frozenset({"pod", "uid", "instance", "host", "hostname", "node"})
+
+
+def _problem_of(labels: Labels) -> int:
+    """A key that alerts share if they differ only in the pod or host that they are about."""
+    return label_key({name: value for name, value in labels.items() if name not in _OF_INSTANCE})
 
 
 class OnCall:
@@ -108,7 +114,8 @@ class OnCall:
         is_confirmed: bool = False,
         grants: Grants = ALL_GRANTS,
     ) -> Sequence[Made]:
-        selected, left_out = await self._seen_by_people(wanted, also)
+        firing, in_gaps, left_out = await self._seen_by_people(wanted, also)
+        selected = [*firing, *in_gaps]
         alerts = self._within_scope(selected, grants)
         if not alerts and any(left_out.values()):
             counts = ", ".join(f"{count} {state}" for state, count in left_out.items() if count)
@@ -121,9 +128,8 @@ class OnCall:
         )
         await self._incident_ends.look()
         others = sorted({silence.created_by for silence in earlier} - {author})
-        return [
-            Made(silence, left_out, not_notified, others, len(selected) - len(alerts)) for silence in made
-        ]
+        not_allowed, recovered = len(selected) - len(alerts), len({*map(id, in_gaps)} & {*map(id, alerts)})
+        return [Made(silence, left_out, not_notified, others, not_allowed, recovered) for silence in made]
 
     def is_acknowledgement(self, silence_id: str) -> bool:
         silences = self._queries.mutes.silences
@@ -210,8 +216,8 @@ class OnCall:
 
     async def _seen_by_people(
         self, wanted: AlertFilter, also: Collection[str]
-    ) -> tuple[Sequence[Labels], dict[str, int]]:
-        """The wanted alerts without those that something else mutes, and how many those are by state."""
+    ) -> tuple[Sequence[Labels], Sequence[Labels], dict[str, int]]:
+        """The wanted alerts that fire, those in gaps, and by state how many are left out because they are muted."""
         acknowledged = wanted.silenced if wanted.acknowledged is None else wanted.acknowledged
         narrow = replace(
             wanted, silenced="silenced" in also, inhibited="inhibited" in also, acknowledged=acknowledged
@@ -220,23 +226,27 @@ class OnCall:
         with_silenced = await self._queries.count_of(replace(narrow, silenced=True))
         with_all = await self._queries.count_of(replace(narrow, silenced=True, inhibited=True))
         audible = alerts if "muted" in also else await self._outside_intervals(alerts, wanted)
-        paged = await self._paged_in_gaps(wanted, is_alone=not with_all, with_acknowledged=acknowledged)
+        problems: set[int] = set()
+        for portion in portions(audible if "recovered" in also else ()):
+            problems.update(map(_problem_of, portion))
+            await self._clock.pause()
+        paged = await self._paged_in_gaps(
+            wanted, problems, is_alone=not with_all, with_acknowledged=acknowledged
+        )
         flapping = await self._outside_intervals(paged, wanted)
         unmuted = await self._queries.count_of(narrow) if wanted.without else len(alerts)
         counts = with_silenced - unmuted, with_all - with_silenced, len(alerts) - len(audible)
-        return [*audible, *flapping], {
-            state: max(count, 0)
-            for state, count in zip(("silenced", "inhibited", "muted"), counts, strict=True)
-        }
+        by_state = zip(("silenced", "inhibited", "muted"), counts, strict=True)
+        return audible, flapping, {state: max(count, 0) for state, count in by_state}
 
     async def _paged_in_gaps(
-        self, wanted: AlertFilter, *, is_alone: bool, with_acknowledged: bool
+        self, wanted: AlertFilter, problems: Collection[int], *, is_alone: bool, with_acknowledged: bool
     ) -> Sequence[Labels]:
         """The wanted alerts that people have heard of and that do not fire at the moment.
 
         Beside wanted alerts that fire, one is meant only if it is acknowledged already, or if its recovery has yet to
         be notified: at all, or to a receiver that it has escalated to. Otherwise people take it for recovered, and its
-        next failure has to page.
+        next failure has to page, unless it has one of the ``problems`` that are acknowledged as a whole.
         """
         silences, paged, unmuted, began_ns = self._queries.mutes.silences, [], {}, {}
         for alert in await self._incidents.in_gaps():
@@ -251,8 +261,10 @@ class OnCall:
         last_words, escalated = await self.heard.last_words(unmuted, began_ns)
         for hashed, words in last_words.items():
             seems_firing = hashed in escalated or words - {"fired", "muted"} == {"firing"}
-            if seems_firing or (is_alone and words != {"muted"}):
+            is_meant = is_alone or _problem_of(unmuted[hashed]) in problems
+            if seems_firing or (is_meant and words != {"muted"}):
                 paged.append(unmuted[hashed])
+            await self._clock.pause()
         return paged[:ALERTS_MAX]
 
     async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:

@@ -66,6 +66,8 @@ class Made(NamedTuple):
     """The other people whose acknowledgements the whole request has replaced."""
     not_allowed: int
     """How many alerts the whole request has left out because they are beyond the scopes of its user."""
+    recovered: int
+    """How many alerts the whole request has taken that do not fire at the moment."""
 
 
 class TakenBack(NamedTuple):

@@ -19,7 +19,7 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.model.json_text import encode_for_html
 from amfast.model.severity import rank_of
-from amfast.model.silence import Silence
+from amfast.model.silence import NO_COMMENT, Silence
 from amfast.model.timestamp import Time, format_ms
 from amfast.mute.silences import Silences
 from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries
@@ -266,8 +266,9 @@ def _varying(examples: Sequence[Mapping[str, str]], names: Iterable[str]) -> dic
 
 def _latest(acknowledgements: Iterable[Silence]) -> dict[str, object]:
     """Who has acknowledged last and since when, with all authors and the first deadline of any of them."""
-    found = list(acknowledgements)
-    latest = max(found, key=lambda one: (one.starts_at_ns, one.id))
+    found = sorted(acknowledgements, key=lambda silence: (silence.starts_at_ns, silence.id), reverse=True)
+    latest = found[0]
+    commented = next((silence for silence in found if silence.comment not in ("", NO_COMMENT)), None)
     return {
         "silenceID": latest.id,
         "createdBy": latest.created_by,
@@ -275,6 +276,7 @@ def _latest(acknowledgements: Iterable[Silence]) -> dict[str, object]:
         "since": format_ms(Time(latest.acknowledged_at_ns)),
         "endsAt": format_ms(Time(min(one.ends_at_ns for one in found))),
         "authors": sorted({one.created_by for one in found}),
+        **({"lastComment": {"by": commented.created_by, "text": commented.comment}} if commented else {}),
     }
 
 

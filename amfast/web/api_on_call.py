@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import DurationError, parse_duration
-from amfast.model.silence import Silence, SilenceRefused
+from amfast.model.silence import NO_COMMENT, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import AT_MOST_NS, Made, NotConfirmed, OnlyMuted, TakenBack
 from amfast.web import json_in
@@ -58,7 +58,7 @@ class OnCallApi:
         user = request.user or ""
         wish, params = _read_wish(short_body(request), user), params_of(request.target.query)
         wish = wish._replace(author=request.grants.author(wish.author))
-        also = [state for state in _MUTES if params.last(state) and params.flag(state)]
+        also = [state for state in (*_MUTES, "recovered") if params.last(state) and params.flag(state)]
         is_confirmed = bool(params.last("confirm")) and params.flag("confirm")
 
         async def acknowledge(wanted: AlertFilter) -> Response:
@@ -132,7 +132,7 @@ def _read_wish(body: bytes, user: str) -> _Wish:
         raise RequestRefused(400, 400, "an acknowledgement must last between 1s and 366d")
     if not (author := given["createdBy"] or user):
         raise required("createdBy")
-    return _Wish(author, given["comment"] or "Acknowledged", at_most_ns)
+    return _Wish(author, given["comment"] or NO_COMMENT, at_most_ns)
 
 
 def brief(silence: Silence) -> dict[str, object]:
@@ -158,6 +158,7 @@ def _made(made: Made) -> dict[str, object]:
         "alerts": len(made.silence.named_alerts or ()),
         "leftOut": made.left_out,
         **({"notAllowed": made.not_allowed} if made.not_allowed else {}),
+        **({"recovered": made.recovered} if made.recovered else {}),
         "notNotified": {"alerts": len(alerts), "examples": alerts[:_EXAMPLES], "receivers": receivers},
         "replaces": made.replaces,
         "alsoCovers": _COVERS_NO_OTHERS,

@@ -221,6 +221,10 @@ paths:
       tags: [amfast]
       parameters:
       - &without {name: without, in: query, description: The `without` of a row of the summary., schema: *texts}
+      - name: recovered
+        in: query
+        description: Also take the notified alerts in a gap that differ from a firing one only in their pod or host.
+        schema: {type: boolean, default: false}
       - {name: confirm, in: query, description: Acknowledge heartbeats too., schema: {type: boolean, default: false}}
       requestBody:
         content:
@@ -787,6 +791,11 @@ components:
             since: *time
             endsAt: *time
             authors: *texts
+            lastComment:
+              type: object
+              required: [by, text]
+              description: That of the latest acknowledgement for which a person has written one.
+              properties: {by: *string, text: *string}
     Suggestions:
       type: object
       required: [names, labels]
@@ -864,6 +873,9 @@ components:
         notAllowed:
           type: integer
           description: How many alerts the whole request has left out because the user may not silence them, if any.
+        recovered:
+          type: integer
+          description: How many alerts the whole request has taken that do not fire at the moment, if any.
         notNotified:
           type: object
           description: >-

@@ -222,6 +222,7 @@ class Decisions(Protocol):
         """Acknowledge the wanted alerts that fire now. Raises SilenceRefused.
 
         Alerts that are ``silenced``, ``inhibited`` or ``muted`` are left out, unless ``also`` has that word.
+        With ``recovered``, alerts in a gap are taken beside the same alert of another pod or host.
         """
         ...
 

@@ -30,8 +30,6 @@ import { at, deliveries, detail, failures } from "./story.js";
 
 /** About this many characters of labels fit on a card. A wide row has one for so many pixels beyond its fixed parts. */
 const [ROOM_ON_CARD, PIXELS, FIXED_PIXELS] = [46, 17, 350];
-/** The node writes this word if the person has given no comment. */
-const NO_COMMENTS = ["", "Acknowledged"];
 const DOUBLE_TAP_MS = 800;
 const FINGER_PIXELS = 24;
 const PHONE = matchMedia("(max-width: 40rem)");
@@ -163,7 +161,7 @@ function whoIsOnIt(group, wanted, allowed) {
   if (!acknowledgement) {
     return undefined;
   }
-  const { createdBy, authors = [createdBy], comment, since, endsAt } = acknowledgement;
+  const { createdBy, authors = [createdBy], lastComment, since, endsAt } = acknowledgement;
   const isShared = authors.length > 1;
   const back = isShared ? `Take back ${allowed.isAll ? "all" : "yours"}` : "Take back";
   const next = alerts.active === 0 && receivers.find(({ minAge, notifiedAt }) => minAge && !notifiedAt);
@@ -174,7 +172,7 @@ function whoIsOnIt(group, wanted, allowed) {
     alerts.active > 0 ? `${withCommas(alerts.acknowledged ?? 0)} acknowledged by ` : "Acknowledged by ",
     h("b", {}, authors.join(", ")),
     !isShared && detail(` since ${at(since)}`),
-    !NO_COMMENTS.includes(comment) && [isShared ? `. ${createdBy}: ` : ": ", h("q", { title: comment }, comment)],
+    lastComment && [isShared ? `. ${lastComment.by}: ` : ": ", h("q", { title: lastComment.text }, lastComment.text)],
     `. ${isShared ? "The first ends" : "Notifies again"} at ${at(endsAt)}`,
     next && h("span", { class: "afterwards" }, `, and escalates to ${next.name} within ${next.minAge} of that`),
     allowed.takeBack && [

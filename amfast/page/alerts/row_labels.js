@@ -84,8 +84,10 @@ export function labelsOfRows(groups, { usual, column, room }) {
     const variety = (/** @type {string} */ name) => ofNamesakes.get(commonLabels.alertname)?.get(name)?.size ?? 0;
     names.sort((first, second) => variety(second) - variety(first));
     const hasSummary = summaryOf({ ...group.oldest.annotations, ...group.commonAnnotations }) !== "";
+    // These have made rows of their own for alerts with the same name.
+    const separating = { ...labels, ...usual, ...group.routedBy };
     const ranked = new Set([
-      ...names.filter((name) => (name in labels || name in usual) && variety(name) > 1),
+      ...names.filter((name) => (name in separating || OWNERS.includes(name)) && variety(name) > 1),
       ...mixedLabels(group, usual).filter((name) => !leftOut.includes(name)),
       ...(varying && !leftOut.includes(varying.name) ? [varying.name] : []),
       ...PLACES.filter((name) => names.includes(name)).slice(0, 1),

@@ -18,7 +18,7 @@ import * as user from "./user.js";
 const AUTHOR = "defaultCreator";
 /** A button takes no second tap for this long, in which the node reports the change. */
 const BUSY_MS = 1_500;
-const [NOT_FOUND, NOT_CONFIRMED] = [404, 409];
+const NOT_CONFIRMED = 409;
 
 /**
  * Do what a button is for, once, and say if it fails.
@@ -45,15 +45,13 @@ export async function acknowledge(group, wanted) {
   if (!author) {
     return false;
   }
-  const ofGap = wanted.inGap ? await acknowledgeIfThere(group.id, wanted.inGap, author) : [];
-  const ofGroup = await api.acknowledge(group.id, wanted, author, false).catch((error) => {
+  const made = await api.acknowledge(group.id, wanted, author, false).catch((error) => {
     if (!(error instanceof api.Failed && error.status === NOT_CONFIRMED)) {
       throw error;
     }
     const question = `${error.message.replace(/ \(confirm=.*/, "")}. Acknowledge it all the same?`;
     return confirm(question) ? api.acknowledge(group.id, wanted, author, true) : [];
   });
-  const made = [...ofGroup, ...ofGap];
   if (made.length === 0) {
     return false;
   }
@@ -67,22 +65,6 @@ export async function acknowledge(group, wanted) {
     { label: "Undo", act: () => Promise.all(ids.map(api.expire)) },
   );
   return true;
-}
-
-/**
- * The incident of an alert in a gap may have ended meanwhile, which must not keep the others unacknowledged.
- *
- * @param {string} id of a group
- * @param {Wanted} wanted
- * @param {string} author
- */
-function acknowledgeIfThere(id, wanted, author) {
-  return api.acknowledge(id, wanted, author, false).catch((error) => {
-    if (error instanceof api.Failed && error.status === NOT_FOUND) {
-      return [];
-    }
-    throw error;
-  });
 }
 
 /**
@@ -144,9 +126,16 @@ async function askName() {
  *
  * @param {import("./api.js").Acknowledged} answer
  */
-function remarks({ leftOut = {}, notAllowed = 0, notNotified = { alerts: 0, receivers: [] }, replaces = [] }) {
+function remarks({
+  recovered = 0,
+  leftOut = {},
+  notAllowed = 0,
+  notNotified = { alerts: 0, receivers: [] },
+  replaces = [],
+}) {
   const muted = Object.values(leftOut).reduce((sum, number) => sum + number, 0);
   return [
+    recovered > 0 ? ` That includes ${alertCount(recovered)} not firing at the moment.` : "",
     notAllowed > 0 ? ` Left out as not yours to acknowledge: ${alertCount(notAllowed)}.` : "",
     muted > 0 ? ` Left out as muted: ${alertCount(muted)}.` : "",
     notNotified.alerts > 0 ? ` Nobody was notified of ${alertCount(notNotified.alerts)}.` : "",

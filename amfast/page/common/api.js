@@ -39,7 +39,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string[]} [without] the routes whose rows have the other alerts of its group
  * @property {Record<string, string[]>} [routedBy] its values of the labels that those routes ask for, or else its own route
  * @property {Receiver[]} receivers of its alerts, in the order of the routes, without those that have no integrations
- * @property {{ silenceID: string, comment: string, createdBy: string, since: string, endsAt: string, authors?: string[] }} [acknowledgement]
+ * @property {{ silenceID: string, comment: string, createdBy: string, since: string, endsAt: string, authors?: string[], lastComment?: { by: string, text: string } }} [acknowledgement]
  * @property {import("./user.js").Allowed} [allowed] the page adds this where it has asked for the alerts of the user
  */
 /**
@@ -120,7 +120,6 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string} [receiver]
  * @property {Partial<Record<string, boolean>>} [shown]
  * @property {string[]} [without] of a row that is acknowledged or taken back
- * @property {Wanted} [inGap] selects an alert that does not fire at the moment, and is acknowledged with these
  * @property {State[]} [states] of which a group of the summary must have an alert
  */
 
@@ -328,6 +327,7 @@ export function changeWindow(action, id) {
  * @property {string} endsAt
  * @property {number} alerts
  * @property {Record<string, number>} [leftOut]
+ * @property {number} [recovered] how many of the alerts do not fire at the moment
  * @property {number} [notAllowed] how many alerts were left out because the rules give them to other people
  * @property {{ alerts: number, receivers: string[] }} [notNotified]
  * @property {string[]} [replaces] the other people whose acknowledgements it has replaced
@@ -344,7 +344,7 @@ export function changeWindow(action, id) {
  */
 export function acknowledge(id, { matchers, words, without = [] }, createdBy, isConfirmed) {
   const shown = { silenced: false, inhibited: false };
-  const selection = query({ matchers, words, shown }, { id, without, confirm: String(isConfirmed) });
+  const selection = query({ matchers, words, shown }, { id, without, recovered: "true", confirm: String(isConfirmed) });
   const headers = { "Content-Type": "application/json" };
   return ask(`acknowledgements?${selection}`, { method: "POST", headers, body: JSON.stringify({ createdBy }) });
 }

@@ -30,7 +30,7 @@ import { formatTime, short, utc } from "../common/times.js";
  * @typedef {object} Fate
  * @property {string} id
  * @property {api.Wanted} wanted selects the alerts of the group that the buttons are for
- * @property {Member[]} members
+ * @property {Member[]} members without those whose incident is over, while that of others goes on
  * @property {boolean} isOfOthers whether the alert of the link is not among them
  * @property {Texts} labels that the alerts had in common
  * @property {Matcher[]} matchers that select the alerts of the rows
@@ -106,7 +106,7 @@ export async function fateOf(id, address, wanted, last) {
     id,
     isOfOthers,
     wanted: unrecorded.length > 0 ? { matchers, words: unrecorded } : wanted,
-    members,
+    members: end && isInGap ? ongoing(members, changes) : members,
     labels,
     matchers,
     moved,
@@ -234,6 +234,19 @@ async function stillFiring(members, changes) {
   const followed = members.filter(({ fingerprint }) => lastEvents.get(fingerprint) !== "ended").slice(0, FOLLOWED);
   const candidates = followed.length > 0 ? await api.alerts({ matchers: covering(followed) }) : [];
   return followed.filter((member) => candidates.some(({ fingerprint }) => fingerprint === member.fingerprint));
+}
+
+/**
+ * The alerts whose incidents go on, or all if only some alerts of a large group are known and none of those does.
+ *
+ * @param {Member[]} members
+ * @param {Entry[]} changes
+ */
+function ongoing(members, changes) {
+  const recent = changes.filter(({ at }) => nowMs() - Date.parse(at) < QUIET_MS);
+  const fingerprints = new Set(recent.flatMap(({ alerts }) => alerts).map(({ fingerprint }) => fingerprint));
+  const known = members.filter(({ fingerprint }) => fingerprints.has(fingerprint));
+  return known.length > 0 && recent.length < ASKED.limit ? known : members;
 }
 
 /**

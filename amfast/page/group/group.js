@@ -288,21 +288,18 @@ function about(facts, address, linked) {
     ([, value]) => value && value !== summary && !webAddress(value.trim()),
   );
   const source = webAddress(worst.generatorURL);
-  const inGap = isOfOthers ? undefined : unacknowledgedInGap(facts.linked);
   const which = (/** @type {number} */ alerts) =>
     !allowed.isAll
       ? " yours"
       : isOfOthers
         ? ` ${alertCount(alerts).replace(" ", " other ")}`
-        : count + more > 1 || alerts > 1
+        : count + more > 1
           ? ` ${alertCount(alerts)}`
           : "";
   const buttons = h(
     "p",
     { class: "actions" },
-    active > 0 &&
-      allowed.acknowledge &&
-      acknowledgeButton(group, { ...wanted, inGap }, `Acknowledge${which(active + (inGap ? 1 : 0))}`),
+    active > 0 && allowed.acknowledge && acknowledgeButton(group, wanted, `Acknowledge${which(active)}`),
     allowed.silence &&
       h(
         "a",
@@ -352,11 +349,6 @@ function about(facts, address, linked) {
     mutes(facts),
     labelList(labels, ["alertname", "severity"], (matcher) => alertsAddress({ matchers: [matcher] })),
   );
-}
-
-/** @param {import("./gone_group.js").Fate} [linked] */
-function unacknowledgedInGap(linked) {
-  return linked?.isInGap && linked.isAllowed && linked.acknowledgements.length === 0 ? linked.wanted : undefined;
 }
 
 /**

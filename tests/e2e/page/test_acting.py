@@ -342,10 +342,12 @@ def test_a_link_whose_host_has_recovered_acknowledges_it_and_the_other_hosts_wit
     follow_link(page, installation, "hosts", f"receiver=pager&search={fingerprint:016x}")
     expect(page.locator(".of-link")).to_contain_text("Resolved at")
     page.reload()
-    expect(page.get_by_role("button", name="Acknowledge 3 alerts")).to_be_focused()
+    expect(page.get_by_role("button", name="Acknowledge 2 alerts")).to_be_focused()
     expect(page.locator(".view")).not_to_contain_text("another team")
     page.keyboard.press("Enter")
-    expect(page.locator("#notices")).to_contain_text("Acknowledged 3 alerts")
+    expect(page.locator("#notices")).to_contain_text(
+        re.compile("Acknowledged 3 alerts.*includes 1 alert not firing")
+    )
     expect(page.locator(".of-link")).to_contain_text("Acknowledged by ada")
 
 
@@ -367,3 +369,26 @@ def test_a_row_shows_that_its_alerts_are_of_several_teams(installation: Installa
     installation.post_alerts([alert("mixed", team=team, host=f"web-{team}") for team in "ab"])
     page.goto(f"{installation.url}/#/alerts?filter=case%3Dmixed")
     expect(page.locator(".row .labels")).to_contain_text(re.compile(r"team [ab].*\+ more.*web-a"))
+
+
+def test_a_comment_stays_in_its_row_when_a_further_host_is_acknowledged(
+    installation: Installation, page: Page
+) -> None:
+    notified(installation, "grown", "db1", "db2")
+    for host, wish in {
+        "db1": {"createdBy": "bo", "comment": "Failing over"},
+        "db2": {"createdBy": "cy"},
+    }.items():
+        address = f"{installation.url}/api/v2/acknowledgements?filter=case%3Dgrown&filter=host%3D{host}"
+        assert call("POST", address, wish)[0] == 200
+    page.goto(f"{installation.url}/#/alerts?filter=case%3Dgrown")
+    expect(page.locator(".notes")).to_contain_text("Acknowledged by bo, cy. bo: Failing over")
+
+
+def test_rows_of_one_name_show_their_teams_before_their_pods(installation: Installation, page: Page) -> None:
+    owners = (("a", "db1"), ("b", "web1"))
+    installation.post_alerts(
+        [alert("owners", team=team, host=host, pod=pod * 40) for team, host in owners for pod in "xy"]
+    )
+    page.goto(f"{installation.url}/#/alerts?filter=case%3Downers")
+    expect(page.locator(".row .labels")).to_contain_text([re.compile("team [ab]")] * 2)

@@ -638,3 +638,22 @@ def test_explain_releases_no_alert(monkeypatch: pytest.MonkeyPatch) -> None:
         checks.clear()
         assert nodes.request("GET", "/explain?filter=instance%3Ddb1")[0] == 200
         assert not checks
+
+
+@pytest.mark.parametrize("config", [CONFIG, WITH_CHAT, QUIET], ids=range(3))
+def test_on_request_a_recovered_host_is_acknowledged_too_unless_it_is_another_teams_or_unheard_of(
+    config: str,
+) -> None:
+    foreign, unheard = {**DB1, "instance": "web1", "team": "web"}, {**DB1, "instance": "db9"}
+    with Nodes(config) as nodes:
+        nodes.post(DB1, DB2, foreign)
+        nodes.pass_s(40)
+        nodes.post(DB1, foreign, ends_in_s=0)
+        nodes.pass_s(70)
+        nodes.post(unheard)
+        nodes.post(unheard, ends_in_s=0)
+        _, (answer,) = nodes.request(
+            "POST", f"{path('alertname=HostDown')}&recovered=true", {"createdBy": "ada"}
+        )
+        nodes.post(DB1, foreign, unheard)
+        assert (answer["recovered"], active(nodes)) == (1, ["db9", "web1"])
