@@ -111,6 +111,7 @@ function where(labels, address) {
   const filtered = (matcher) => alertsAddress({ ...address, matchers: [...(address.matchers ?? []), matcher] });
   const elements = labels.flatMap(({ name, values, isPartial }) => [
     ...values.map((value, place) => label(name, value, filtered, place === 0)),
+    values.length === 0 && h("span", { class: "partial" }, `no ${name}`),
     isPartial && h("span", { class: "partial" }, "+ more"),
   ]);
   return h("span", { class: "labels" }, elements);

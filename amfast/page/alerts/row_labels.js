@@ -95,7 +95,13 @@ export function labelsOfRows(groups, { usual, column, room }) {
       ...names.filter((name) => name in labels),
       ...names.filter((name) => !hasSummary || ofAll.get(name)?.get(commonLabels[name]) !== groups.length),
     ]);
-    return fitting(group, [...ranked], room, usual);
+    const has = (/** @type {string} */ name) => name in commonLabels || name in group.oldest.labels;
+    // Below "Mostly env=staging", a row without that label would look like one of staging.
+    const lacking = OWNERS.filter((name) => name in usual && !has(name) && !leftOut.includes(name));
+    return [
+      ...lacking.map((name) => ({ name, values: [], isPartial: false })),
+      ...fitting(group, [...ranked], room, usual),
+    ];
   });
 }
 

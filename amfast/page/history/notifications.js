@@ -189,7 +189,7 @@ function bursts(entries) {
 }
 
 /**
- * Join attempts that have failed in the same way, one after the other, into one entry.
+ * Join attempts that have failed in the same way into one entry, also if other nodes have failed between them.
  *
  * An entry counts the attempts of its notification so far. So the latest entry counts, and each that was given up.
  *
@@ -198,13 +198,19 @@ function bursts(entries) {
 export function runs(entries) {
   /** @type {Run[]} */
   const found = [];
+  /** The runs since the last entry that is no failure. @type {Map<string, Run>} */
+  const failing = new Map();
   for (const entry of entries) {
-    const run = found.at(-1);
-    if (run && entry.event === "failed" && wayOf(run.last) === wayOf(entry)) {
+    if (entry.event !== "failed") {
+      failing.clear();
+    }
+    const run = failing.get(wayOf(entry));
+    if (run) {
       run.first = entry;
       run.attempts += entry.triesAgain ? 0 : (entry.attempts ?? 0);
     } else {
       found.push({ last: entry, first: entry, attempts: entry.event === "failed" ? (entry.attempts ?? 1) : 1 });
+      failing.set(wayOf(entry), found[found.length - 1]);
     }
   }
   return found;

@@ -392,3 +392,25 @@ def test_rows_of_one_name_show_their_teams_before_their_pods(installation: Insta
     )
     page.goto(f"{installation.url}/#/alerts?filter=case%3Downers")
     expect(page.locator(".row .labels")).to_contain_text([re.compile("team [ab]")] * 2)
+
+
+def test_a_row_says_that_it_lacks_the_environment_of_all_the_others(
+    installation: Installation, page: Page
+) -> None:
+    staged = [alert(f"lacking{number}", env="staging") for number in range(4)]
+    installation.post_alerts([*staged, alert("lacking")])
+    page.goto(f"{installation.url}/#/alerts?search=lacking")
+    expect(page.locator(".context")).to_contain_text("Mostly env=staging")
+    expect(page.locator(".row", has_text="no env")).to_have_count(1)
+
+
+def test_the_failures_of_nodes_that_take_turns_are_one_line_for_each(
+    installation: Installation, page: Page
+) -> None:
+    page.goto(installation.url)
+    failures = [{"event": "failed", "error": "503", "node": node, "attempts": 2} for node in "abab"]
+    attempts = page.evaluate(
+        "async (entries) => (await import('./page/history/notifications.js')).runs(entries).map((run) => run.attempts)",
+        [*failures, {"event": "notified"}, {"event": "notified"}, failures[0]],
+    )
+    assert attempts == [4, 4, 1, 1, 2]
