@@ -197,6 +197,8 @@ def _all_shown(
     summary: Summary, rows: list[_Row], sources: Sources, stories: Stories
 ) -> Generator[object, None, list[bytes]]:
     shown, silences = [], sources.silences
+    routes = sources.dispatcher.root.walk() if sources.dispatcher else ()
+    asked_labels = {matcher.name for route in routes for matcher in route.matchers}
     summary.begin()
     for row in rows:
         part = row.incident if row.incident is not None and row.incident.without else None
@@ -210,7 +212,7 @@ def _all_shown(
             more["routedBy"] = _routed_by(part, summary.labels_by_place.values())
         elif shared and row.incident is not None:
             common = json.loads(shared[0])
-            if names := row.group.route.asked_labels.intersection(common) - {"severity"}:
+            if names := asked_labels.intersection(common):
                 more["routedBy"] = {name: [common[name]] for name in sorted(names)}
         if shared and (varying := _varying(summary.examples, json.loads(shared[2]))):
             more["varying"] = varying

@@ -6,7 +6,7 @@ lead who was called for one team's alert does not make another team's row escala
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Generator, Mapping
 from dataclasses import dataclass, field
 from enum import IntEnum
@@ -57,6 +57,8 @@ class _ReceiverStory:
     notified_ns: int = 0
     fallback_ns: int = 0
     undelivered: dict[Delivery, str] = field(default_factory=dict)
+    unsent: Counter[str] = field(default_factory=Counter)
+    """By integration, how many alerts were acknowledged before it had got them."""
 
     def active(self) -> set[int]:
         return set[int]().union(*(alerts.active for alerts in self.groups.values()))
@@ -115,6 +117,7 @@ class Stories:
                 "groups": sorted(group.id for group in story.groups)[:_GROUPS_NAMED],
                 "notifiedAt": _written(story.notified_ns),
                 "lacks": len(story.active() - story.notified),
+                "unsent": dict(story.unsent),
                 "undelivered": [as_undelivered(*failure) for failure in story.undelivered.items()],
             }
             if pipeline.fallback is not None and story.fallback_ns:
@@ -157,6 +160,8 @@ class Stories:
         for delivery in pipeline.deliveries:
             notified, at_ns = _notified(pipeline, group, delivery, began_ns)
             story.notified |= notified
+            if not pipeline.min_age_ns and (unsent := alerts.acknowledged.keys() - notified):
+                story.unsent[f"{delivery.integration.kind}[{delivery.integration.index}]"] += len(unsent)
             story.notified_ns = max(story.notified_ns, at_ns)
             if alerts.active and (reason := self._why_late(pipeline, group, delivery, alerts, notified)):
                 story.undelivered[delivery] = reason

@@ -758,7 +758,7 @@ components:
         without: {<<: *texts, description: Alerts of the group that also take these routes are in other rows.}
         routedBy:
           type: object
-          description: The row's values of the labels that its route asks for, or else the routes of `without`.
+          description: The row's values of the labels that any route asks for, or else the routes of `without`.
           additionalProperties: *texts
         stage: {type: string, enum: [undelivered, escalated, unacknowledged, acknowledged, quiet]}
         receivers:
@@ -772,6 +772,10 @@ components:
               groups: {<<: *texts, description: The IDs of up to ten of its groups that have these alerts.}
               notifiedAt: *time
               lacks: {type: integer, description: It has not got so many of the active alerts.}
+              unsent:
+                type: object
+                description: By integration, how many alerts were acknowledged before it had got them.
+                additionalProperties: *integer
               undelivered: *undelivered
               fallback: {type: object, required: [name, notifiedAt], properties: {name: *string, notifiedAt: *time}}
               minAge: *string

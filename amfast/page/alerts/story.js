@@ -47,13 +47,17 @@ export function failures({ receivers }) {
  */
 export function deliveries({ receivers, alerts }) {
   const notified = receivers.filter(({ notifiedAt }) => notifiedAt);
-  const escalated = withTimes(notified.filter(({ minAge }) => minAge));
+  const escalated = withTimes(
+    notified.filter(({ minAge }) => minAge),
+    "notifiedAt",
+    ", last at",
+  );
   const direct = withTimes(notified.filter(({ minAge }) => !minAge));
   return [
     escalated !== "" && h("span", { class: "escalated" }, h("b", {}, "Escalated"), ` to ${escalated}`),
     direct !== "" && h("span", {}, `Notified ${direct}`),
     ...(alerts.active > 0 ? outstanding(receivers) : []),
-    alerts.active === 0 && Boolean(alerts.acknowledged) && neverNotified(receivers),
+    ...unsentAlerts(receivers),
   ];
 }
 
@@ -62,11 +66,18 @@ export function deliveries({ receivers, alerts }) {
  *
  * @param {Receiver[]} receivers
  */
-function neverNotified(receivers) {
-  const left = receivers.filter(
-    ({ notifiedAt, minAge, undelivered }) => !notifiedAt && !minAge && !undelivered?.length,
-  );
-  return left.length > 0 && h("span", {}, `Not sent to ${left.map(({ name }) => name).join(", ")}`);
+function unsentAlerts(receivers) {
+  const lacking = receivers.flatMap(({ unsent, ...receiver }) => {
+    // Another integration of the receiver may have got them.
+    const by = receiver.notifiedAt ? ` by ${Object.keys(unsent ?? {}).join(" and ")}` : "";
+    return unsent ? { ...receiver, name: receiver.name + by, lacks: Math.max(...Object.values(unsent)) } : [];
+  });
+  return namesBy(lacking, howMany).map(({ text, names }) => h("span", {}, `${text} sent to ${names}`));
+}
+
+/** @param {Receiver} receiver */
+function howMany({ notifiedAt, lacks = 0 }) {
+  return notifiedAt ? `${alertCount(lacks)} not` : "Not";
 }
 
 /** @param {Receiver[]} receivers of active alerts */
@@ -77,7 +88,7 @@ function outstanding(receivers) {
   const working = receivers.filter(({ undelivered, fallback }) => !undelivered?.length && !fallback);
   const muted = working.filter(({ mutedBy, escalatesAt }) => mutedBy?.length && !escalatesAt);
   const waiting = working.filter((receiver) => receiver.lacks && !receiver.escalatesAt && !muted.includes(receiver));
-  const lacking = namesBy(waiting, ({ notifiedAt, lacks = 0 }) => (notifiedAt ? `${alertCount(lacks)} not` : "Not"));
+  const lacking = namesBy(waiting, howMany);
   const coming = working
     .filter(({ escalatesAt }) => escalatesAt)
     .sort((first, second) => Date.parse(first.escalatesAt ?? "") - Date.parse(second.escalatesAt ?? ""));
@@ -102,9 +113,9 @@ function outstanding(receivers) {
  * @param {Receiver[]} receivers
  * @param {"notifiedAt" | "escalatesAt"} time
  */
-function withTimes(receivers, time = "notifiedAt") {
+function withTimes(receivers, time = "notifiedAt", word = " at") {
   return namesBy(receivers, (receiver) => at(receiver[time] ?? ""))
-    .map(({ text, names }) => `${names} at ${text}`)
+    .map(({ text, names }) => `${names}${word} ${text}`)
     .join(" and ");
 }
 

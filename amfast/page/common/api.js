@@ -17,6 +17,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string[]} groups the ids of up to ten of its groups that have these alerts
  * @property {string} [notifiedAt] the time of its last notification with any of them
  * @property {number} [lacks] how many active alerts it has not got
+ * @property {Record<string, number>} [unsent] by integration, how many acknowledged alerts it has not got
  * @property {{ integration: string, reason: string }[]} [undelivered]
  * @property {{ name: string, notifiedAt: string }} [fallback] who was notified in its place
  * @property {string} [minAge] it is one to escalate to; with notifiedAt, the row has escalated

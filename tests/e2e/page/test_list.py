@@ -117,7 +117,7 @@ def sign_in(page: Page, url: str, groups: str) -> None:
 def test_rows_tell_their_story_and_the_wall_and_the_columns_keep_their_order(url: str, page: Page) -> None:
     stories = [
         "Not delivered to pager .* Fallback sms notified at .* Notified chat at",
-        "Escalated to DB lead at .* Notified chat at .* Escalates to boss at",
+        "Escalated to DB lead, last at .* Notified chat at .* Escalates to boss at",
         "^Notified chat at",
         "^Notified chat at",
         "Acknowledged by bo .*Rolling back",

@@ -75,7 +75,7 @@ def test_a_row_tells_of_all_receivers_by_whichever_group_it_is_asked_for() -> No
         told = [
             (receiver["name"], "notifiedAt" in receiver, receiver["lacks"]) for receiver in row["receivers"]
         ]
-        assert row["routedBy"] == {"team": ["db"]}
+        assert row["routedBy"] == {"severity": ["critical"], "team": ["db"]}
         assert told == [("db", True, 1), ("lead", False, 2), ("chat", True, 1)]
         for query in ("receiver=chat", f"id={story(row)['lead']['groups'][0]}"):
             assert [other["receivers"] for other in rows(nodes, query)] == [row["receivers"]]
@@ -177,3 +177,20 @@ def test_a_chat_for_all_teams_has_a_row_only_for_what_no_pager_gets() -> None:
         assert (made["alerts"], sum(made["leftOut"].values())) == (2, 0)
         nodes.request("POST", f"/acknowledgements?id={listed[0]['id']}", {"createdBy": "bob"})
         assert [ended["createdBy"] for ended in nodes.request("DELETE", target)[1]] == ["ada"]
+
+
+def test_a_row_keeps_count_of_what_was_acknowledged_before_it_was_sent() -> None:
+    with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
+        nodes.post(alert("Down", pod="sent"))
+        nodes.pass_s(20)
+        nodes.post(alert("Down", pod="later"))
+        assert nodes.request("POST", "/acknowledgements?filter=team%3Ddb", {"createdBy": "ada"})[0] == 200
+        nodes.pass_s(200)
+        unsent = {name: told.get("unsent") for name, told in story(rows(nodes)[0]).items()}
+        assert unsent == {"db": {"webhook[0]": 1}, "chat": {"webhook[0]": 1}, "lead": None}
+
+
+def test_a_row_of_the_default_route_names_the_labels_by_which_other_routes_have_left_it() -> None:
+    with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
+        nodes.post(alert("Down", "ops", "warning", pod="a"))
+        assert rows(nodes)[0]["routedBy"] == {"severity": ["warning"], "team": ["ops"]}
