@@ -6,6 +6,7 @@
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { alertCount } from "./labels.js";
+import { matchersFor } from "./matchers.js";
 import { recall, remember } from "./memory.js";
 import { notice, noticeFailure, showDialog } from "./notices.js";
 import { formatTime } from "./times.js";
@@ -45,13 +46,7 @@ export async function acknowledge(group, wanted) {
   if (!author) {
     return false;
   }
-  const made = await api.acknowledge(group.id, wanted, author, false).catch((error) => {
-    if (!(error instanceof api.Failed && error.status === NOT_CONFIRMED)) {
-      throw error;
-    }
-    const question = `${error.message.replace(/ \(confirm=.*/, "")}. Acknowledge it all the same?`;
-    return confirm(question) ? api.acknowledge(group.id, wanted, author, true) : [];
-  });
+  const made = await acknowledgeShown(group, wanted, author);
   if (made.length === 0) {
     return false;
   }
@@ -65,6 +60,28 @@ export async function acknowledge(group, wanted) {
     { label: "Undo", act: () => Promise.all(ids.map(api.expire)) },
   );
   return true;
+}
+
+/**
+ * The node refuses heartbeats. Leave out those that a row hides, and ask the person about any others.
+ *
+ * @param {Group} group
+ * @param {Wanted} wanted
+ * @param {string} author
+ * @returns {Promise<api.Acknowledged[]>}
+ */
+function acknowledgeShown({ id, commonLabels: { alertname } = {} }, wanted, author) {
+  return api.acknowledge(id, wanted, author, false).catch((error) => {
+    if (!(error instanceof api.Failed && error.status === NOT_CONFIRMED)) {
+      throw error;
+    }
+    if (alertname && !error.message.startsWith(`${alertname} `)) {
+      const matchers = [...(wanted.matchers ?? []), ...matchersFor({ alertname })];
+      return acknowledgeShown({ id }, { ...wanted, matchers }, author);
+    }
+    const question = `${error.message.replace(/ \(confirm=.*/, "")}. Acknowledge it all the same?`;
+    return confirm(question) ? api.acknowledge(id, wanted, author, true) : [];
+  });
 }
 
 /**

@@ -5,7 +5,7 @@
 import { alertsAddress, groupAddress } from "../common/address.js";
 import * as api from "../common/api.js";
 import { h, show } from "../common/dom.js";
-import { alertCount, sumOf } from "../common/labels.js";
+import { alertCount, badge, sumOf } from "../common/labels.js";
 import { matchersFor } from "../common/matchers.js";
 import { knownSinceMs, lastDay } from "./last_day.js";
 import { notificationSections } from "../history/notifications.js";
@@ -92,12 +92,14 @@ async function showStillFiring(place, matchers) {
   const summary =
     matchers.length > 0 && (await api.summary({ matchers }, { limit: 1, isLive: true }).catch(() => undefined));
   const count = summary ? sumOf(summary.total.alerts) : 0;
-  show(place, count > 0 ? [count] : [], String, () =>
+  const worst = summary ? summary.total.severities[0]?.severity : "";
+  show(place, count > 0 ? [[count, worst]] : [], String, () =>
     h(
       "p",
       { class: "by" },
       "Still firing with the same labels, on other routes: ",
       h("a", { href: alertsAddress({ matchers }) }, alertCount(count)),
+      worst && [count > 1 ? ", the worst " : ", ", badge(worst)],
     ),
   );
 }

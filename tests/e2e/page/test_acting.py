@@ -414,3 +414,13 @@ def test_the_failures_of_nodes_that_take_turns_are_one_line_for_each(
         [*failures, {"event": "notified"}, {"event": "notified"}, failures[0]],
     )
     assert attempts == [4, 4, 1, 1, 2]
+
+
+def test_a_row_does_not_acknowledge_the_heartbeat_that_it_hides(
+    installation: Installation, visitor: Visitor
+) -> None:
+    installation.post_alerts([alert("beating"), alert("beating", alertname="Watchdog")])
+    page = visitor.open(f"{installation.url}/#/alerts?filter=case%3Dbeating")
+    page.evaluate("localStorage.setItem('defaultCreator', 'ada')")
+    page.locator(".acknowledge").press("Enter")
+    expect(page.locator("#notices")).to_contain_text("Acknowledged 1 alert of DemoDown")
