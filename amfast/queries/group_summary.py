@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Collection, Generator, Iterable, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from functools import lru_cache
 from heapq import heappop, heappush
 from typing import Final, NamedTuple
@@ -202,14 +202,19 @@ def _all_shown(
     summary.begin()
     for row in rows:
         part = row.incident if row.incident is not None and row.incident.without else None
-        while (shared := summary.compare(row.group.members, part.spots if part else None)) is None:
+        parting = sorted({name for route in part.without for name in route.asked_labels}) if part else ()
+        while (shared := summary.compare(row.group.members, part.spots if part else None, parting)) is None:
             yield None
             summary.begin()
         text = _shown(row, shared or _NOTHING_SHARED)
         more: dict[str, object] = {}
         if part is not None:
             more["without"] = sorted(route.public_id for route in part.without)
-            more["routedBy"] = _routed_by(part, summary.labels_by_place.values())
+            more["routedBy"] = {
+                name: sorted(values)
+                for name, values in summary.values_by_name.items()
+                if 0 < len(values) <= _ROUTED_VALUES_MAX
+            }
         elif shared and row.incident is not None:
             common = json.loads(shared[0])
             if names := asked_labels.intersection(common):
@@ -228,13 +233,6 @@ def _all_shown(
             delivery = {"stage": Stage(row.stage).name.lower(), "receivers": receivers}
         shown[number] = _with_members(shown[number], delivery)
     return shown
-
-
-def _routed_by(part: IncidentRow, alerts: Collection[Mapping[str, str]]) -> dict[str, list[str]]:
-    """The values that a part of a group has of the labels by which the rest was routed to other rows."""
-    names = sorted({name for route in part.without for name in route.asked_labels})
-    by_name = {name: {labels.get(name, "") for labels in alerts} for name in names}
-    return {name: sorted(values) for name, values in by_name.items() if 0 < len(values) <= _ROUTED_VALUES_MAX}
 
 
 def _with_members(json_object: bytes, members: Mapping[str, object]) -> bytes:
@@ -273,6 +271,7 @@ def _latest(acknowledgements: Iterable[Silence]) -> dict[str, object]:
     commented = next((silence for silence in found if silence.comment not in ("", NO_COMMENT)), None)
     return {
         "silenceID": latest.id,
+        "silenceIDs": [silence.id for silence in found],
         "createdBy": latest.created_by,
         "comment": latest.comment,
         "since": format_ms(Time(latest.acknowledged_at_ns)),

@@ -795,6 +795,7 @@ components:
             since: *time
             endsAt: *time
             authors: *texts
+            silenceIDs: *texts
             lastComment:
               type: object
               required: [by, text]

@@ -17,8 +17,8 @@ class Summary:
     """After :meth:`compare`: the silences, active or not, that match the group's acknowledged alerts."""
     examples: list[dict[str, str]]
     """After :meth:`compare`: the labels of a few alerts that are as bad as the worst."""
-    labels_by_place: dict[int, dict[str, str]]
-    """After :meth:`compare` of a part: the labels of one of each set of alerts that the routes cannot tell apart."""
+    values_by_name: dict[str, set[str]]
+    """After :meth:`compare`: all values that its alerts have of the labels in ``names``."""
     left_out_count: int
 
     def __new__(
@@ -62,7 +62,10 @@ class Summary:
         """
 
     def compare(
-        self, group: Members, spots: Collection[tuple[Members, ...]] | None = None
+        self,
+        group: Members,
+        spots: Collection[tuple[Members, ...]] | None = None,
+        names: Collection[str] = (),
     ) -> tuple[bytes, bytes, bytes, bytes] | tuple[()] | None:
         """Return as JSON the labels and annotations that all alerts of a group share, and the others of one example.
 

@@ -205,7 +205,7 @@ cdef class Summary:
     cdef int32_t weight  # the rank of ``oldest``
     cdef readonly set acknowledgements
     cdef readonly list examples
-    cdef readonly dict labels_by_place
+    cdef readonly dict values_by_name
     cdef dict first_of_spot  # several places can have the same groups; the first gets the tally of all
     cdef bytes left_out
     cdef readonly uint32_t left_out_count
@@ -417,8 +417,8 @@ cdef class Summary:
         self.at = 0
         return True
 
-    def compare(self, Members group not None, spots=None):
-        cdef uint32_t id
+    def compare(self, Members group not None, spots=None, names=()):
+        cdef uint32_t id, pair
         cdef int32_t weight
         cdef int mutes, state
         cdef Row* row
@@ -429,7 +429,11 @@ cdef class Summary:
             self.oldest = None
             self.acknowledgements = set()
             self.examples = []
-            self.labels_by_place = {}
+            self.values_by_name = {name: set() for name in names}
+        cdef list asked = []
+        for name in names:
+            encoded = name.encode()
+            asked.append((self.table.pool.find_name(encoded, len(encoded)), self.values_by_name[name]))
         while self.at < group.size:
             if self.listing.effort >= PORTION_EFFORT:
                 return None
@@ -451,9 +455,10 @@ cdef class Summary:
             if state == ACTIVE and not is_muted:
                 weight += UNMUTED
             row = &self.table.rows[id]
-            if spots is not None and row.place not in self.labels_by_place:
-                self.labels_by_place[row.place] = self.table._texts(row.labels, row.labels_size)
-                self.listing.effort += ROW_EFFORT * row.labels_size
+            for name_number, values in asked:
+                pair = self.table.label(id, name_number)
+                (<set>values).add("" if pair == NOTHING else self.table.pool.value_text(pair))
+                self.listing.effort += ROW_EFFORT
             if state == ACKNOWLEDGED:
                 self.acknowledgements.update(<tuple>row.silenced)
             form = &self.table.forms[row.current_form]

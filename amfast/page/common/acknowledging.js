@@ -87,11 +87,10 @@ function acknowledgeShown({ id, commonLabels: { alertname } = {} }, wanted, auth
 /**
  * Ask for a comment and another deadline for what is acknowledged of a group.
  *
- * @param {Group} group
- * @param {Wanted} wanted
+ * @param {api.Group} group
  */
-export async function amend(group, { matchers, words }) {
-  return amendByIds(Object.keys((await api.group(group.id, 1, { matchers, words }))?.silencedBy ?? {}));
+export async function amend({ acknowledgement }) {
+  return amendByIds(acknowledgement?.silenceIDs ?? []);
 }
 
 /** @param {string[]} ids of silences */

@@ -40,7 +40,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string[]} [without] the routes whose rows have the other alerts of its group
  * @property {Record<string, string[]>} [routedBy] its values of the labels that those routes ask for, or else its own route
  * @property {Receiver[]} receivers of its alerts, in the order of the routes, without those that have no integrations
- * @property {{ silenceID: string, comment: string, createdBy: string, since: string, endsAt: string, authors?: string[], lastComment?: { by: string, text: string } }} [acknowledgement]
+ * @property {{ silenceID: string, comment: string, createdBy: string, since: string, endsAt: string, authors?: string[], silenceIDs?: string[], lastComment?: { by: string, text: string } }} [acknowledgement]
  * @property {import("./user.js").Allowed} [allowed] the page adds this where it has asked for the alerts of the user
  */
 /**

@@ -11,6 +11,7 @@ import { notice, showDialog } from "../common/notices.js";
 import { formatTime } from "../common/times.js";
 import * as user from "../common/user.js";
 import { readTime } from "../silence_form/typed_times.js";
+import { byTap } from "../silences/acknowledgements.js";
 import { commentOf, isAcknowledgement, namedBy, withComment } from "./acknowledgement.js";
 
 /** @typedef {import("../common/api.js").Silence} Silence */
@@ -26,13 +27,26 @@ const ENDED = "The acknowledgement has ended or was replaced meanwhile.";
  * @returns {Promise<boolean>} whether anything has changed
  */
 export async function amendSilences(ids, author) {
-  const holding = (await Promise.all(ids.map(api.silence))).filter(isAcknowledgement).filter(holds);
+  const holding = await withOtherParts(ids);
   const own = holding.filter(({ createdBy }) => createdBy === author);
   const silences = own.length > 0 ? own : holding.filter(user.mayChange);
   if (silences.length === 0) {
     throw new Error(holding.length > 0 ? user.limits() : ENDED);
   }
   return Boolean(await showDialog("Comment and deadline", (close) => form(silences, author, close)));
+}
+
+/**
+ * One tap makes a silence for each 200 alerts of a name, and no list shows those whose alerts are all in a gap.
+ *
+ * @param {string[]} ids
+ */
+async function withOtherParts(ids) {
+  const alertname = (/** @type {Silence} */ { matchers }) => matchers.find(({ name }) => name === "alertname")?.value;
+  return byTap((await api.silences()).filter(isAcknowledgement).filter(holds)).flatMap((parts) => {
+    const names = parts.filter(({ id = "" }) => ids.includes(id)).map(alertname);
+    return parts.filter((part) => names.includes(alertname(part)));
+  });
 }
 
 /** @param {Silence} silence */

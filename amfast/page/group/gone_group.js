@@ -77,9 +77,11 @@ export async function fateOf(id, address, wanted, last) {
     ? { matchers: [] }
     : { matchers: address.matchers, receiver: receiverOfLink(address.receiver) };
   const { notifications, changes, unread } = await recordOf(id, id ? { matchers: wanted.matchers } : link);
-  const recorded = last?.worst ?? membersIn(notifications.length > 0 ? notifications : changes);
+  // The buttons also take the alerts that had left the group before it was last shown. The history cannot search words.
+  const earlier = last && wanted.words.length > 0 ? [] : membersIn(notifications.length > 0 ? notifications : changes);
+  const recorded = eachOnce([...(last?.worst ?? []), ...earlier]);
   const members = recorded.length > 0 ? recorded : await namedInLink(address);
-  const labels = last?.commonLabels ?? shared(members.map((member) => member.labels));
+  const labels = shared([...members.map((member) => member.labels), ...(last ? [last.commonLabels] : [])]);
   const firing = await stillFiring(members, changes);
   const end = firing.length > 0 ? undefined : endIn(changes);
   const isKnown = members.length > 0;
@@ -220,7 +222,12 @@ async function namedInLink({ id, matchers, words }) {
  */
 function membersIn(entries) {
   const recent = entries.filter(({ at }) => Date.parse(entries[0].at) - Date.parse(at) < OUTAGE_MS);
-  return [...new Map(recent.flatMap(({ alerts }) => alerts).map((alert) => [alert.fingerprint, alert])).values()];
+  return eachOnce(recent.flatMap(({ alerts }) => alerts));
+}
+
+/** @param {Member[]} members */
+function eachOnce(members) {
+  return [...new Map(members.map((member) => [member.fingerprint, member])).values()];
 }
 
 /**

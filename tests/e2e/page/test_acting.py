@@ -424,3 +424,24 @@ def test_a_row_does_not_acknowledge_the_heartbeat_that_it_hides(
     page.evaluate("localStorage.setItem('defaultCreator', 'ada')")
     page.locator(".acknowledge").press("Enter")
     expect(page.locator("#notices")).to_contain_text("Acknowledged 1 alert of DemoDown")
+
+
+def test_an_open_view_names_all_teams_whose_alerts_have_left_it_one_by_one(
+    installation: Installation, page: Page
+) -> None:
+    linked, query = shared_by_teams(installation, "leaving")
+    follow_link(page, installation, "leaving", query)
+    expect(page.locator(".whose")).to_be_visible()
+    installation.post_alerts([ended(alert("leaving", team="b"))])
+    expect(page.locator(".whose")).to_have_count(0)
+    installation.post_alerts([ended(linked)])
+    expect(page.get_by_role("button", name="Acknowledge all of these")).to_be_visible()
+    expect(page.locator(".whose")).to_have_text("These are alerts of team a, b.")
+
+
+def test_a_comment_is_for_all_acknowledgements_of_a_row(installation: Installation, page: Page) -> None:
+    installation.post_alerts([alert("dozen", alertname=f"Name{number}") for number in range(12)])
+    follow_link(page, installation, "dozen", "receiver=chat")
+    page.get_by_role("button", name="Acknowledge 12 alerts").press("Enter")
+    page.get_by_role("button", name="Comment…").press("Enter")
+    expect(page.get_by_role("dialog")).to_contain_text("12 alerts acknowledged by ada")

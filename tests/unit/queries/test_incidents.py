@@ -194,3 +194,10 @@ def test_a_row_of_the_default_route_names_the_labels_by_which_other_routes_have_
     with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
         nodes.post(alert("Down", "ops", "warning", pod="a"))
         assert rows(nodes)[0]["routedBy"] == {"severity": ["warning"], "team": ["ops"]}
+
+
+def test_a_part_of_a_group_names_also_the_values_that_no_route_tells_apart() -> None:
+    config = CONFIG.replace("  - {matchers: [team=db]}\n  - {matchers: [team=web]}", "  - {receiver: chat}")
+    with Nodes(config, 1, NAMES, EXTRA) as nodes:
+        nodes.post(*(alert("Full", severity=severity) for severity in ("critical", "warning", "info")))
+        assert rows(nodes)[1]["routedBy"] == {"severity": ["info", "warning"], "team": ["db"]}
