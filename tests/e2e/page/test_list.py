@@ -220,7 +220,7 @@ def test_terms_are_suggested_and_a_wrong_one_is_explained_and_hides_nothing(url:
         search(page, text)
         expect(page.locator(".search .problem")).to_contain_text(message)
     page.get_by_label("Filter", exact=True).fill("team=db @r")
-    page.get_by_role("option", name="@receiver=").click()
+    page.get_by_role("option", name="@receiver=", exact=True).click()
     page.get_by_role("option", name='@receiver="DB lead"').click()
     expect_rows(page, ["Old"])
 
