@@ -31,6 +31,7 @@ from amfast.model.duration import format_duration
 from amfast.model.goquote import quote
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
+from amfast.model.silence import NO_COMMENT
 from amfast.model.timestamp import NS
 from amfast.notify.dedup import MORE_FIRING, REPEAT, SOME_RESOLVED
 
@@ -233,7 +234,7 @@ def _mutes(about: Explanation) -> Iterator[str]:
     for silence in about.silences:
         begins = f"from {moment(silence.starts_at_ns)} " if silence.starts_at_ns > about.now_ns else ""
         by = f" by {silence.created_by}" if silence.created_by else ""
-        why = f" ({silence.comment})" if silence.comment else ""
+        why = "" if silence.comment in ("", NO_COMMENT) else f" ({silence.comment})"
         if silence.acknowledged_at_ns is None or begins:
             yield f"Silenced {begins}until {moment(silence.ends_at_ns)}{by}{why}."
         else:

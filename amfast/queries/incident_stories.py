@@ -20,6 +20,7 @@ from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.delivery import Delivery
 from amfast.notify.failing import failing
+from amfast.notify.failure_log import logged_outage
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.writer import writer_of
 from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered, why_late
@@ -55,6 +56,8 @@ class _ReceiverStory:
     groups: dict[Group, _RowAlerts] = field(default_factory=dict)
     notified: set[int] = field(default_factory=set)
     notified_ns: int = 0
+    was_notified: bool = False
+    """Whether it got an acknowledged alert before a gap. The log no longer says when."""
     fallback_ns: int = 0
     undelivered: dict[Delivery, str] = field(default_factory=dict)
     unsent: Counter[str] = field(default_factory=Counter)
@@ -116,6 +119,7 @@ class Stories:
                 "name": name,
                 "groups": sorted(group.id for group in story.groups)[:_GROUPS_NAMED],
                 "notifiedAt": _written(story.notified_ns),
+                "notifiedEarlier": story.was_notified and not story.notified_ns,
                 "lacks": len(story.active() - story.notified),
                 "unsent": dict(story.unsent),
                 "undelivered": [as_undelivered(*failure) for failure in story.undelivered.items()],
@@ -160,13 +164,31 @@ class Stories:
         for delivery in pipeline.deliveries:
             notified, at_ns = _notified(pipeline, group, delivery, began_ns)
             story.notified |= notified
-            if not pipeline.min_age_ns and (unsent := alerts.acknowledged.keys() - notified):
-                story.unsent[f"{delivery.integration.kind}[{delivery.integration.index}]"] += len(unsent)
+            if unlisted := alerts.acknowledged.keys() - notified:
+                self._add_unlisted(story, group, delivery, {hashed: began_ns[hashed] for hashed in unlisted})
             story.notified_ns = max(story.notified_ns, at_ns)
             if alerts.active and (reason := self._why_late(pipeline, group, delivery, alerts, notified)):
                 story.undelivered[delivery] = reason
         for delivery in pipeline.fallback.deliveries if pipeline.fallback else ():
             story.fallback_ns = max(story.fallback_ns, _notified(pipeline, group, delivery, began_ns)[1])
+
+    def _add_unlisted(
+        self, story: _ReceiverStory, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
+    ) -> None:
+        """Judge acknowledged alerts that an integration's entry lacks, as it also does after a gap or a new route."""
+        pipeline, integration, receiver = story.pipeline, delivery.integration, group.members.receiver
+        earlier = delivery.last_words(group.key, receiver, began_ns)
+        story.was_notified |= bool(earlier)
+        if pipeline.min_age_ns:
+            return
+        unsent = began_ns.keys() - earlier.keys()
+        if not self._error(pipeline, group, delivery):
+            entry = pipeline.context.nflog.peek(delivery.key_of(group.key, receiver))
+            unsent = {
+                hashed for hashed in unsent if entry is not None and began_ns[hashed] > entry.timestamp_ns
+            }
+        if unsent:
+            story.unsent[f"{integration.kind}[{integration.index}]"] += len(unsent)
 
     def _why_late(
         self, pipeline: Pipeline, group: Group, delivery: Delivery, alerts: _RowAlerts, notified: set[int]
@@ -176,14 +198,24 @@ class Stories:
             return ""
         reason, clock = why_late(pipeline, group, delivery), pipeline.context.clock
         lacking_ns = min(map(alerts.active.__getitem__, alerts.active.keys() - notified), default=None)
+        flushed_ns = clock.now_ns() - (clock.monotonic_us() - group.flushed_us) * 1000
         if lacking_ns is None:
-            # What fails is a repeat, unless the group has alerts of other rows too.
-            return "" if self._is_shared(group, alerts) else reason
+            nflog, key = pipeline.context.nflog, delivery.key_of(group.key, group.members.receiver)
+            entry, outage = nflog.peek(key), logged_outage(nflog, key)
+            sent_ns = 0 if entry is None else entry.timestamp_ns
+            if not group.members.muted_by and flushed_ns - sent_ns > group.route.options.repeat_interval_ns:
+                return reason or self._error(pipeline, group, delivery)
+            # What else fails, such as the page at a deadline, may be about the alerts of another row.
+            if self._is_shared(group, alerts):
+                return ""
+            has_peer_failed = (
+                outage is not None and outage.group_key == group.key and outage.since_ns > sent_ns
+            )
+            return reason or (self._error(pipeline, group, delivery) if has_peer_failed else "")
         due_ns = lacking_ns + pipeline.min_age_ns
         if reason:
             return reason if due_ns <= clock.now_ns() else ""
         # A node that still waits for its turn knows from the log that its peer has failed.
-        flushed_ns = clock.now_ns() - (clock.monotonic_us() - group.flushed_us) * 1000
         is_held = group.members.muted_by or (pipeline.min_age_ns and not group.escalation.has_begun)
         return "" if is_held or due_ns > flushed_ns else self._error(pipeline, group, delivery)
 

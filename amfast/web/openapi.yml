@@ -772,6 +772,7 @@ components:
               groups: {<<: *texts, description: The IDs of up to ten of its groups that have these alerts.}
               notifiedAt: *time
               lacks: {type: integer, description: It has not got so many of the active alerts.}
+              notifiedEarlier: {type: boolean, description: It got an acknowledged alert before a gap.}
               unsent:
                 type: object
                 description: By integration, how many alerts were acknowledged before it had got them.

@@ -46,7 +46,7 @@ export function failures({ receivers }) {
  * @param {Group} group
  */
 export function deliveries({ receivers, alerts }) {
-  const notified = receivers.filter(({ notifiedAt }) => notifiedAt);
+  const notified = receivers.filter(({ notifiedAt, notifiedEarlier }) => notifiedAt || notifiedEarlier);
   const escalated = withTimes(
     notified.filter(({ minAge }) => minAge),
     "notifiedAt",
@@ -114,8 +114,8 @@ function outstanding(receivers) {
  * @param {"notifiedAt" | "escalatesAt"} time
  */
 function withTimes(receivers, time = "notifiedAt", word = " at") {
-  return namesBy(receivers, (receiver) => at(receiver[time] ?? ""))
-    .map(({ text, names }) => `${names}${word} ${text}`)
+  return namesBy(receivers, (receiver) => (receiver[time] ? `${word} ${at(receiver[time])}` : " earlier"))
+    .map(({ text, names }) => names + text)
     .join(" and ");
 }
 

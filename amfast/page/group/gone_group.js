@@ -96,9 +96,7 @@ export async function fateOf(id, address, wanted, last) {
     isInGap ? acknowledgementsOf([...unrecorded, ...members.map(({ fingerprint }) => fingerprint)], labels) : [],
     user.firstAnswer,
   ]);
-  const isAllowed = isKnown
-    ? members.some((member) => user.maySilence(matchersOf(member.labels)))
-    : user.scopesFor(matchers).length > 0;
+  const isAllowed = isKnown ? members.some(isOwn) : user.scopesFor(matchers).length > 0;
   // Only some alerts of a large group are known, and a silence that names them would miss the others.
   const isCut = members.length >= ASKED.alerts;
   const silenced = isCut ? matchersOf(labels) : matchers;
@@ -372,10 +370,18 @@ export function describe(fate) {
   );
 }
 
+/** @param {Member} member */
+function isOwn(member) {
+  return user.maySilence(matchersOf(member.labels));
+}
+
 /** @param {Fate} fate */
 function subjectOf(fate) {
   if (fate.members.length === 0) {
     return "the alert of your link";
+  }
+  if (!fate.members.every(isOwn)) {
+    return "yours";
   }
   return isMixed(fate) ? "all of these" : "the incident";
 }
@@ -411,7 +417,6 @@ function offers({ id, wanted, members, end, isInGap, acknowledgements, isAllowed
   const named = new Set(acknowledgements.flatMap(namedBy));
   const open = members.filter(({ fingerprint }) => !named.has(fingerprint));
   const isTaken = acknowledgements.length > 0 && open.length === 0;
-  const isOwn = (/** @type {Member} */ member) => user.maySilence(matchersOf(member.labels));
   const foreign = members.filter((member) => !isOwn(member)).map(({ fingerprint }) => fingerprint);
   const ids = acknowledgements
     .filter((silence) => !namedBy(silence).some((fingerprint) => foreign.includes(fingerprint)))

@@ -86,9 +86,10 @@ async function showRest(place, group) {
  * leads to the list.
  *
  * @param {HTMLElement} place
- * @param {import("../common/matchers.js").Matcher[]} matchers
+ * @param {import("../common/matchers.js").Matcher[]} ofLabels
  */
-async function showStillFiring(place, matchers) {
+async function showStillFiring(place, ofLabels) {
+  const matchers = ofLabels.filter(({ name }) => name !== "severity");
   const summary =
     matchers.length > 0 && (await api.summary({ matchers }, { limit: 1, isLive: true }).catch(() => undefined));
   const count = summary ? sumOf(summary.total.alerts) : 0;
@@ -97,7 +98,7 @@ async function showStillFiring(place, matchers) {
     h(
       "p",
       { class: "by" },
-      "Still firing with the same labels, on other routes: ",
+      `Still firing with the same labels${matchers.length < ofLabels.length ? " but for the severity" : ", on other routes"}: `,
       h("a", { href: alertsAddress({ matchers }) }, alertCount(count)),
       worst && [count > 1 ? ", the worst " : ", ", badge(worst)],
     ),

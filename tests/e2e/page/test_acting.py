@@ -25,6 +25,7 @@ route:
   group_wait: 0s
   group_interval: 1s
   routes:
+  - {{matchers: [case=worse], group_by: [case, severity]}}
   - {{matchers: [host=~"db.*", severity!=minor], receiver: pager, continue: true}}
   - {{matchers: [host=~"db.*"], receiver: chat}}
 receivers:
@@ -445,3 +446,17 @@ def test_a_comment_is_for_all_acknowledgements_of_a_row(installation: Installati
     page.get_by_role("button", name="Acknowledge 12 alerts").press("Enter")
     page.get_by_role("button", name="Comment…").press("Enter")
     expect(page.get_by_role("dialog")).to_contain_text("12 alerts acknowledged by ada")
+
+
+def test_the_link_of_a_warning_that_has_become_critical_leads_on(
+    installation: Installation, page: Page
+) -> None:
+    installation.post_alerts([warning := alert("worse", severity="warning")])
+    installation.sink.wait_for("worse")
+    installation.post_alerts([ended(warning), alert("worse", severity="critical")])
+    history = (
+        f"{installation.url}/api/v2/history?filter=case%3Dworse&filter=severity%3Dwarning&event=notified"
+    )
+    eventually(lambda: "worse" in call("GET", history)[1], "the history has the notification")
+    page.goto(f"{installation.url}/#/group?receiver=chat&filter=case%3Dworse%2Cseverity%3Dwarning")
+    expect(page.locator(".view")).to_contain_text("but for the severity: 1 alert, critical")

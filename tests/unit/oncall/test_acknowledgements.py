@@ -133,7 +133,8 @@ def test_taking_back_one_alert_pages_and_leaves_the_other_acknowledged_as_it_was
         assert after(nodes, 600) == [("12", "")]
         (group,) = nodes.request("GET", "/alerts/groups/summary")[1]["groups"]
         assert (group["alerts"]["active"], group["alerts"]["acknowledged"]) == (1, 1)
-        assert group["acknowledgement"] | {"silenceID": ""} == before | {"silenceID": ""}
+        rest_id = group["acknowledgement"]["silenceID"]
+        assert group["acknowledgement"] == before | {"silenceID": rest_id, "silenceIDs": [rest_id]}
         assert nodes.request("DELETE", path("instance=db1"))[0] == 404
 
 

@@ -657,3 +657,12 @@ def test_on_request_a_recovered_host_is_acknowledged_too_unless_it_is_another_te
         )
         nodes.post(DB1, foreign, unheard)
         assert (answer["recovered"], active(nodes)) == (1, ["db9", "web1"])
+
+
+def test_explain_quotes_no_comment_where_nobody_has_written_one() -> None:
+    with Nodes(CONFIG) as nodes:
+        nodes.post(DB1)
+        nodes.request("POST", path("instance=db1"), {"createdBy": "ada"})
+        explained = str(nodes.get("explain?filter=instance%3Ddb1"))
+        assert "Acknowledged by ada" in explained
+        assert "(Acknowledged)" not in explained

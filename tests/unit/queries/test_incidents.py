@@ -201,3 +201,49 @@ def test_a_part_of_a_group_names_also_the_values_that_no_route_tells_apart() -> 
     with Nodes(config, 1, NAMES, EXTRA) as nodes:
         nodes.post(*(alert("Full", severity=severity) for severity in ("critical", "warning", "info")))
         assert rows(nodes)[1]["routedBy"] == {"severity": ["info", "warning"], "team": ["db"]}
+
+
+def stages_in_the_first_turn(nodes: Nodes) -> set[str]:
+    """Wait until any node has failed, and give the stages at all nodes while the others still wait for their turn."""
+    for _ in range(200):
+        nodes.pass_s(2)
+        if any(row["stage"] == "undelivered" for node in range(2) for row in rows(nodes, "", node)):
+            break
+    nodes.pass_s(2)
+    return {row["stage"] for node in range(2) for row in rows(nodes, "", node)}
+
+
+def test_a_failed_page_at_a_deadline_is_undelivered_at_every_node() -> None:
+    with Nodes(CONFIG, 2, NAMES) as nodes:
+        nodes.post(alert("Down"))
+        nodes.pass_s(40)
+        nodes.request("POST", "/acknowledgements?filter=team%3Ddb", {"createdBy": "ada", "atMost": "1m"})
+        nodes.receivers["db"].mode = "fails"
+        assert stages_in_the_first_turn(nodes) == {"undelivered"}
+
+
+def test_a_failed_repeat_to_a_shared_receiver_is_undelivered_in_the_rows_of_all_teams() -> None:
+    with Nodes(CONFIG.replace("group_wait", "repeat_interval: 2m\n  group_wait"), 2, NAMES) as nodes:
+        nodes.post(alert("Down"), alert("Down", "web"))
+        nodes.pass_s(40)
+        nodes.receivers["lead"].mode = "fails"
+        assert stages_in_the_first_turn(nodes) == {"undelivered"}
+
+
+@pytest.mark.parametrize("event", ["gap", "new matchers"])
+def test_an_acknowledged_alert_that_the_log_no_longer_lists_does_not_count_as_unsent(event: str) -> None:
+    with Nodes(CONFIG.replace("{url", "{send_resolved: false, url"), 1, NAMES, EXTRA) as nodes:
+        nodes.post(alert("Down"))
+        nodes.pass_s(400)
+        nodes.request("POST", "/acknowledgements?filter=team%3Ddb", {"createdBy": "ada"})
+        if event == "gap":
+            nodes.post(alert("Down"), ends_in_s=0)
+            nodes.pass_s(130)
+            nodes.post(alert("Down"))
+        else:
+            nodes.config = nodes.config.replace("team=db", "team=~db|dba")
+            nodes.reload()
+        nodes.pass_s(130)
+        receivers = rows(nodes)[0]["receivers"]
+        assert [told.get("unsent") for told in receivers] == [None] * 3
+        assert ["notifiedEarlier" in told for told in receivers] == [event == "gap"] * 3
