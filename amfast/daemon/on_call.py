@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Sequence
+from collections.abc import Awaitable, Callable, Collection, Hashable, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -43,11 +43,6 @@ from amfast.web.ports import AlertFilter
 CHECK_INTERVAL_S: Final = 15.0
 _CHECK_SPACING_S: Final = 1.0
 _OF_INSTANCE: Final = frozenset({"pod", "uid", "instance", "host", "hostname", "node"})
-
-
-def _problem_of(labels: Labels) -> int:
-    """A key that alerts share if they differ only in the pod or host that they are about."""
-    return label_key({name: value for name, value in labels.items() if name not in _OF_INSTANCE})
 
 
 class OnCall:
@@ -226,9 +221,9 @@ class OnCall:
         with_silenced = await self._queries.count_of(replace(narrow, silenced=True))
         with_all = await self._queries.count_of(replace(narrow, silenced=True, inhibited=True))
         audible = alerts if "muted" in also else await self._outside_intervals(alerts, wanted)
-        problems: set[int] = set()
-        for portion in portions(audible if "recovered" in also else ()):
-            problems.update(map(_problem_of, portion))
+        problems: set[Hashable] = set()
+        for labels in audible if "recovered" in also else ():
+            problems.add(self._problem_of(labels))
             await self._clock.pause()
         paged = await self._paged_in_gaps(
             wanted, problems, is_alone=not with_all, with_acknowledged=acknowledged
@@ -239,8 +234,14 @@ class OnCall:
         by_state = zip(("silenced", "inhibited", "muted"), counts, strict=True)
         return audible, flapping, {state: max(count, 0) for state, count in by_state}
 
+    def _problem_of(self, labels: Labels) -> Hashable:
+        """A key that alerts share if they take the same routes, and differ only in their pod or host."""
+        dispatcher = self._queries.dispatcher
+        routes = () if dispatcher is None else tuple(dispatcher.root.match(labels))
+        return routes, label_key({name: value for name, value in labels.items() if name not in _OF_INSTANCE})
+
     async def _paged_in_gaps(
-        self, wanted: AlertFilter, problems: Collection[int], *, is_alone: bool, with_acknowledged: bool
+        self, wanted: AlertFilter, problems: Collection[Hashable], *, is_alone: bool, with_acknowledged: bool
     ) -> Sequence[Labels]:
         """The wanted alerts that people have heard of and that do not fire at the moment.
 
@@ -261,7 +262,7 @@ class OnCall:
         last_words, escalated = await self.heard.last_words(unmuted, began_ns)
         for hashed, words in last_words.items():
             seems_firing = hashed in escalated or words - {"fired", "muted"} == {"firing"}
-            is_meant = is_alone or _problem_of(unmuted[hashed]) in problems
+            is_meant = is_alone or self._problem_of(unmuted[hashed]) in problems
             if seems_firing or (is_meant and words != {"muted"}):
                 paged.append(unmuted[hashed])
             await self._clock.pause()

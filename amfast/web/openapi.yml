@@ -223,7 +223,7 @@ paths:
       - &without {name: without, in: query, description: The `without` of a row of the summary., schema: *texts}
       - name: recovered
         in: query
-        description: Also take the notified alerts in a gap that differ from a firing one only in their pod or host.
+        description: Also take the notified alerts in a gap that have the routes and, but for the host, the labels of a firing one.
         schema: {type: boolean, default: false}
       - {name: confirm, in: query, description: Acknowledge heartbeats too., schema: {type: boolean, default: false}}
       requestBody:

@@ -63,6 +63,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {string} startsAt
  * @property {string} endsAt
  * @property {string} generatorURL
+ * @property {{ name: string }[]} receivers
  * @property {{ state: string, silencedBy: string[], inhibitedBy: string[], mutedBy: string[] }} status
  */
 /**

@@ -161,12 +161,28 @@ export async function fateOfAlert(fingerprint, { id, worst }, last) {
  * @param {Fate} fate of the alert of the link
  * @param {api.OpenGroup} group
  */
-export function goesOnElsewhere({ members, labels, end }, { worst }) {
+export async function goesOnElsewhere({ members, labels, end }, { id }) {
   // The history has only the second in which an alert has ended.
   const endedMs = end ? Date.parse(end.at) + 1000 : nowMs();
   const isSibling = (/** @type {api.Alert} */ alert) =>
     Object.keys({ ...besides(labels, alert.labels), ...besides(alert.labels, labels) }).every(isOfInstance);
-  return members.length > 0 && worst.some((alert) => Date.parse(alert.startsAt) <= endedMs && isSibling(alert));
+  if (members.length === 0) {
+    return false;
+  }
+  // The group is asked for again, because the search for a link lists only that link's receiver with each alert.
+  const [group, explained] = await Promise.all([
+    api.group(id, ASKED.alerts),
+    api.explain(labels).catch(() => undefined),
+  ]);
+  const siblings = (group?.worst ?? []).filter((alert) => Date.parse(alert.startsAt) <= endedMs && isSibling(alert));
+  // Teams may be routed by their hosts, and then only the receivers tell them apart.
+  const receivers = namesOf((explained?.groups ?? []).map(({ receiver }) => receiver));
+  return siblings.some((alert) => namesOf(alert.receivers) === receivers);
+}
+
+/** @param {{ name: string }[]} receivers */
+function namesOf(receivers) {
+  return JSON.stringify([...new Set(receivers.map(({ name }) => name))].sort());
 }
 
 /** @param {string} name of a label */

@@ -158,7 +158,7 @@ export async function open(place, address) {
     }
     gone ??= await import("./gone_group.js");
     const linked = await gone.fateOfAlert(missing, group, last);
-    return { part: group, scope: { ...whole, isOfOthers: !gone.goesOnElsewhere(linked, group), linked } };
+    return { part: group, scope: { ...whole, isOfOthers: !(await gone.goesOnElsewhere(linked, group)), linked } };
   }
 
   /**

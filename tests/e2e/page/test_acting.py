@@ -25,6 +25,8 @@ route:
   group_wait: 0s
   group_interval: 1s
   routes:
+  - {{matchers: [case=routed, host=db1], receiver: pager, continue: true}}
+  - {{matchers: [case=routed]}}
   - {{matchers: [case=worse], group_by: [case, severity]}}
   - {{matchers: [host=~"db.*", severity!=minor], receiver: pager, continue: true}}
   - {{matchers: [host=~"db.*"], receiver: chat}}
@@ -460,3 +462,14 @@ def test_the_link_of_a_warning_that_has_become_critical_leads_on(
     eventually(lambda: "worse" in call("GET", history)[1], "the history has the notification")
     page.goto(f"{installation.url}/#/group?receiver=chat&filter=case%3Dworse%2Cseverity%3Dwarning")
     expect(page.locator(".view")).to_contain_text("but for the severity: 1 alert, critical")
+
+
+def test_a_host_that_other_receivers_get_is_no_part_of_the_incident_of_a_link(
+    installation: Installation, page: Page
+) -> None:
+    recovered, _ = notified(installation, "routed", "db1", "web1")
+    installation.post_alerts([ended(recovered)])
+    fingerprint = label_fingerprint(make_labels(recovered["labels"]))
+    follow_link(page, installation, "routed", f"receiver=chat&search={fingerprint:016x}")
+    expect(page.locator(".of-link")).to_contain_text("Resolved at")
+    expect(page.locator(".part")).to_contain_text("may be another team's")

@@ -247,3 +247,15 @@ def test_an_acknowledged_alert_that_the_log_no_longer_lists_does_not_count_as_un
         receivers = rows(nodes)[0]["receivers"]
         assert [told.get("unsent") for told in receivers] == [None] * 3
         assert ["notifiedEarlier" in told for told in receivers] == [event == "gap"] * 3
+
+
+def test_a_recovered_host_of_other_routes_is_not_acknowledged_with_a_row() -> None:
+    config = CONFIG.replace("severity=critical, team=web", "host=web1")
+    with Nodes(config, 1, NAMES) as nodes:
+        nodes.post(*(alert("Down", host=host) for host in ("db1", "db2", "web1")))
+        nodes.pass_s(40)
+        nodes.post(*(alert("Down", host=host) for host in ("db2", "web1")), ends_in_s=0)
+        nodes.pass_s(70)
+        target = f"/acknowledgements?id={rows(nodes)[0]['id']}&recovered=true"
+        _, (answer,) = nodes.request("POST", target, {"createdBy": "ada"})
+        assert 'host=~"db1|db2"' in answer["matchers"]
