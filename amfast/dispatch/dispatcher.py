@@ -70,6 +70,8 @@ class Dispatcher:
         muting: Muting = lambda _active, _mute, _at_ns: (),
     ) -> None:
         self._root = root
+        self.loaded_us = clock.monotonic_us()
+        """Before this time the routes may have had other keys in the notification log."""
         self._destinations = destinations or Destinations(root)
         self._pipelines = pipelines
         self._places = places

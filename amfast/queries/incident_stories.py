@@ -57,7 +57,7 @@ class _ReceiverStory:
     notified: set[int] = field(default_factory=set)
     notified_ns: int = 0
     was_notified: bool = False
-    """Whether it got an acknowledged alert before a gap. The log no longer says when."""
+    """Whether it got an acknowledged or escalated alert that its entry has dropped. The log no longer says when."""
     fallback_ns: int = 0
     undelivered: dict[Delivery, str] = field(default_factory=dict)
     unsent: Counter[str] = field(default_factory=Counter)
@@ -72,6 +72,7 @@ class Stories:
 
     def __init__(self, summary: Summary, dispatcher: Dispatcher | None, deliveries: GroupDeliveries) -> None:
         self._summary = summary
+        self._loaded_us = dispatcher.loaded_us if dispatcher else 0
         self._deliveries = deliveries
         self._pipelines = {
             receiver: pipeline
@@ -164,7 +165,7 @@ class Stories:
         for delivery in pipeline.deliveries:
             notified, at_ns = _notified(pipeline, group, delivery, began_ns)
             story.notified |= notified
-            if unlisted := alerts.acknowledged.keys() - notified:
+            if unlisted := (began_ns if pipeline.min_age_ns else alerts.acknowledged).keys() - notified:
                 self._add_unlisted(story, group, delivery, {hashed: began_ns[hashed] for hashed in unlisted})
             story.notified_ns = max(story.notified_ns, at_ns)
             if alerts.active and (reason := self._why_late(pipeline, group, delivery, alerts, notified)):
@@ -175,20 +176,30 @@ class Stories:
     def _add_unlisted(
         self, story: _ReceiverStory, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
     ) -> None:
-        """Judge acknowledged alerts that an integration's entry lacks, as it also does after a gap or a new route."""
+        """Judge alerts that an integration's entry lacks, as it also does after a gap or a new route."""
         pipeline, integration, receiver = story.pipeline, delivery.integration, group.members.receiver
-        earlier = delivery.last_words(group.key, receiver, began_ns)
+        entry = pipeline.context.nflog.peek(delivery.key_of(group.key, receiver))
+        # An alert that the entry has as firing is only unlisted if that was an earlier incident.
+        earlier = delivery.last_words(group.key, receiver, began_ns).keys() - (
+            () if entry is None else entry.firing
+        )
         story.was_notified |= bool(earlier)
         if pipeline.min_age_ns:
             return
-        unsent = began_ns.keys() - earlier.keys()
-        if not self._error(pipeline, group, delivery):
-            entry = pipeline.context.nflog.peek(delivery.key_of(group.key, receiver))
-            unsent = {
-                hashed for hashed in unsent if entry is not None and began_ns[hashed] > entry.timestamp_ns
-            }
-        if unsent:
+        since_ns = self._unsent_since_ns(pipeline, group, delivery)
+        if unsent := [hashed for hashed in began_ns.keys() - earlier if began_ns[hashed] > since_ns]:
             story.unsent[f"{integration.kind}[{integration.index}]"] += len(unsent)
+
+    def _unsent_since_ns(self, pipeline: Pipeline, group: Group, delivery: Delivery) -> int:
+        """The time since which an integration has certainly got nothing of a group."""
+        context, key = pipeline.context, delivery.key_of(group.key, group.members.receiver)
+        if (entry := context.nflog.peek(key)) is not None:
+            return entry.timestamp_ns
+        # An entry may have been written under another key before a reload, or have expired after the repeat interval.
+        known_for_ns = (context.clock.monotonic_us() - self._loaded_us) * 1000
+        since_ns = context.clock.now_ns() - min(known_for_ns, group.route.options.repeat_interval_ns)
+        outage = logged_outage(context.nflog, key)
+        return since_ns if outage is None else min(since_ns, outage.since_ns)
 
     def _why_late(
         self, pipeline: Pipeline, group: Group, delivery: Delivery, alerts: _RowAlerts, notified: set[int]

@@ -772,7 +772,7 @@ components:
               groups: {<<: *texts, description: The IDs of up to ten of its groups that have these alerts.}
               notifiedAt: *time
               lacks: {type: integer, description: It has not got so many of the active alerts.}
-              notifiedEarlier: {type: boolean, description: It got an acknowledged alert before a gap.}
+              notifiedEarlier: {type: boolean, description: It got an alert at a time that the log no longer has.}
               unsent:
                 type: object
                 description: By integration, how many alerts were acknowledged before it had got them.

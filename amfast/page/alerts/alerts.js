@@ -158,11 +158,15 @@ export async function open(place, asked) {
    * @param {boolean} isLive
    */
   async function ask(wanted, isLive) {
-    const [found, byValue] = await Promise.all([
-      summary(wanted, { limit: count, isLive }),
-      columns?.ask(address, wanted, isLive, summary),
+    // An active alert would stand for its row, and hide the silenced ones that were asked for. The totals keep it.
+    const isHeldBack = wanted.states?.length && !wanted.states.some((state) => ["active", "muted"].includes(state));
+    const ofRows = isHeldBack ? { ...wanted, shown: { ...wanted.shown, active: false } } : wanted;
+    const [found, ofTotals, byValue] = await Promise.all([
+      summary(ofRows, { limit: count, isLive }),
+      isHeldBack ? summary(wanted, { limit: 1, isLive }) : undefined,
+      columns?.ask(address, ofRows, isLive, summary),
     ]);
-    return { found, columns: byValue };
+    return { found: { ...(ofTotals ?? found), groups: found.groups, next: found.next }, columns: byValue };
   }
 
   /**

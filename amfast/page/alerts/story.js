@@ -98,7 +98,7 @@ function outstanding(receivers) {
       h(
         "span",
         {},
-        `Escalates${coming[0].notifiedAt ? " again" : ""} to ${withTimes(coming, "escalatesAt")}`,
+        `Escalates${coming[0].notifiedAt || coming[0].notifiedEarlier ? " again" : ""} to ${withTimes(coming, "escalatesAt")}`,
         detail(" unless somebody acknowledges"),
       ),
     ...namesBy(muted, ({ mutedBy = [] }) => mutedBy.join(", ")).map(({ text, names }) =>

@@ -10,7 +10,7 @@ from playwright.sync_api import Page, Route, expect
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.model.labels import make_labels
-from tests.e2e.api import alert, call
+from tests.e2e.api import alert, call, matcher, silence
 from tests.e2e.polling import eventually
 
 from .conftest import Visitor
@@ -473,3 +473,14 @@ def test_a_host_that_other_receivers_get_is_no_part_of_the_incident_of_a_link(
     follow_link(page, installation, "routed", f"receiver=chat&search={fingerprint:016x}")
     expect(page.locator(".of-link")).to_contain_text("Resolved at")
     expect(page.locator(".part")).to_contain_text("may be another team's")
+
+
+def test_a_search_for_silenced_alerts_shows_them_in_place_of_the_active_ones_of_their_row(
+    installation: Installation, page: Page
+) -> None:
+    installation.post_alerts([alert("half", host=host) for host in ("loud", "hushed")])
+    installation.api.add_silence(silence(matcher("host", "hushed")))
+    page.goto(f"{installation.url}/#/alerts?filter=case%3Dhalf&search=@state=silenced")
+    expect(page.locator(".row .count")).to_have_text("1 silenced")
+    expect(page.locator(".row")).not_to_contain_text("loud")
+    expect(page.locator(".total")).to_have_count(2)

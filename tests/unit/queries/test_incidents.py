@@ -259,3 +259,27 @@ def test_a_recovered_host_of_other_routes_is_not_acknowledged_with_a_row() -> No
         target = f"/acknowledgements?id={rows(nodes)[0]['id']}&recovered=true"
         _, (answer,) = nodes.request("POST", target, {"createdBy": "ada"})
         assert 'host=~"db1|db2"' in answer["matchers"]
+
+
+def test_an_alert_stays_unsent_when_its_pager_works_again() -> None:
+    with Nodes(CONFIG, 1, NAMES) as nodes:
+        pager = nodes.receivers["db"]
+        working, pager.mode = pager.mode, "fails"
+        nodes.post(alert("Down"))
+        nodes.pass_s(20)
+        nodes.request("POST", "/acknowledgements?filter=team%3Ddb", {"createdBy": "ada"})
+        pager.mode = working
+        nodes.post(alert("Other"))
+        nodes.pass_s(200)
+        assert story(rows(nodes, "search=Down")[0])["db"]["unsent"] == {"webhook[0]": 1}
+
+
+@pytest.mark.parametrize(("gap_s", "is_same_incident"), [(100, True), (400, False)])
+def test_a_relapse_says_that_its_incident_has_escalated_before(gap_s: int, is_same_incident: bool) -> None:
+    with Nodes(CONFIG, 1, NAMES, EXTRA) as nodes:
+        nodes.post(alert("Down"))
+        nodes.pass_s(400)
+        nodes.post(alert("Down"), ends_in_s=0)
+        nodes.pass_s(gap_s)
+        nodes.post(alert("Down"))
+        assert ("notifiedEarlier" in story(rows(nodes)[0])["lead"]) == is_same_incident
