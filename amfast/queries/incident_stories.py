@@ -56,8 +56,8 @@ class _ReceiverStory:
     groups: dict[Group, _RowAlerts] = field(default_factory=dict)
     notified: set[int] = field(default_factory=set)
     notified_ns: int = 0
-    was_notified: bool = False
-    """Whether it got an acknowledged or escalated alert that its entry has dropped. The log no longer says when."""
+    earlier: set[int] = field(default_factory=set)
+    """The acknowledged or escalated alerts that it has got at a time which the log no longer has."""
     fallback_ns: int = 0
     undelivered: dict[Delivery, str] = field(default_factory=dict)
     unsent: Counter[str] = field(default_factory=Counter)
@@ -98,7 +98,7 @@ class Stories:
                         return Stage.UNDELIVERED
                 for delivery in pipeline.deliveries if pipeline.min_age_ns else ():
                     entry = pipeline.context.nflog.peek(delivery.key_of(group.key, group.members.receiver))
-                    if entry is not None and entry.firing:
+                    if entry is not None and (entry.firing or entry.resolved):
                         stage = Stage.ESCALATED
         return stage
 
@@ -107,7 +107,10 @@ class Stories:
         stories = (yield from self._stories(row)).values()
         if any(story.undelivered for story in stories):
             return Stage.UNDELIVERED
-        if any(story.pipeline.min_age_ns and story.notified & story.active() for story in stories):
+        if any(
+            story.pipeline.min_age_ns and (story.notified | story.earlier) & story.active()
+            for story in stories
+        ):
             return Stage.ESCALATED
         return Stage.UNACKNOWLEDGED
 
@@ -120,7 +123,7 @@ class Stories:
                 "name": name,
                 "groups": sorted(group.id for group in story.groups)[:_GROUPS_NAMED],
                 "notifiedAt": _written(story.notified_ns),
-                "notifiedEarlier": story.was_notified and not story.notified_ns,
+                "notifiedEarlier": bool(story.earlier) and not story.notified_ns,
                 "lacks": len(story.active() - story.notified),
                 "unsent": dict(story.unsent),
                 "undelivered": [as_undelivered(*failure) for failure in story.undelivered.items()],
@@ -183,7 +186,7 @@ class Stories:
         earlier = delivery.last_words(group.key, receiver, began_ns).keys() - (
             () if entry is None else entry.firing
         )
-        story.was_notified |= bool(earlier)
+        story.earlier |= earlier
         if pipeline.min_age_ns:
             return
         since_ns = self._unsent_since_ns(pipeline, group, delivery)

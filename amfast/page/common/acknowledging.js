@@ -42,11 +42,12 @@ export async function act(button, action) {
  */
 export async function acknowledge(group, wanted) {
   await user.firstAnswer;
-  const author = user.author() || recall(AUTHOR) || (await askName());
+  const known = user.author() || recall(AUTHOR);
+  const author = known || (await askName());
   if (!author) {
     return false;
   }
-  const made = await acknowledgeShown(group, wanted, author);
+  const made = await acknowledgeShown(group, known ? wanted : asAtTheTap(group, wanted), author);
   if (made.length === 0) {
     return false;
   }
@@ -60,6 +61,17 @@ export async function acknowledge(group, wanted) {
     { label: "Undo", act: () => Promise.all(ids.map(api.expire)) },
   );
   return true;
+}
+
+/**
+ * Another team's alert, or a worse one, may join the group while the person types their name.
+ *
+ * @param {Group} group
+ * @param {Wanted} wanted
+ */
+function asAtTheTap({ commonLabels = {} }, wanted) {
+  const shown = Object.entries(commonLabels).filter(([name]) => ["alertname", "severity", "team"].includes(name));
+  return { ...wanted, matchers: [...(wanted.matchers ?? []), ...matchersFor(Object.fromEntries(shown))] };
 }
 
 /**

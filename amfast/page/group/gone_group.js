@@ -12,10 +12,10 @@ import { act, acknowledge, amendByIds, takeBack } from "../common/acknowledging.
 import { groupAddress, newSilenceAddress } from "../common/address.js";
 import { besides, labelList, PLACES, shared } from "../common/labels.js";
 import { literal } from "../common/matchers.js";
-import { ask } from "../common/request.js";
 import * as user from "../common/user.js";
 import { commentOf, namedBy } from "./acknowledgement.js";
 import { fingerprintIn, receiverOfLink } from "./finding_group.js";
+import { coveringAll, naming, silencesOf } from "./gap_silences.js";
 import { differences } from "./group_alerts.js";
 import { matchersOf } from "./incident_record.js";
 import { formatTime, short, utc } from "../common/times.js";
@@ -39,6 +39,7 @@ import { formatTime, short, utc } from "../common/times.js";
  * @property {End} [end]
  * @property {boolean} isInGap whether the alerts have fired so recently that their incident goes on
  * @property {api.Silence[]} acknowledgements of that incident
+ * @property {api.Silence} [silence] that covers all its alerts
  * @property {boolean} isAllowed whether the user may act on any of the alerts
  * @property {string} silenceAddress empty if no label is known
  * @property {string} [unread] why the history could not be asked
@@ -90,10 +91,10 @@ export async function fateOf(id, address, wanted, last) {
   // Without a history, only the node knows whether the alert of the link is in a gap. If it is not, the node refuses.
   const unrecorded = linked && unread && !isKnown ? [linked] : [];
   const isInGap = unrecorded.length > 0 || Boolean(id && (end ? nowMs() - Date.parse(end.at) < QUIET_MS : last));
-  const [moved, alike, acknowledgements] = await Promise.all([
+  const [moved, alike, silences] = await Promise.all([
     firing.length > 0 ? groupsWith({ matchers }, id) : [],
     !isKnown && matchers.length > 0 ? groupsWith({ matchers }, id) : [],
-    isInGap ? acknowledgementsOf([...unrecorded, ...members.map(({ fingerprint }) => fingerprint)], labels) : [],
+    isInGap ? silencesOf(labels) : [],
     user.firstAnswer,
   ]);
   const isAllowed = isKnown ? members.some(isOwn) : user.scopesFor(matchers).length > 0;
@@ -113,7 +114,8 @@ export async function fateOf(id, address, wanted, last) {
     alike,
     end,
     isInGap,
-    acknowledgements,
+    acknowledgements: naming(silences, [...unrecorded, ...members.map(({ fingerprint }) => fingerprint)]),
+    silence: coveringAll(silences, members),
     isAllowed,
     silenceAddress,
     unread,
@@ -146,9 +148,11 @@ export async function fateOfAlert(fingerprint, { id, worst }, last) {
   ]);
   const end = endIn(changes?.entries ?? []);
   const isInGap = end ? nowMs() - Date.parse(end.at) < QUIET_MS : Boolean(seen);
+  const silences = isInGap ? await silencesOf(labels) : [];
   return {
     ...{ id, wanted: { matchers }, members, labels, matchers, moved, alike: [], end, isInGap },
-    acknowledgements: isInGap ? await acknowledgementsOf([fingerprint], labels) : [],
+    acknowledgements: naming(silences, [fingerprint]),
+    silence: coveringAll(silences, members),
     isOfOthers: false,
     isAllowed: user.maySilence(matchers),
     silenceAddress: member ? newSilenceAddress(matchers) : "",
@@ -300,18 +304,6 @@ async function groupsWith(wanted, id) {
 }
 
 /**
- * @param {string[]} fingerprints
- * @param {Texts} labels that these alerts have in common
- */
-async function acknowledgementsOf(fingerprints, { alertname }) {
-  /** @type {api.Silence[]} */
-  const silences = await ask(`silences?${api.query({ matchers: alertname ? matchersOf({ alertname }) : [] })}`);
-  return silences.filter(
-    (silence) => silence.status?.state === "active" && namedBy(silence).some((named) => fingerprints.includes(named)),
-  );
-}
-
-/**
  * When the last alert ended, if every alert that fired has ended since. Where an entry lists only some of its alerts,
  * the numbers decide. One alert whose last end is an expiry makes that of all one.
  *
@@ -429,7 +421,18 @@ export function describeAlert(fate, shown) {
  * @param {Fate} fate
  * @param {string} subject what the button acknowledges
  */
-function offers({ id, wanted, members, end, isInGap, acknowledgements, isAllowed, silenceAddress }, subject) {
+function offers({ id, wanted, members, end, isInGap, acknowledgements, silence, isAllowed, silenceAddress }, subject) {
+  if (silence && acknowledgements.length === 0) {
+    const until = `by ${silence.createdBy || "somebody"} until ${formatTime(new Date(silence.endsAt))}`;
+    return [
+      h(
+        "p",
+        { class: "by" },
+        h("a", { href: `#/silences/${silence.id}` }, "Silenced"),
+        ` ${until}, also if it fires again.`,
+      ),
+    ];
+  }
   const named = new Set(acknowledgements.flatMap(namedBy));
   const open = members.filter(({ fingerprint }) => !named.has(fingerprint));
   const isTaken = acknowledgements.length > 0 && open.length === 0;

@@ -484,3 +484,26 @@ def test_a_search_for_silenced_alerts_shows_them_in_place_of_the_active_ones_of_
     expect(page.locator(".row .count")).to_have_text("1 silenced")
     expect(page.locator(".row")).not_to_contain_text("loud")
     expect(page.locator(".total")).to_have_count(2)
+
+
+def test_in_a_gap_the_link_says_that_its_alerts_are_silenced(installation: Installation, page: Page) -> None:
+    installation.post_alerts(list(map(ended, notified(installation, "stilled", "db1", "db2"))))
+    own = matcher("alertname", "DemoDown"), matcher("case", "stilled")
+    installation.api.add_silence(silence(*own, matcher("host", "db1")))
+    follow_link(page, installation, "stilled")
+    expect(page.get_by_role("button", name="Acknowledge the incident")).to_be_visible()
+    installation.api.add_silence(silence(*own, matcher("host", "db1|db2", is_regex=True)))
+    expect(page.locator(".about")).to_contain_text("Silenced by night watch until")
+    expect(page.locator(".acknowledge")).to_have_count(0)
+
+
+def test_another_teams_alert_that_comes_while_one_types_a_name_is_not_acknowledged(
+    installation: Installation, page: Page
+) -> None:
+    installation.post_alerts([alert("typing", team="a")])
+    page.goto(f"{installation.url}/#/alerts?filter=case%3Dtyping")
+    page.locator(".acknowledge").press("Enter")
+    page.get_by_label("Your name").fill("ada")
+    installation.post_alerts([alert("typing", team="b")])
+    page.keyboard.press("Enter")
+    assert acknowledged_teams(installation, "typing") == ["a"]

@@ -283,3 +283,4 @@ def test_a_relapse_says_that_its_incident_has_escalated_before(gap_s: int, is_sa
         nodes.pass_s(gap_s)
         nodes.post(alert("Down"))
         assert ("notifiedEarlier" in story(rows(nodes)[0])["lead"]) == is_same_incident
+        assert (rows(nodes)[0]["stage"] == "escalated") == is_same_incident
