@@ -79,7 +79,8 @@ class Stories:
             for receiver, pipeline in (dispatcher.pipelines().items() if dispatcher else ())
             if isinstance(pipeline, Pipeline) and pipeline.deliveries
         }
-        self._errors: dict[Delivery, str] = {}
+        self._errors: dict[Delivery, tuple[str, str]] = {}
+        """Each error, with the key of the group that has got it if that is known."""
         self._told: dict[Group, dict[str, _ReceiverStory]] = {}
 
     def pipeline_of(self, route: Route) -> Pipeline | None:
@@ -243,8 +244,10 @@ class Stories:
         if delivery not in self._errors:
             context, name = pipeline.context, delivery.key_of("", group.members.receiver)[1:]
             failure = failing(context.nflog, name, delivery.attempts, context.clock)
-            self._errors[delivery] = failure.error if failure else ""
-        return self._errors[delivery]
+            error, outage = failure.error if failure else "", logged_outage(context.nflog, (b"", *name))
+            self._errors[delivery] = error, outage.group_key if outage and outage.error == error else ""
+        error, group_key = self._errors[delivery]
+        return f"it has failed for another group: {error}" if error and group_key != group.key else error
 
     def _escalation_ns(self, story: _ReceiverStory) -> Generator[object, None, int | None]:
         """Forecast when a lead gets the first of the active alerts that it lacks."""

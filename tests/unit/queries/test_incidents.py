@@ -157,6 +157,8 @@ def test_a_further_group_in_a_known_outage_is_undelivered_at_once_at_every_node(
         for seconds, stage in ((9, "unacknowledged"), (2, "undelivered")):
             nodes.pass_s(seconds)
             assert [rows(nodes, "search=Later", node)[0]["stage"] for node in range(2)] == [stage] * 2
+        (waiting,) = story(rows(nodes, "search=Later", 1)[0])["chat"]["undelivered"]
+        assert waiting["reason"].startswith("it has failed for another group: ")
 
 
 def test_a_chat_for_all_teams_has_a_row_only_for_what_no_pager_gets() -> None:
