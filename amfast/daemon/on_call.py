@@ -42,7 +42,7 @@ from amfast.web.ports import AlertFilter
 
 CHECK_INTERVAL_S: Final = 15.0
 _CHECK_SPACING_S: Final = 1.0
-_OF_INSTANCE: Final = frozenset({"pod", "uid", "instance", "host", "hostname", "node"})
+_POD_AND_HOST_LABELS: Final = frozenset({"pod", "uid", "instance", "host", "hostname", "node"})
 
 
 class OnCall:
@@ -238,7 +238,9 @@ class OnCall:
         """A key that alerts share if they take the same routes, and differ only in their pod or host."""
         dispatcher = self._queries.dispatcher
         routes = () if dispatcher is None else tuple(dispatcher.root.match(labels))
-        return routes, label_key({name: value for name, value in labels.items() if name not in _OF_INSTANCE})
+        return routes, label_key(
+            {name: value for name, value in labels.items() if name not in _POD_AND_HOST_LABELS}
+        )
 
     async def _paged_in_gaps(
         self, wanted: AlertFilter, problems: Collection[Hashable], *, is_alone: bool, with_acknowledged: bool

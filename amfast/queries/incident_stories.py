@@ -180,7 +180,7 @@ class Stories:
     def _add_unlisted(
         self, story: _ReceiverStory, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
     ) -> None:
-        """Judge alerts that an integration's entry lacks, as it also does after a gap or a new route."""
+        """Sort the alerts that an integration's entry lacks into those sent earlier and those never sent."""
         pipeline, integration, receiver = story.pipeline, delivery.integration, group.members.receiver
         entry = pipeline.context.nflog.peek(delivery.key_of(group.key, receiver))
         # An alert that the entry has as firing is only unlisted if that was an earlier incident.
