@@ -174,8 +174,20 @@ def has_ended_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int
 
 def end_outage(nflog: NotificationLog, key: Key) -> None:
     """Note that an integration has taken a message, or is gone."""
-    if logged_outage(nflog, key) is not None:
-        nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS)
+    if (outage := logged_outage(nflog, key)) is not None:
+        texts = {"group": outage.group_key, "error": outage.error, "began": str(outage.since_ns)}
+        nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+
+
+def error_before_end(nflog: NotificationLog, key: Key, after_ns: int) -> str:
+    """The error with which this group began an outage after ``after_ns``, if that outage is over.
+
+    The success of any other group ends an outage, and says nothing about this one.
+    """
+    entry = nflog.peek(_outage_key(key))
+    texts = {} if entry is None else texts_in(entry.receiver_data)
+    is_of_group = texts.get("group") == key[0].decode(errors="replace")[:_KEY_CHARS_MAX]
+    return texts.get("error", "") if is_of_group and (_since_ns(texts, "began") or 0) > after_ns else ""
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:

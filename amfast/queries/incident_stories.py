@@ -20,11 +20,12 @@ from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.delivery import Delivery
 from amfast.notify.failing import failing
-from amfast.notify.failure_log import logged_outage
+from amfast.notify.failure_log import error_before_end, logged_outage
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.writer import writer_of
 from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered, why_late
 from amfast.queries.incident_rows import IncidentRow
+from amfast.runtime.clock import Clock
 
 _GROUPS_NAMED: Final = 10
 _FORECASTS_MAX: Final = 4
@@ -213,7 +214,7 @@ class Stories:
             return ""
         reason, clock = why_late(pipeline, group, delivery), pipeline.context.clock
         lacking_ns = min(map(alerts.active.__getitem__, alerts.active.keys() - notified), default=None)
-        flushed_ns = clock.now_ns() - (clock.monotonic_us() - group.flushed_us) * 1000
+        flushed_ns = _flushed_ns(clock, group.flushed_us)
         if lacking_ns is None:
             nflog, key = pipeline.context.nflog, delivery.key_of(group.key, group.members.receiver)
             entry, outage = nflog.peek(key), logged_outage(nflog, key)
@@ -247,7 +248,9 @@ class Stories:
             error, outage = failure.error if failure else "", logged_outage(context.nflog, (b"", *name))
             self._errors[delivery] = error, outage.group_key if outage and outage.error == error else ""
         error, group_key = self._errors[delivery]
-        return f"it has failed for another group: {error}" if error and group_key != group.key else error
+        if not error:
+            return _error_of_peer(pipeline, group, delivery)
+        return error if group_key == group.key else f"it has failed for another group: {error}"
 
     def _escalation_ns(self, story: _ReceiverStory) -> Generator[object, None, int | None]:
         """Forecast when a lead gets the first of the active alerts that it lacks."""
@@ -268,6 +271,22 @@ class Stories:
                 (yield from self._deliveries.escalation_ns(story.pipeline, group, active, asked_hash))
             )
         return min(filter(None, times_ns), default=None)
+
+
+def _error_of_peer(pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
+    """The error that a peer has got for the present flush, although the integration takes other groups."""
+    if group.flushed_us is None:
+        return ""
+    nflog, clock = pipeline.context.nflog, pipeline.context.clock
+    key = delivery.key_of(group.key, group.members.receiver)
+    entry = nflog.peek(key)
+    # The peer's flush may have begun up to one interval before this node's.
+    earliest_ns = _flushed_ns(clock, group.flushed_us) - group.route.options.group_interval_ns
+    return error_before_end(nflog, key, max(earliest_ns, 0 if entry is None else entry.timestamp_ns))
+
+
+def _flushed_ns(clock: Clock, flushed_us: int) -> int:
+    return clock.now_ns() - (clock.monotonic_us() - flushed_us) * 1000
 
 
 def _notified(

@@ -161,6 +161,24 @@ def test_a_further_group_in_a_known_outage_is_undelivered_at_once_at_every_node(
         assert waiting["reason"].startswith("it has failed for another group: ")
 
 
+def test_a_refused_group_stays_undelivered_at_every_node_when_another_one_arrives() -> None:
+    with Nodes(CONFIG, 3, NAMES, EXTRA) as nodes:
+        take = nodes.receivers["chat"].take
+
+        async def refuse_one_group(node: int, body: bytes) -> int:
+            return 400 if b"Refused" in body else await take(node, body)
+
+        nodes.receivers["chat"].take = refuse_one_group
+        nodes.post(alert("Refused", severity="warning"))
+        nodes.pass_s(3)
+        nodes.post(alert("Taken", severity="warning"))
+        nodes.pass_s(8)
+        for _ in range(40):
+            nodes.pass_s(4)
+            for node in range(3):
+                assert [row["stage"] for row in rows(nodes, node=node)] == ["undelivered", "unacknowledged"]
+
+
 def test_a_chat_for_all_teams_has_a_row_only_for_what_no_pager_gets() -> None:
     config = CONFIG.replace("  - {matchers: [team=db]}\n  - {matchers: [team=web]}", "  - {receiver: chat}")
     with Nodes(config, 1, NAMES, EXTRA) as nodes:
