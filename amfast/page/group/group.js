@@ -296,6 +296,8 @@ function about(facts, address, linked) {
         : count + more > 1
           ? ` ${alertCount(alerts)}`
           : "";
+  // A silence cannot select by words, so it may cover more alerts than the search has left.
+  const silenced = wanted.words.length > 0 ? "" : which(count);
   const buttons = h(
     "p",
     { class: "actions" },
@@ -304,7 +306,7 @@ function about(facts, address, linked) {
       h(
         "a",
         { class: "button silencing", href: groupSilenceAddress(group, wanted) },
-        `Silence${isOfOthers && allowed.isAll ? " the group" : which(count)}…`,
+        `Silence${isOfOthers && allowed.isAll ? " the group" : silenced}…`,
       ),
     linksIn({ ...worst.annotations, ...annotations }),
     source && link(source, "Graph", { class: "button" }),

@@ -255,6 +255,8 @@ def test_a_shared_group_names_its_teams_and_a_filter_narrows_its_buttons(
     assert acknowledged_teams(installation, "narrowed") == ["b"]
     page.get_by_role("button", name='Without team="b"').press("Enter")
     expect(page.get_by_role("link", name="Silence 2 alerts…")).to_be_visible()
+    page.goto(page.url.partition("?")[0] + "?search=narrowed")
+    expect(page.locator(".silencing")).to_have_text("Silence…")
 
 
 def test_a_storm_does_not_ask_a_slow_history_again(installation: Installation, page: Page) -> None:
