@@ -38,7 +38,7 @@ class Options:
     """The flags of ``ack``."""
 
     author: str = flag("author", "string", None, "Who acknowledges; the user's name by default.", short="a")
-    at_most: str = flag("at-most", "string", "4h", "When the alerts page again, as 2h or 'until 09:00'.")
+    at_most: str = flag("at-most", "string", "4h", "When it ends at the latest, as 2h or 'until 09:00'.")
     comment: str = flag("comment", "string", None, "What is being done.", short="c")
     confirm: bool = flag(
         "confirm", "switch", None, "Acknowledge heartbeats too, although their repeats then stop."

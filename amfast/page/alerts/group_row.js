@@ -174,7 +174,7 @@ function whoIsOnIt(group, wanted, allowed) {
     h("b", {}, authors.join(", ")),
     !isShared && detail(` since ${at(since)}`),
     lastComment && [isShared ? `. ${lastComment.by}: ` : ": ", h("q", { title: lastComment.text }, lastComment.text)],
-    `. ${isShared ? "The first ends" : "Notifies again"} at ${at(endsAt)}`,
+    `. ${isShared ? "The first ends" : "Ends"} at ${at(endsAt)}`,
     next && h("span", { class: "afterwards" }, `, and escalates to ${next.name} within ${next.minAge} of that`),
     allowed.takeBack && [
       " ",

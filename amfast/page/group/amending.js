@@ -90,7 +90,9 @@ function form(silences, author, close) {
   function showEnd() {
     const end = typedEnd() ?? firstEnd;
     outcome.textContent =
-      end instanceof Date ? `Notifies again at ${formatTime(end)} if it still fires.` : "Write a duration or a time.";
+      end instanceof Date
+        ? `Ends at ${formatTime(end)}. What still fires is notified within one group_interval after that.`
+        : "Write a duration or a time.";
     problem.hidden = true;
   }
 

@@ -121,7 +121,7 @@ def test_a_row_and_its_group_say_when_they_escalate(nodes: Installation, visitor
     page.keyboard.press("a")
     expect(page.locator(".notes")).to_contain_text("Acknowledged by ada")
     page.keyboard.press("Escape")
-    expect(row).to_contain_text("and escalates to lead within 15m of that")
+    expect(row).to_contain_text(re.compile("Ends at .*, and escalates to lead within 15m of that"))
     for scheme in ("light", "dark") if AXE.exists() else ():
         page.emulate_media(color_scheme=scheme)
         assert faults(page) == []
