@@ -210,9 +210,18 @@ class InhibitionMuted:
     labels: Labels
     fingerprint: int
     source: int
-    since_ns: int = 0
-    """When the inhibition began, which may be before the flush. Only the history gets this."""
-    is_over: bool = False
+
+
+class Inhibited(NamedTuple):
+    """One alert has begun to inhibit others: what the history keeps of :class:`InhibitionMuted`."""
+
+    rule: str
+    source: int
+    hashes: Sequence[int]
+    since_ns: int
+    """When the inhibition began, which may be before the flush."""
+    is_over: bool
+    """Whether the inhibited alerts are resolved."""
 
 
 Event = (
@@ -228,7 +237,7 @@ Event = (
     | InhibitionMuted
 )
 
-RareEvent = NotNotified | GroupMuted | SilenceChanged | Silenced | InhibitionMuted | NodeChanged
+RareEvent = NotNotified | GroupMuted | SilenceChanged | Silenced | Inhibited | NodeChanged
 """The events of the history that seldom happen."""
 
 Kept = Delivered | RareEvent

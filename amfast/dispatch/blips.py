@@ -43,6 +43,9 @@ class Blips(NamedTuple):
 
     def after_flush(self, alerts: SnapshotAlerts, now_ns: int, interval_ns: int) -> Blips:
         """What is known after a flush of these alerts."""
+        resolved = alerts.only_resolved()
+        if not self.found_ns and len(resolved.begun_before(now_ns - interval_ns)) == len(resolved):
+            return NO_BLIPS
         is_out_of_turn = abs(now_ns - self.caught_ns) < NS
         firing = frozenset(alerts.firing if self.found_ns else ())
         found_ns = {
@@ -51,7 +54,6 @@ class Blips(NamedTuple):
             if (is_out_of_turn or hashed not in firing) and now_ns - at_ns < _kept_ns(interval_ns)
         }
         in_step = found_ns.keys() & self.in_step
-        resolved = alerts.only_resolved()
         for hashed, starts_ns in zip(resolved.hashes, resolved.starts_ns(0, len(resolved)), strict=True):
             if starts_ns <= now_ns - interval_ns:
                 continue

@@ -603,7 +603,7 @@ class Group:
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us, only_for)
         self._cut_off_began_us, self._fired = 0, only_for
-        running.task = asyncio.get_running_loop().create_task(self._run_flush(due_us))
+        running.task = asyncio.get_running_loop().create_task(self._run_flush(running, due_us))
         self._running += (running,)
         context.flushing[running.task] = self
 
@@ -733,11 +733,9 @@ class Group:
         if pending and len(pending) == len(self.members) and not self._has_firing():
             self._await_new_life(flush.only_for)
 
-    async def _run_flush(self, due_us: int) -> None:
+    async def _run_flush(self, running: _RunningFlush, due_us: int) -> None:
         """Flush, log what goes wrong, and go on with the next flush or end the group."""
-        context, task = self._shared.context, asyncio.current_task()
-        running = next(running for running in self._running if running.task is task)
-        has_failed = True
+        context, has_failed = self._shared.context, True
         try:
             await self._flush(running, due_us)
             has_failed = False
@@ -757,7 +755,7 @@ class Group:
             self._running = tuple([other for other in self._running if other is not running])
             is_latest = running.number == self._flushes
             # A cancelled task keeps this frame, which must not refer to it.
-            del context.flushing[running.task], running.task, task
+            del context.flushing[running.task], running.task
         self._go_on(is_latest=is_latest)
 
     def _go_on(self, *, is_latest: bool) -> None:

@@ -11,7 +11,7 @@ from amfast._ext.alerts.table import StoredAlert
 from amfast.model.alert import make_alert
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import STEP_ITEMS, in_steps
+from amfast.runtime.slices import STEP_ITEMS
 
 _COMPARISONS: Final = 20
 """Sorting takes at most this many comparisons for each alert, in a group of up to a million."""
@@ -36,7 +36,10 @@ async def snapshot_between_requests(
         elif clock.monotonic_us() - first_waited_us >= OTHERS_S * 1e6:
             break
         await arrivals.wait()
-    return await in_steps(take_snapshot(members, clock.now_ns(), with_texts=with_texts), clock.pause)
+    snapshot = Snapshot(members, clock.now_ns(), make_alert)
+    while not snapshot.read(STEP_ITEMS, with_texts):
+        await clock.pause()
+    return snapshot
 
 
 def take_snapshot(

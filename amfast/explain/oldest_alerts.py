@@ -84,14 +84,16 @@ class OldestAlerts:
     def _mutes(self, firing: Alerts, start: int) -> dict[int, Hashable]:
         """For the positions of one step: a value that alerts with the same mutes share, if they have any.
 
-        An alert whose mutes are not known yet gets its own key, so it is chosen.
+        Where the mutes are not known yet, the value has the key of the alert or its cohort, so that it is chosen.
         """
         mutes: dict[int, Hashable] = {}
         for position, key in firing.marked(start, _STEP, self.silence_marks):
             if (silence_ids := self.silences.known(key)) != ():
                 mutes[position] = key if silence_ids is None else silence_ids
-        for position, key in firing.marked(start, _STEP, self.inhibition_marks):
+        for cohort in firing.cohorts(start, _STEP, self.inhibition_marks, self.inhibitor.tested):
+            _, key, _ = cohort[0]
             verdict, is_known = self.inhibitor.known(key, firing.now_ns)
             if verdict is not None or not is_known:
-                mutes[position] = "inhibited" if is_known else key
+                for position, _, _ in cohort:
+                    mutes[position] = "inhibited" if is_known else (mutes.get(position), key)
         return mutes

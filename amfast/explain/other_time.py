@@ -54,6 +54,9 @@ def as_of(silences: Sequence[Silence], at_ns: int, now_ns: int) -> Iterator[Sile
 class _NoInhibitions:
     """See :class:`amfast.notify.stage.Muter`. Nobody knows which other alerts will fire."""
 
+    def may_mute(self, _alerts: Alerts) -> bool:
+        return False
+
     async def muted(self, _alerts: Alerts, _now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
         return []
 
@@ -70,6 +73,9 @@ class _PlannedSilences:
     def __init__(self, silences: Sequence[Silence], today_ns: int) -> None:
         self._silences = silences
         self._today_ns = today_ns
+
+    def may_mute(self, _alerts: Alerts) -> bool:
+        return bool(self._silences)
 
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
         coming = as_of(self._silences, now_ns, self._today_ns)

@@ -10,7 +10,7 @@ from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.events import (
     GroupInfo,
     GroupMuted,
-    InhibitionMuted,
+    Inhibited,
     NodeChanged,
     NotNotified,
     RareEvent,
@@ -71,7 +71,7 @@ class EventFormatter:
                 (id(event.silences), event.is_over), (at_ns, event.silences, array("Q"))
             )
             same[2].append(alert_hash(event.labels))
-        elif isinstance(event, InhibitionMuted):
+        elif isinstance(event, Inhibited):
             self._add_inhibited(at_ns, event)
         elif isinstance(event, GroupMuted):
             self._add_muted(at_ns, event)
@@ -121,7 +121,7 @@ class EventFormatter:
                 details = _mute_details({"timeIntervals": event.intervals}, is_over=is_over)
                 self._rows.append(Row(at_ns, "muted", event.group, details, alerts))
 
-    def _add_inhibited(self, at_ns: int, event: InhibitionMuted) -> None:
+    def _add_inhibited(self, at_ns: int, event: Inhibited) -> None:
         cause = "inhibited", (event.rule, event.source, event.is_over)
         if cause not in self._muted:
             members = {
@@ -130,7 +130,7 @@ class EventFormatter:
                 "startsAt": format_ms(Time(event.since_ns)),
             }
             self._muted[cause] = at_ns, _mute_details(members, is_over=event.is_over), array("Q")
-        self._muted[cause][2].append(alert_hash(event.labels))
+        self._muted[cause][2].extend(event.hashes)
 
 
 def _mute_details(by: object, *, is_over: bool) -> str:

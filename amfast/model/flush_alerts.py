@@ -61,6 +61,10 @@ class AlertsMade(Protocol[T]):
 
 Asked = Sequence[tuple[int, int]]
 """The positions of alerts, each with a key for caches that no other label set has."""
+TestedLabels = dict[str, set[str] | None]
+"""By the name of a label, the values that some rules tell from all others; None if any two values may differ."""
+Cohort = list[tuple[int, int, int]]
+"""Alerts that some rules cannot tell apart, each as its position, its key and its start."""
 
 
 class Alerts(Protocol):
@@ -79,6 +83,10 @@ class Alerts(Protocol):
 
     def marked(self, start: int, count: int, marks: int, /) -> Asked:
         """The alerts that have one of the marks, among ``count`` from ``start``. Valid only during the flush."""
+        ...
+
+    def cohorts(self, start: int, count: int, marks: int, tested: TestedLabels, /) -> list[Cohort]:
+        """The alerts of :meth:`marked`, with those together that agree in the tested labels."""
         ...
 
     def labels_at(self, position: int, /) -> Labels:

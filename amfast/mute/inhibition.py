@@ -67,6 +67,7 @@ class Inhibitor:
         self._later = later
         self.rules = rules
         self._sides = RuleSides(rules)
+        self.tested = self._sides.tested
         self._equals = [Equal(names) for names in self._sides.equals]
         self._sources: LargeDict[int, Source] = LargeDict()
         self._undecided: dict[int, SourceAlert] = {}

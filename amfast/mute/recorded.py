@@ -6,12 +6,12 @@ from collections.abc import Awaitable, Callable, Iterable, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
-from amfast._ext.alerts.fingerprint import label_fingerprint
+from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.containers.large import LargeDict
-from amfast.events import InhibitionMuted, Recording, Silenced, SilenceMuted
+from amfast.events import Inhibited, InhibitionMuted, Recording, Silenced, SilenceMuted
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.search_thread import FLUSH_WAIT_US
-from amfast.model.flush_alerts import Alerts
+from amfast.model.flush_alerts import Alerts, Cohort
 from amfast.model.labels import Labels
 from amfast.model.silence import Silence
 from amfast.model.span import Span
@@ -26,30 +26,28 @@ REMEMBERED_MAX: Final = 100_000
 """For this many alerts the node remembers what muted them last."""
 PASSES_MAX: Final = 5
 """If silences keep changing during a flush, its alerts are checked at most this often."""
+_NO_HASHES: Final[frozenset[int]] = frozenset()
 Marks = Callable[[], int]
 """Gives the marks of which an alert has one if it may be muted. The other alerts are not checked."""
 
 
 class LastMutes:
-    """Remembers what muted each alert last, so that the history records it once and not with each flush.
-
-    Callers add the start of the alert to the cause, as the mute of another firing is news.
-    """
+    """Remembers what muted each alert last, so that the history records it once and not with each flush."""
 
     def __init__(self) -> None:
-        self._last: LargeDict[int, object] = LargeDict()
+        self._last: LargeDict[int, int] = LargeDict()
+        """By the key of an alert, a digest of the cause and of its start. The mute of another firing is news."""
 
-    def has_changed(self, key: int, muted_by: object) -> bool:
-        """Whether something else mutes the alert than last time. False if nothing does."""
-        if muted_by is None:
-            self._last.pop(key)
-            return False
-        if self._last.get(key) == muted_by:
-            return False
+    def news(self, cohort: Cohort, cause: int) -> Cohort:
+        """Those of some alerts that this cause has not muted last time."""
         if len(self._last) >= REMEMBERED_MAX:
             self._last = LargeDict()
-        self._last[key] = muted_by
-        return True
+        last, news = self._last, []
+        for position, key, starts_ns in cohort:
+            if last.get(key) != cause ^ starts_ns:
+                last[key] = cause ^ starts_ns
+                news.append((position, key, starts_ns))
+        return news
 
     def forget_alerts(self, keys: Iterable[int]) -> None:
         """Forget what muted the alerts with these keys."""
@@ -57,19 +55,16 @@ class LastMutes:
             self._last.pop(key)
 
 
-class _Over:
-    """Has the positions of a flush's resolved alerts. They are found only if asked for, as few flushes record."""
+def _hashes_of(alerts: Alerts, cohort: Cohort) -> list[int]:
+    if not alerts.has_texts:
+        return [alert_hash(alerts.labels_at(position)) for position, _, _ in cohort]
+    hashes = alerts.hashes
+    return [hashes[position] for position, _, _ in cohort]
 
-    def __init__(self, alerts: Alerts) -> None:
-        self._alerts = alerts
-        self._hashes: frozenset[int] | None = None
 
-    def __contains__(self, position: int) -> bool:
-        if not self._alerts.has_texts:  # A group whose receiver has no integrations keeps no hashes.
-            return False
-        if self._hashes is None:
-            self._hashes = frozenset(self._alerts.resolved)
-        return bool(self._hashes) and self._alerts.hashes[position] in self._hashes
+def _resolved_among(alerts: Alerts) -> frozenset[int]:
+    """The hashes of the resolved alerts. A group whose receiver has no integrations keeps none."""
+    return frozenset(alerts.resolved if alerts.has_texts else ())
 
 
 class _Searches:
@@ -134,30 +129,38 @@ class RecordingInhibitor:
         self._recording = recording
         self._last = last or LastMutes()
 
+    def may_mute(self, _alerts: Alerts) -> bool:
+        return bool(self._inhibitor.rules)
+
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
-        """The positions of the alerts that are inhibited."""
+        """The positions of the alerts that are inhibited. The first alert of a cohort is asked about for all."""
         inhibitor, deadlines, muted = self._inhibitor, self._searches.deadlines, []
-        deadline_us, over = 0, _Over(alerts)
+        deadline_us, over = 0, _NO_HASHES
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
                 await self._clock.pause()
-            for position, key in alerts.marked(start, STEP_ITEMS, self._marks()):
+            for cohort in alerts.cohorts(start, STEP_ITEMS, self._marks(), inhibitor.tested):
+                first, key, _ = cohort[0]
                 verdict, is_known = inhibitor.known(key, now_ns)
                 if not is_known:
                     deadline_us = deadline_us or self._searches.deadline_us()
                     verdict, is_known = await self._searches.answer(
                         partial(inhibitor.verdict, now_ns=now_ns),
                         partial(inhibitor.search, now_ns=now_ns),
-                        alerts.labels_at(position),
+                        alerts.labels_at(first),
                         key,
                         deadline_us,
                     )
                 elif deadlines:
                     deadlines.pop(key, None)
                 if verdict is not None:
-                    muted.append(position)
-                if is_recorded and is_known:
-                    self._record(alerts, position, key, verdict, over)
+                    muted += [position for position, _, _ in cohort]
+                    if is_recorded:
+                        over = over or _resolved_among(alerts)
+                        self._record(alerts, cohort, verdict, over)
+                elif is_recorded and is_known:
+                    self._last.forget_alerts([key for _, key, _ in cohort])
+        muted.sort()
         return muted
 
     async def muted_spans(self, alerts: Alerts, _since_ns: int, _now_ns: int) -> dict[int, Sequence[Span]]:
@@ -167,40 +170,36 @@ class RecordingInhibitor:
             return by_position
         deadline_us = self._searches.deadline_us()
         for start in range(0, len(alerts), STEP_ITEMS):
-            for position, key in alerts.marked(start, STEP_ITEMS, self._marks()):
+            for cohort in alerts.cohorts(start, STEP_ITEMS, self._marks(), self._inhibitor.tested):
+                first, key, _ = cohort[0]
                 if not self._inhibitor.known(key, alerts.now_ns)[1]:
                     # While no source fires, nobody else asks which rules have the alert as a target.
-                    await self._inhibitor.search(alerts.labels_at(position), key, deadline_us, alerts.now_ns)
-                by_position[position] = self._inhibitor.spans(key, alerts.now_ns)
+                    await self._inhibitor.search(alerts.labels_at(first), key, deadline_us, alerts.now_ns)
+                spans = self._inhibitor.spans(key, alerts.now_ns)
+                by_position |= {position: spans for position, _, _ in cohort}
             await self._clock.pause()
         return by_position
 
-    def _record(self, alerts: Alerts, position: int, key: int, verdict: Verdict | None, over: _Over) -> None:
+    def _record(self, alerts: Alerts, cohort: Cohort, verdict: Verdict, over: frozenset[int]) -> None:
         record, keep = self._recording.record, self._recording.keep
-        muted_by = verdict and (verdict[1].fingerprint, alerts.starts_ns(position, 1)[0])
-        if keep is not None and not self._last.has_changed(key, muted_by):
-            keep = None
-        if verdict is None or (record is None and keep is None):
-            return
-        rule, source = verdict
-        labels = alerts.labels_at(position)
-        event = InhibitionMuted(
-            rule.name,
-            rule.source,
-            rule.target,
-            rule.equal,
-            labels,
-            label_fingerprint(labels),
-            source.fingerprint,
-            0
-            if keep is None
-            else self._inhibited_since_ns(key, alerts.starts_ns(position, 1)[0], alerts.now_ns),
-            is_over=keep is not None and position in over,
-        )
+        rule, source = verdict[0], verdict[1].fingerprint
         if record is not None:
-            record(event)
-        if keep is not None:
-            keep(event)
+            for position, _, _ in cohort:
+                labels = alerts.labels_at(position)
+                target = label_fingerprint(labels)
+                record(
+                    InhibitionMuted(rule.name, rule.source, rule.target, rule.equal, labels, target, source)
+                )
+        if keep is None or not (news := self._last.news(cohort, source)):
+            return
+        (_, asked_key, _), (_, _, starts_ns) = cohort[0], news[0]
+        since_ns = self._inhibited_since_ns(asked_key, starts_ns, alerts.now_ns)
+        hashes = _hashes_of(alerts, news)
+        if firing := [hashed for hashed in hashes if hashed not in over]:
+            keep(Inhibited(rule.name, source, firing, since_ns, is_over=False))
+        if len(firing) < len(hashes):
+            resolved = [hashed for hashed in hashes if hashed in over]
+            keep(Inhibited(rule.name, source, resolved, since_ns, is_over=True))
 
     def _inhibited_since_ns(self, key: int, starts_ns: int, now_ns: int) -> int:
         spans = self._inhibitor.spans(key, now_ns)
@@ -231,12 +230,20 @@ class RecordingSilences:
         self._last = last or LastMutes()
         self._stored_for: tuple[tuple[str, ...], int] = (), 0
         self._stored: Iterable[Silence] = ()
+        self._hashed_ids: tuple[str, ...] = ()
+        self._cause = 0
+        """The hash of those ids. Thousands of silences may mute each alert of a group."""
+
+    def may_mute(self, alerts: Alerts) -> bool:
+        if len(alerts) > STEP_ITEMS or self._silences.settled_matchers() is not None:
+            return True
+        return bool(alerts.marked(0, STEP_ITEMS, self._marks()))
 
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are silenced."""
         silences = self._silences
         muted: list[int] = []
-        deadline_us, over = self._searches.deadline_us(), _Over(alerts)
+        deadline_us, over = self._searches.deadline_us(), _NO_HASHES
         for _ in range(PASSES_MAX):
             while (wait := silences.settled_matchers()) is not None:
                 await wait()  # A silence that has arrived mutes nothing until its matchers are indexed.
@@ -248,8 +255,11 @@ class RecordingSilences:
                 ids = silences.active(matching, now_ns) if matching else ()
                 if ids:
                     muted.append(position)
-                if is_recorded and (ids or is_known):
-                    self._record(alerts, position, key, ids, over)
+                    if is_recorded:
+                        over = over or _resolved_among(alerts)
+                        self._record(alerts, position, key, ids, over)
+                elif is_recorded and is_known:
+                    self._last.forget_alerts([key])
                 if len(matching) > STEP_ITEMS or count % STEP_ITEMS == 0:
                     await self._clock.pause()
             if silences.version == version:
@@ -333,12 +343,16 @@ class RecordingSilences:
             silences.count_known(cached)
         return found
 
-    def _record(self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...], over: _Over) -> None:
+    def _record(
+        self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...], over: frozenset[int]
+    ) -> None:
         record, keep = self._recording.record, self._recording.keep
-        muted_by = (ids, alerts.starts_ns(position, 1)[0]) if ids else None
-        if keep is not None and not self._last.has_changed(key, muted_by):
+        if ids is not self._hashed_ids:
+            self._hashed_ids, self._cause = ids, hash(ids)
+        (starts_ns,) = alerts.starts_ns(position, 1)
+        if keep is not None and not self._last.news([(position, key, starts_ns)], self._cause):
             keep = None
-        if not ids or (record is None and keep is None):
+        if record is None and keep is None:
             return
         labels = alerts.labels_at(position)
         # The same silences mute many alerts of a group.
@@ -349,7 +363,7 @@ class RecordingSilences:
             for silence in self._stored:
                 record(SilenceMuted(silence, labels, fingerprint))
         if keep is not None:
-            keep(Silenced(self._stored, labels, is_over=position in over))
+            keep(Silenced(self._stored, labels, is_over=bool(over) and alerts.hashes[position] in over))
 
 
 def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:

@@ -7,7 +7,7 @@ lowest. So an alert that thousands of rules concern costs little more than one t
 from __future__ import annotations
 
 import sys
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import Final, NamedTuple
 
 from amfast._ext.containers.bits import with_bits
@@ -15,6 +15,7 @@ from amfast.config.types import InhibitRule
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher
 from amfast.matching.matcher_index import MatcherIndex
+from amfast.model.flush_alerts import TestedLabels
 from amfast.model.labels import Labels
 
 NO_RULE: Final = sys.maxsize
@@ -52,6 +53,18 @@ def first_between(source: Side, target: Side) -> int:
     return (rules & -rules).bit_length() - 1 if rules else NO_RULE
 
 
+def _tested_by(sides: Iterable[Sequence[Matcher]]) -> TestedLabels:
+    """What matchers look at. To ``severity=info``, any other severity is the same as none."""
+    tested: TestedLabels = {}
+    for matchers in sides:
+        for matcher in matchers:
+            if matcher.pattern is not None or not matcher.value:
+                tested[matcher.name] = None
+            elif (values := tested.setdefault(matcher.name, set())) is not None:
+                values.add(matcher.value)
+    return tested
+
+
 class RuleSides:
     """The sides of all rules. Sides with the same matchers are tried once."""
 
@@ -71,6 +84,8 @@ class RuleSides:
             self.by_target.add(side, matchers)
         self.equals = tuple(equals)
         """The equal labels that there are."""
+        self.tested = _tested_by([*sources, *targets]) | {name: None for names in equals for name in names}
+        """Alerts that agree in these labels get the same verdict."""
         self._count = len(rules)
         self._of_equals = [with_bits(some, self._count) for some in equals.values()]
         self._of_sources = list(sources.values())

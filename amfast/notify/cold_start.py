@@ -39,6 +39,10 @@ class ColdStart:
     def is_over(self) -> bool:
         return self.clock.monotonic_us() >= self.until_us or self.has_all_from_peer()
 
+    def may_concern(self, alerts: Alerts) -> bool:
+        """Whether its time is not over, and one of the alerts is older than this process."""
+        return self.clock.monotonic_us() < self.until_us and bool(alerts.begun_before(self.began_ns))
+
     async def maybe_inhibited(self, alerts: Alerts) -> frozenset[int]:
         """The hashes of the firing alerts whose inhibiting alert may not have been received yet."""
         old = frozenset(alerts.begun_before(self.began_ns))

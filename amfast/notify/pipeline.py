@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from itertools import filterfalse
 from typing import ClassVar
 
 from amfast.dispatch.flush import STAGGER, Background, Flush
@@ -27,6 +28,7 @@ class Pipeline:
     """See :class:`amfast.dispatch.flush.FlushPipeline`."""
 
     _delivery_class: ClassVar[type[Delivery]] = Delivery
+    _skips_idle_stages: ClassVar[bool] = True
 
     def __init__(
         self,
@@ -167,6 +169,8 @@ class Pipeline:
         context, passed, count = self.context, alerts, len(alerts)
         flush = flush if self.fallback is None else self.fallback.annotate(flush)
         for stage, step in self._steps:
+            if stage.is_idle(flush, passed) and self._skips_idle_stages:
+                continue
             if stage.needs_background and self.deliveries:
                 flush = flush._replace(background=self._background(flush, alerts))
             elif not count:
@@ -180,14 +184,12 @@ class Pipeline:
                     flush = flush._replace(is_quiet_time=True)
                 if is_counted:
                     context.counts.suppressed[stage.reason] += dropped
-        if not self.deliveries:
-            return flush, passed
-        if count < len(alerts):
-            kept = frozenset(passed.hashes)
+        if self.deliveries and count < len(alerts):
+            has_passed = frozenset(passed.hashes).__contains__
             flush = flush._replace(
-                muted=tuple([one for one in alerts.hashes if one not in kept]),
+                muted=tuple(filterfalse(has_passed, alerts.hashes)),
                 muted_among=alerts,
-                muted_resolved=tuple([one for one in alerts.resolved if one not in kept]),
+                muted_resolved=tuple(filterfalse(has_passed, alerts.resolved)),
             )
         return flush, passed
 
@@ -234,7 +236,7 @@ class Pipeline:
 
     def _report_stopped(self, flush: Flush, owed: frozenset[int]) -> None:
         """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""
-        on_stopped, hashes = self.context.on_stopped, owed.intersection(flush.muted)
+        on_stopped, hashes = self.context.on_stopped, owed and owed.intersection(flush.muted)
         if on_stopped is None or flush.muted_among is None or not hashes:
             return
         if stopped := only(flush.muted_among, hashes):

@@ -158,7 +158,8 @@ def note_unconfirmed_ends(nflog: NotificationLog, due: Due, now_ns: int) -> None
 
 def unlogged_ends(nflog: NotificationLog, entry: EntryFields) -> frozenset[int]:
     """The alerts that an entry has as firing, although an unsent or unconfirmed end has been noted since."""
-    readings = read_readings(nflog, key_of_recoveries(entry[:4]))
+    if not (readings := read_readings(nflog, key_of_recoveries(entry[:4]))):
+        return frozenset()
     later = frozenset(hashed for hashed, reading in readings.items() if reading.at_ns > entry.timestamp_ns)
     return later and later.intersection(entry.firing)
 

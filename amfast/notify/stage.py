@@ -16,6 +16,10 @@ from amfast.notify.delivery_context import DeliveryContext
 class Muter(Protocol):
     """Knows which alerts are muted, by inhibition rules or by silences."""
 
+    def may_mute(self, alerts: Alerts, /) -> bool:
+        """False if a quick look shows that none of the alerts is muted, or ever was."""
+        ...
+
     async def muted(self, alerts: Alerts, now_ns: int, /, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are muted at a time, in order."""
         ...
@@ -96,6 +100,10 @@ class Stage(ABC):
     def in_pipeline(self, _context: DeliveryContext, _min_age_ns: int, /) -> Stage | None:
         """The stage as one receiver's pipeline runs it; None if it has nothing to do there."""
         return self
+
+    def is_idle(self, _flush: Flush, _alerts: Alerts, /) -> bool:
+        """Whether it is plain that the stage would let all alerts pass and note nothing, so that it need not run."""
+        return False
 
     def annotate(self, _flush: Flush, _alerts: Alerts, /) -> Awaitable[Flush] | None:
         """Before the stage runs: give the flush with what the deliveries need to know, or None if that is nothing."""

@@ -49,6 +49,9 @@ class Inhibit(_MuteStage):
 
     reason = "inhibition"
 
+    def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
+        return not self._muters.inhibitions.may_mute(alerts)
+
     def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
         if not self._may_put_off(flush, alerts):
             return None
@@ -74,6 +77,9 @@ class _IntervalStage(Stage):
     """
 
     is_by_time = True
+
+    def is_idle(self, flush: Flush, _alerts: Alerts) -> bool:
+        return not (flush.active_time_intervals or flush.mute_time_intervals or len(flush.shifts) > 1)
 
     @abstractmethod
     def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
@@ -143,6 +149,9 @@ class Silence(_MuteStage):
     """Drops the alerts that a silence mutes, and notes which of them are only acknowledged."""
 
     reason = "silence"
+
+    def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
+        return not self._muters.silences.may_mute(alerts)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         is_recorded = flush.group_info is not None
@@ -220,6 +229,9 @@ class AwaitInhibitors(Stage):
     def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
         cold_start = self._cold_start
         return None if cold_start is None or cold_start.is_over else _with_doubts(cold_start, flush, alerts)
+
+    def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
+        return self._cold_start is None or not self._cold_start.may_concern(alerts)
 
     async def __call__(self, _flush: Flush, alerts: Alerts) -> Alerts:
         return alerts

@@ -63,6 +63,8 @@ class TracedPipeline(Pipeline):
     """A pipeline with a span for each flush and each stage."""
 
     _delivery_class = _TracedDelivery
+    _skips_idle_stages = False
+    """Alertmanager's traces have a span for every stage."""
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         tracing, count = self.context.tracing, {"alerting.alerts.count": len(alerts)}

@@ -41,6 +41,12 @@ class PlainAlerts:
         part = list(enumerate(self.alerts))[start : start + count]
         return [(place, one.fingerprint) for place, one in part]
 
+    def cohorts(
+        self, start: int, count: int, marks: int, _tested: object
+    ) -> list[list[tuple[int, int, int]]]:
+        """Each alert stands alone, so that rules decide anew for each."""
+        return [[(at, key, self.alerts[at].starts_at.ns)] for at, key in self.marked(start, count, marks)]
+
     def labels_at(self, place: int) -> Labels:
         return self.alerts[place].labels
 

@@ -14,7 +14,7 @@ from amfast._ext.alerts.grouping cimport Members
 from amfast._ext.codec.instant cimport Instant, Second, instant_of, is_before, is_unset, total_ns
 from amfast._ext.messages.message cimport Seen, Text, hash_of, keep_common, object_of, write_alert
 from amfast._ext.containers.numbers cimport is_roomy
-from amfast._ext.alerts.pool cimport ALL_MARKS, Pool
+from amfast._ext.alerts.pool cimport ALL_MARKS, Pair, Pool
 from amfast._ext.containers.slots cimport NOTHING
 from amfast._ext.alerts.table cimport RESTORED, TIMEOUT, Form, Row, Table, notes_of
 
@@ -45,8 +45,13 @@ cdef class Snapshot:
 
     def __dealloc__(self):
         cdef size_t i
+        cdef Pair* pair
         for i in range(self.pairs_size):
-            self.table.pool.drop(self.pairs[i])
+            pair = self.table.pool.pairs[self.pairs[i]]
+            if pair.refs > 1:
+                pair.refs -= 1
+            else:
+                self.table.pool.drop(self.pairs[i])
         free(self.rows)
         free(self.changes)
         free(self.seen)
@@ -59,10 +64,9 @@ cdef class Snapshot:
         cdef uint32_t end = min(self.size, self.noted + min(count, self.size))
         if self.noted == 0:
             self._note_states(with_texts)
-        while self.noted < end:
-            if self.seen != NULL:
-                self._see(self.rows[self.noted], &self.seen[self.noted])
-            self.noted += 1
+        if self.seen != NULL:
+            read_texts(self, self.noted, end)
+        self.noted = end
         return self.noted == self.size
 
     @property
@@ -92,7 +96,6 @@ cdef class Snapshot:
         cdef Row* row = &self.table.rows[id]
         cdef Form* form = &self.table.forms[row.current_form]
         seen.fingerprint = row.fingerprint
-        seen.hash = hash_of(self.table.pool, row.labels, row.labels_size)
         seen.first = self.pairs_size
         seen.labels_size, seen.notes_size, seen.url = row.labels_size, form.notes_size, form.url
         self._hold(row.labels, row.labels_size)
@@ -104,18 +107,16 @@ cdef class Snapshot:
     cdef int _hold(self, const uint32_t* pairs, uint32_t size) except -1:
         cdef size_t room
         cdef void* grown
-        cdef uint32_t i
         if self.pairs_size + size > self.pairs_room:
-            room = self.pairs_size + self.pairs_size // 2 + size + 8
+            room = self.pairs_size + self.pairs_size // 2 + size + 8 * min(self.size, 100)
             grown = realloc(self.pairs, room * sizeof(uint32_t))
             if grown == NULL:
                 raise MemoryError
             self.pairs = <uint32_t*>grown
             self.pairs_room = room
-        for i in range(size):
-            self.table.pool.pairs[pairs[i]].refs += 1
-            self.pairs[self.pairs_size] = pairs[i]
-            self.pairs_size += 1
+        if size:
+            memcpy(self.pairs + self.pairs_size, pairs, size * sizeof(uint32_t))
+            self.pairs_size += size
         return 0
 
     cpdef SnapshotAlerts alerts(self):
@@ -164,6 +165,37 @@ cdef class Snapshot:
                     return at
             at += 1
         return self.size
+
+
+cdef int read_texts(Snapshot snapshot, uint32_t start, uint32_t end) except -1:
+    """Hold the texts of some alerts, and hash their labels.
+
+    Since the last flush they have left the processor's caches. In a short loop it fetches many of them side by side.
+    """
+    cdef Pool pool = snapshot.table.pool
+    cdef size_t i, first_pair = snapshot.pairs_size
+    cdef Seen* seen
+    try:
+        for i in range(start, end):
+            snapshot._see(snapshot.rows[i], &snapshot.seen[i])
+    finally:
+        for i in range(first_pair, snapshot.pairs_size):
+            pool.pairs[snapshot.pairs[i]].refs += 1
+    for i in range(start, end):
+        seen = &snapshot.seen[i]
+        seen.hash = hash_of(pool, snapshot.pairs + seen.first, seen.labels_size)
+    return 0
+
+
+cdef tuple tested_pairs(Pool pool, const Row* row, dict tested):
+    """Return the numbers of those of a row's labels that are among the tested ones."""
+    cdef list pairs = []
+    cdef uint32_t pair
+    for pair in row.labels[: row.labels_size]:
+        values = tested.get(pool.name_texts[pool.pairs[pair].name], ())
+        if values is None or (values and pool.value_text(pair) in values):
+            pairs.append(pair)
+    return tuple(pairs)
 
 
 @cython.final
@@ -228,6 +260,19 @@ cdef class SnapshotAlerts:
             if self._is_marked(i, marks):
                 found.append((i, table.key_of(self.snapshot.rows[self._place(i)])))
         return found
+
+    def cohorts(self, uint32_t start, uint32_t count, uint32_t marks, dict tested not None):
+        cdef Table table = self.snapshot.table
+        cdef Seen* seen = self.snapshot.seen
+        cdef uint32_t i, row
+        cdef dict by_pairs = {}
+        for i in range(start, min(self.size, start + count)):
+            if self._is_marked(i, marks):
+                row = self.snapshot.rows[self._place(i)]
+                starts_ns = total_ns(&seen[self._place(i)].starts if seen else &table.rows[row].starts)
+                cohort = by_pairs.setdefault(tested_pairs(table.pool, &table.rows[row], tested), [])
+                cohort.append((i, table.key_of(row), starts_ns))
+        return list(by_pairs.values())
 
     def labels_at(self, uint32_t i):
         if i >= self.size:
@@ -335,7 +380,11 @@ cdef class SnapshotAlerts:
 
     cdef tuple _hashes(self, bint has_ended):
         cdef Seen* seen = self._seen()
-        cdef uint32_t i
+        cdef uint32_t i, count = 0
+        for i in range(self.size):
+            count += seen[self._place(i)].has_ended == has_ended
+        if count == self.size:
+            return self.hashes
         return tuple([seen[self._place(i)].hash for i in range(self.size) if seen[self._place(i)].has_ended == has_ended])
 
     def json(self):

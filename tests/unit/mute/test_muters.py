@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import json
+import random
 
 import pytest
 
@@ -14,7 +16,7 @@ from amfast.runtime.slices import STEP_ITEMS, completed
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
-from tests.support.flushes import HOUR_NS, silencer
+from tests.support.flushes import HOUR_NS, muters, silencer
 from tests.support.virtual import VirtualClock, run_virtual
 
 
@@ -93,5 +95,56 @@ def test_a_silence_that_is_expired_while_a_flush_looks_for_others_holds_for_none
         clock.skew_ns = 1000
         side.silences.expire(silence_id)
         assert await task == []
+
+    run_virtual(main)
+
+
+def with_rules(clock: VirtualClock, rules: list[dict[str, list[str]]]) -> AlertSide:
+    config = {"route": {"receiver": "d"}, "receivers": [{"name": "d"}], "inhibit_rules": rules}
+    return AlertSide(clock, json.dumps(config))
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_alerts_that_are_decided_together_get_the_verdict_that_each_would_get_alone(seed: int) -> None:
+    rng = random.Random(seed)
+    conditions = ['="x"', '="y"', '!="x"', '=""', '!=""', '=~"x|z"', '!~"y.*"']
+
+    def matchers() -> list[str]:
+        return [name + rng.choice(conditions) for name in rng.sample("abcde", rng.randint(1, 2))]
+
+    rules = [
+        {"source_matchers": matchers(), "target_matchers": matchers(), "equal": rng.sample("abcde", 2)}
+        for _ in range(rng.randint(1, 2))
+    ]
+
+    async def main(clock: VirtualClock) -> None:
+        side, now_ns, recording, kept = with_rules(clock, rules), clock.now_ns(), Recording(), []
+        recording.keep = kept.append
+        for pod in range(STEP_ITEMS + 20):
+            labels = {name: rng.choice("xyz") for name in rng.sample("abcde", 3)}
+            post(side.store, alert(ends=900, pod=str(pod), **labels))
+        (members,) = side.dispatcher.sorted_members()
+        alerts = completed(take_snapshot(members, now_ns)).alerts()
+        alone = [at for at in range(len(alerts)) if side.inhibitor.inhibiting(alerts.labels_at(at))]
+        inhibitions = muters(side.inhibitor, side.silences, clock, recording).inhibitions
+        for _ in ("first flush", "second flush"):
+            assert await inhibitions.muted(alerts, now_ns, is_recorded=True) == alone
+        recorded = sorted(hashed for event in kept for hashed in event.hashes)
+        assert recorded == sorted(alerts.hashes[position] for position in alone)
+
+    run_virtual(main)
+
+
+def test_a_rule_is_tried_once_for_all_alerts_that_it_cannot_tell_apart() -> None:
+    async def main(clock: VirtualClock) -> None:
+        rule = {"source_matchers": ["zone=core"], "target_matchers": ["severity=info"]}
+        side, now_ns = with_rules(clock, [rule]), clock.now_ns()
+        targets = [alert(ends=900, severity="info", zone=str(zone)) for zone in range(50)]
+        post(side.store, alert(ends=900, zone="core"), *targets)
+        (members,) = side.dispatcher.sorted_members()
+        alerts = completed(take_snapshot(members, now_ns)).alerts()
+        inhibitions = muters(side.inhibitor, side.silences, clock).inhibitions
+        assert len(await inhibitions.muted(alerts, now_ns, is_recorded=False)) == 50
+        assert side.inhibitor.targets.tried == 1
 
     run_virtual(main)

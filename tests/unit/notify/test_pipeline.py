@@ -44,6 +44,9 @@ class MutedIf:
     def __init__(self, is_muted: Callable[[Labels, int], object]) -> None:
         self._is_muted = is_muted
 
+    def may_mute(self, _alerts: Alerts) -> bool:
+        return True
+
     async def muted(self, alerts: Alerts, _now_ns: int, **_: bool) -> list[int]:
         asked = alerts.marked(0, len(alerts), ALL_MARKS)
         return [position for position, key in asked if self._is_muted(alerts.labels_at(position), key)]
