@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from math import ceil, floor, log10
 from xml.sax.saxutils import escape
@@ -31,7 +31,8 @@ def chart(title: str, x_label: str, y_label: str, lines: Sequence[Line], *, log_
     x_ticks = _decades(min(xs), max(xs)) if log_x else _steps(min(xs), max(xs))
     scale: Callable[[float], float] = log10 if log_x else float
     x_low, x_high = scale(x_ticks[0]), scale(x_ticks[-1])
-    right, bottom = _WIDTH - _RIGHT, _HEIGHT - _BOTTOM
+    legend = max(_RIGHT, *(44 + 6 * len(line.name) for line in lines))
+    right, bottom = _WIDTH - min(legend, _WIDTH // 2), _HEIGHT - _BOTTOM
 
     def at(x: float, y: float) -> tuple[float, float]:
         across = (scale(x) - x_low) / (x_high - x_low or 1.0)
@@ -106,6 +107,27 @@ def bars(title: str, x_label: str, rows: Sequence[Bar]) -> str:
             out.append(f'<path d="M{at(row.mark):.1f} {y - 3}v22" stroke="{_COLOURS[1]}" stroke-width="2"/>')
         out.append(_text(left - 8, y + 12, row.name, "end", 11))
         out.append(_text(max(end, at(row.high)) + 6, y + 12, f"{row.value:.3g}", "start", 11))
+    return "\n".join([*out, "</svg>\n"])
+
+
+def counts_chart(title: str, rows: Sequence[str], counts: Mapping[str, Sequence[int]]) -> str:
+    """The text of an SVG file: in each row, a horizontal bar from zero for each name of ``counts``."""
+    left, room, row_height = 150, _WIDTH - 350, 18 * len(counts) + 12
+    height = _TOP + row_height * len(rows)
+    largest = max(1, *map(max, counts.values()))
+    out = [
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {_WIDTH} {height}" font-family="sans-serif">',
+        f'<rect width="{_WIDTH}" height="{height}" fill="#fff"/>',
+        _text(_WIDTH / 2, 20, title, "middle", 14),
+        _rule(left, _TOP, left, height - 12),
+    ]
+    for i, row in enumerate(rows):
+        out.append(_text(left - 8, _TOP + row_height * i + 12, row, "end"))
+        for j, (name, values) in enumerate(counts.items()):
+            y, width = _TOP + row_height * i + 18 * j, room * values[i] / largest
+            colour = _COLOURS[j % len(_COLOURS)]
+            out.append(f'<rect x="{left}" y="{y}" width="{width:.1f}" height="16" fill="{colour}"/>')
+            out.append(_text(left + width + 6, y + 12, f"{name}: {values[i]:,}", "start", 11))
     return "\n".join([*out, "</svg>\n"])
 
 

@@ -12,7 +12,7 @@ _INTERRUPTED: Final = 130
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """Run with ``argv`` (default: the process's); the status is 0, 1 when requests failed, or 2 on errors."""
+    """Run with ``argv`` (default: the process's); the status is 0, 1 when the test failed, or 2 on errors."""
     try:
         from amfast.load import command  # noqa: PLC0415 - a missing package must end in one line
 

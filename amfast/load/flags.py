@@ -3,25 +3,26 @@
 from __future__ import annotations
 
 import argparse
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, Final, NoReturn
+from typing import Final
 
 from amfast import __version__
 from amfast.config.client_token import client_token
+from amfast.load.flag_values import BIG, Parser, Row, number, seconds, whole
+from amfast.load.outage.flags import OutageSettings, parse_outage
 from amfast.load.plan import Plan
 from amfast.load.shape import LABELS_MIN
 from amfast.load.target import parse_target
-from amfast.model.duration import DurationError, parse_go_duration
 from amfast.model.errors import AmfastError
 
 PROGRAM: Final = "amfast-load"
 _ALERTS_MAX: Final = 10_000_000
-_BIG: Final = 100_000
 _DURATION_DEFAULT_S: Final = 10.0
 _EPILOG: Final = """\
 examples:
+  amfast-load outage --help                                      is everybody notified, once and in time?
   amfast-load --alerts=10000 --duration=30s                      as fast as 127.0.0.1:9093 takes it
   amfast-load --target=am1:9093 --target=am2:9093 --senders=2 --alerts=50000 --interval=1m --churn=20 \\
     --pollers=25 --duration=10m --report=out                     like two Prometheus servers and 25 dashboards
@@ -29,13 +30,6 @@ examples:
       --storage.path={folder} --cluster.listen-address=' \\
     --against='prometheus-alertmanager ...the same...' --rounds=5 --pairs=5     two servers in turns
 """
-
-
-class _Parser(argparse.ArgumentParser):
-    """Prints errors in one line."""
-
-    def error(self, message: str) -> NoReturn:
-        raise AmfastError(f"{message}; try --help")
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,8 +54,10 @@ class Settings:
     quiet: bool
 
 
-def parse(args: Sequence[str]) -> Settings:
+def parse(args: Sequence[str]) -> Settings | OutageSettings:
     """Read the flags. Raises AmfastError with one line for an error, and SystemExit after ``--help``."""
+    if args and args[0] == "outage":
+        return parse_outage(args[1:])
     chosen = _parser().parse_args(args)
     duration_s: float | None = chosen.duration
     if duration_s is None and chosen.rounds is None:
@@ -135,8 +131,8 @@ def _versus(chosen: argparse.Namespace) -> Comparison | None:
     return Comparison(first, chosen.against, chosen.pairs or 3, chosen.cores, chosen.settle)
 
 
-def _parser() -> _Parser:
-    parser = _Parser(
+def _parser() -> Parser:
+    parser = Parser(
         prog=PROGRAM,
         description="Send alerts as Prometheus servers do, to any Alertmanager, and measure what comes back. "
         "Nothing is sent beyond this machine unless --target names another one.",
@@ -160,41 +156,39 @@ def _parser() -> _Parser:
 _TARGET_HELP: Final = (
     "host:port of an Alertmanager, may be repeated: every sender sends to all (default 127.0.0.1:9093)"
 )
-_Row = tuple[str, Callable[[str], Any], Any, str, str]
-"""Name, parser, default, name of the value in the help, and help."""
 
 
-def _flags() -> list[_Row]:
-    count, rate = _whole(1, 1000), _number(0.001)
+def _flags() -> list[Row]:
+    count, rate = whole(1, 1000), number(0.001)
     return [
-        ("alerts", _whole(0, _ALERTS_MAX), 1000, "N", "alerts that fire (default 1000)"),
-        ("labels", _whole(LABELS_MIN, 1000), 10, "N", "labels of each (default 10)"),
-        ("annotations", _whole(0, 1000), 3, "N", "annotations of each (default 3)"),
+        ("alerts", whole(0, _ALERTS_MAX), 1000, "N", "alerts that fire (default 1000)"),
+        ("labels", whole(LABELS_MIN, 1000), 10, "N", "labels of each (default 10)"),
+        ("annotations", whole(0, 1000), 3, "N", "annotations of each (default 3)"),
         ("senders", count, 1, "N", "Prometheus servers, which all send the same alerts (default 1)"),
         ("connections", count, 1, "N", "from each sender to each target, one request at a time (default 1)"),
-        ("batch", _whole(1, _BIG), 64, "N", "alerts of a request, at most (default 64)"),
+        ("batch", whole(1, BIG), 64, "N", "alerts of a request, at most (default 64)"),
         (
             "interval",
-            _seconds(0),
+            seconds(0),
             0.0,
             "TIME",
             "until an alert is sent again; 0: as fast as can be (default 0)",
         ),
-        ("churn", _number(0), 0.0, "N", "alerts resolved each second, and as many new ones (default 0)"),
-        ("duration", _seconds(0.001), None, "TIME", "when to end (default 10s, none with --rounds)"),
-        ("rounds", _whole(1, 1 << 31), None, "N", "end when each alert was sent so often"),
-        ("pollers", _whole(0, 10_000), 0, "N", "clients that read (default 0)"),
+        ("churn", number(0), 0.0, "N", "alerts resolved each second, and as many new ones (default 0)"),
+        ("duration", seconds(0.001), None, "TIME", "when to end (default 10s, none with --rounds)"),
+        ("rounds", whole(1, 1 << 31), None, "N", "end when each alert was sent so often"),
+        ("pollers", whole(0, 10_000), 0, "N", "clients that read (default 0)"),
         ("poll-rate", rate, 1.0, "N", "requests a second of each (default 1)"),
         ("poll-path", str, "/api/v2/alerts/groups", "PATH", "what they read (default /api/v2/alerts/groups)"),
         (
             "pages",
-            _whole(0, 10_000),
+            whole(0, 10_000),
             0,
             "N",
             "open pages of amfast, which ask when there is news (default 0)",
         ),
-        ("silences", _whole(0, _BIG), 0, "N", "silences with regular expressions to set before (default 0)"),
-        ("timeout", _seconds(0.1), 10.0, "TIME", "for an answer (default 10s)"),
+        ("silences", whole(0, BIG), 0, "N", "silences with regular expressions to set before (default 0)"),
+        ("timeout", seconds(0.1), 10.0, "TIME", "for an answer (default 10s)"),
         (
             "token-file",
             str,
@@ -202,54 +196,19 @@ def _flags() -> list[_Row]:
             "FILE",
             "has a bearer token for all servers (default: the token in AMFAST_TOKEN)",
         ),
-        ("seed", _whole(0, 1 << 62), 1, "N", "for the texts of the alerts (default 1)"),
+        ("seed", whole(0, 1 << 62), 1, "N", "for the texts of the alerts (default 1)"),
     ]
 
 
-def _versus_flags() -> list[_Row]:
+def _versus_flags() -> list[Row]:
     server = "start the first server so, instead of --target; {port} and {folder} are filled in"
     return [
         ("server", str, None, "COMMAND", server),
         ("against", str, None, "COMMAND|ADDRESS", "the server to compare with"),
-        ("pairs", _whole(1, 1000), None, "N", "how often both have a turn (default 3)"),
+        ("pairs", whole(1, 1000), None, "N", "how often both have a turn (default 3)"),
         ("cores", _cores, None, "A,B", "run servers that we start on processor A and send from B"),
-        ("settle", _seconds(0), 1.0, "TIME", "wait so long before memory is read (default 1s)"),
+        ("settle", seconds(0), 1.0, "TIME", "wait so long before memory is read (default 1s)"),
     ]
-
-
-def _whole(low: int, high: int) -> Callable[[str], int]:
-    def read(text: str) -> int:
-        if not (text.isascii() and text.isdigit() and low <= int(text) <= high):
-            raise argparse.ArgumentTypeError(f"must be a whole number from {low} to {high}, not {text!r}")
-        return int(text)
-
-    return read
-
-
-def _number(low: float) -> Callable[[str], float]:
-    def read(text: str) -> float:
-        try:
-            value = float(text)
-        except ValueError:
-            value = float("nan")
-        if not low <= value <= _BIG:
-            raise argparse.ArgumentTypeError(f"must be a number from {low:g} to {_BIG}, not {text!r}")
-        return value
-
-    return read
-
-
-def _seconds(low: float) -> Callable[[str], float]:
-    def read(text: str) -> float:
-        try:
-            value = parse_go_duration(text) / 1e9
-        except DurationError as error:
-            raise argparse.ArgumentTypeError(str(error)) from None
-        if value < low:
-            raise argparse.ArgumentTypeError(f"must be at least {low:g}s, not {text!r}")
-        return value
-
-    return read
 
 
 def _cores(text: str) -> tuple[int, int]:

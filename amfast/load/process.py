@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import os
 import shlex
 import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import urllib.error
@@ -27,6 +29,8 @@ _STOP_S: Final = 15.0
 _PORTS: Final = range(20_000, 32_000)
 _LISTENING: Final = "0A"
 _TAIL_BYTES: Final = 300
+_port_indexes: Final = itertools.count(os.getpid() * 101)
+"""Programs that were started one after the other begin their search for ports far apart."""
 
 
 def cpu_ns(pid: int) -> int:
@@ -91,7 +95,7 @@ class Server:
     """A command that runs until the end of the ``async with`` block, in a folder that goes with it."""
 
     def __init__(self, command: str, core: int | None = None) -> None:
-        self.target = Target("127.0.0.1", _free_port())
+        self.target = Target("127.0.0.1", free_port())
         self.pid = 0
         self._command = command
         self._core = core
@@ -103,12 +107,23 @@ class Server:
         try:
             await self._wait()
         except BaseException:
+            self.kill()
             self._stop()
             raise
         return self
 
     async def __aexit__(self, *_: object) -> None:
         self._stop()
+
+    def kill(self) -> None:
+        """End the command at once, with all that it has started."""
+        if self._child is None:
+            return
+        if sys.platform == "win32":
+            self._child.kill()
+        else:
+            with contextlib.suppress(ProcessLookupError, PermissionError):
+                os.killpg(self._child.pid, signal.SIGKILL)
 
     def _spawn(self) -> None:
         words = self._command.replace("{port}", str(self.target.port)).replace("{folder}", str(self._folder))
@@ -156,9 +171,15 @@ def _is_ready(target: Target) -> bool:
         return False
 
 
-def _free_port() -> int:
-    """A free port below those that the system gives to clients."""
-    for port in _PORTS[os.getpid() % 6000 :]:
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+def free_port() -> int:
+    """A port that is free for TCP and UDP, below those that the system gives to clients. Each call gives another."""
+    for _ in _PORTS:
+        port = _PORTS[next(_port_indexes) % len(_PORTS)]
+        with (
+            contextlib.suppress(OSError),
+            socket.create_server(("127.0.0.1", port)),
+            socket.socket(type=socket.SOCK_DGRAM) as udp,
+        ):
+            udp.bind(("127.0.0.1", port))
             return port
     raise AmfastError("no free port from 20000 to 32000")

@@ -8,19 +8,31 @@ from amfast.load.tally import Second, Tally
 
 
 class Progress:
-    """The progress of a run. It shows nothing if the output is no terminal."""
+    """The progress of a run. It shows only steps if the output is no terminal."""
 
     def __init__(self, out: TextIO, *, quiet: bool = False) -> None:
         self.label = ""
         """The text before the line."""
         self._out = out
+        self._quiet = quiet
         self._shown = not quiet and out.isatty()
         self._before_s = 0.0
 
     def __call__(self, second: Second, tally: Tally) -> None:
         if self._shown:
-            text = self.text(second, tally)
+            self.show(self.text(second, tally))
+
+    def show(self, text: str) -> None:
+        """Replace the line."""
+        if self._shown:
             self._out.write(f"\r\x1b[K{text}")
+            self._out.flush()
+
+    def step(self, text: str) -> None:
+        """Write a line that stays, also into a log."""
+        if not self._quiet:
+            self.end()
+            self._out.write(f"{self.label}: {text}\n")
             self._out.flush()
 
     def text(self, second: Second, tally: Tally) -> str:

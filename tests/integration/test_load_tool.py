@@ -33,9 +33,9 @@ def program(kind: str) -> list[str]:
 
 
 @contextmanager
-def server(kind: str, folder: Path) -> Iterator[int]:
+def server(kind: str, folder: Path, config: str = CONFIG) -> Iterator[int]:
     """A server on its own; gives its port."""
-    (folder / "alertmanager.yml").write_text(CONFIG)
+    (folder / "alertmanager.yml").write_text(config)
     port = free_port()
     flags = [
         f"--config.file={folder}/alertmanager.yml",

@@ -1,0 +1,57 @@
+"""What each command of ``amfast-load`` needs around its work: a loop, signals, and places for its output."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import signal
+import sys
+from collections.abc import Callable, Coroutine
+from pathlib import Path
+from typing import Any, TypeVar
+
+from amfast.model.errors import AmfastError
+
+_T = TypeVar("_T")
+
+
+def make_folder(path: Path) -> None:
+    try:
+        path.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise AmfastError(f"cannot make the folder --report={path}: {error.strerror}") from None
+
+
+def on_signals(stop: Callable[[], None], *, second_kills: bool = True) -> None:
+    """Stop in order at the first signal, and at once at the second if ``second_kills``.
+
+    The end of the terminal counts as a signal, unless ``nohup`` ignores it: servers must not be left running.
+    """
+    loop = asyncio.get_running_loop()
+    numbers = [signal.SIGINT, signal.SIGTERM]
+    if sys.platform != "win32" and signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:
+        numbers.append(signal.SIGHUP)
+
+    def first() -> None:
+        for number in numbers:
+            loop.remove_signal_handler(number)
+        stop()
+
+    for number in numbers:
+        with contextlib.suppress(NotImplementedError):
+            loop.add_signal_handler(number, first if second_kills else stop)
+
+
+def in_loop(work: Coroutine[Any, Any, _T]) -> _T:
+    factory: Callable[[], asyncio.AbstractEventLoop] | None = None
+    with contextlib.suppress(ImportError):
+        import uvloop  # noqa: PLC0415 - not every platform has it
+
+        factory = uvloop.new_event_loop
+    with asyncio.Runner(loop_factory=factory) as runner:
+        return runner.run(work)
+
+
+def show(text: str) -> None:
+    sys.stdout.write(text)
+    sys.stdout.flush()

@@ -1,0 +1,1 @@
+"""``amfast-load outage`` plays an outage, and says whether everybody was notified, once and in time."""

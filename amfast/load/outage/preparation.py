@@ -1,0 +1,163 @@
+"""Finds out before the outage whether its result would mean anything, and sets the silences."""
+
+from __future__ import annotations
+
+import asyncio
+import http.client
+import json
+import time
+from collections.abc import Sequence
+from contextlib import closing
+from email.utils import mktime_tz, parsedate_tz
+from typing import Any, Final
+
+import yaml
+
+from amfast.load.batch import stamp
+from amfast.load.outage.alerts import Alerts, silenced
+from amfast.load.outage.receiver import Inbox
+from amfast.load.outage.scenario import GROUP_BY, PHASES, REPEAT_INTERVAL_S, Scenario, duration
+from amfast.load.target import Target
+from amfast.model.duration import DurationError, parse_go_duration
+from amfast.model.errors import AmfastError
+
+_GOSSIP_S: Final = 90.0
+"""A cluster settles within a minute, and what gossip has lost comes with the full exchange of each minute."""
+_LOOK_S: Final = 0.2
+_SKEW_S: Final = 2.0
+_SPARE_S: Final = 600.0
+
+
+def stamp_in(seconds: float) -> str:
+    return stamp(time.time_ns() + int(seconds * 1e9))
+
+
+def after_the_run(scenario: Scenario) -> str:
+    """An end for alerts and silences that outlasts the run, and frees a target of them if the run is stopped."""
+    return stamp_in((len(PHASES) + 1) * scenario.phase_s + _SPARE_S)
+
+
+class Preparation:
+    """Each step raises AmfastError, with what the user can do."""
+
+    def __init__(self, scenario: Scenario, alerts: Alerts) -> None:
+        self.members = 1
+        """The size of the cluster, which may have more nodes than get alerts."""
+        self._scenario = scenario
+        self._alerts = alerts
+
+    async def check_nodes(self, targets: Sequence[Target], config: str) -> None:
+        """Wait until the nodes are one cluster. This only reads, so a node with real receivers gets no alert."""
+        began_s = time.monotonic()
+        for target in targets:
+            while True:
+                status = await self._ask(target, "status")
+                try:
+                    difference = _difference(yaml.safe_load(status["config"]["original"]), self._scenario)
+                    members = len(status["cluster"].get("peers") or [target])
+                    settles = status["cluster"]["status"] == "settling"
+                except (LookupError, TypeError, AttributeError, yaml.YAMLError):
+                    raise AmfastError(f"{target} does not show the status of an Alertmanager") from None
+                if difference:
+                    raise AmfastError(f"{target} {difference}. It needs this configuration:\n\n{config}")
+                if members >= len(targets) and not settles:
+                    break
+                if time.monotonic() - began_s > (_GOSSIP_S if settles else self._scenario.timeout_s):
+                    raise AmfastError(
+                        f"the targets are not one settled cluster: {target} sees {members} node(s)"
+                    )
+                await asyncio.sleep(_LOOK_S)
+            self.members = max(self.members, members)
+
+    async def check_receiver(self, targets: Sequence[Target], inbox: Inbox, url: str) -> None:
+        """Have one alert notified. It is older than ``group_wait``, so nodes notify it at once."""
+        scenario, title = self._scenario, self._alerts.title
+        alert = {
+            "labels": {"alertname": title},
+            "startsAt": stamp_in(-scenario.group_wait_s - _SKEW_S),
+            "endsAt": after_the_run(scenario),
+        }
+        for target in targets:
+            await self._ask(target, "alerts", [alert])
+        within_s = scenario.first_within_s + scenario.followers_s(self.members - len(targets) + 1)
+        until_s = time.monotonic() + within_s
+        matches: set[bool] = set()
+        while not any(matches):
+            if time.monotonic() > until_s:
+                raise AmfastError(
+                    f"a first alert was not notified within {within_s:g} s: the target's webhook must be {url}, "
+                    "and the target must reach it. For one on another host, give --receiver an address of this one"
+                )
+            await asyncio.sleep(_LOOK_S)
+            await inbox.read_all(lambda body, _: matches.add(title.encode() in body))
+
+    async def set_silences(self, target: Target) -> None:
+        for number in silenced(self._scenario.silences):
+            silence = self._alerts.silence(number, stamp_in(-_SKEW_S), after_the_run(self._scenario))
+            await self._ask(target, "silences", silence)
+
+    async def wait_for_silences(self, targets: Sequence[Target]) -> None:
+        until_s = time.monotonic() + _GOSSIP_S
+        for target in targets:
+            while (count := await self._silences_at(target)) < self._scenario.silences:
+                if time.monotonic() > until_s:
+                    raise AmfastError(f"only {count} silences have reached {target} in {_GOSSIP_S:g} s")
+                await asyncio.sleep(_LOOK_S)
+
+    async def _silences_at(self, target: Target) -> int:
+        return sum(
+            silence["comment"] == self._alerts.title for silence in await self._ask(target, "silences")
+        )
+
+    async def _ask(self, target: Target, name: str, posted: object = None) -> Any:  # noqa: ANN401 - JSON
+        try:
+            body = await asyncio.to_thread(
+                _request, target, f"/api/v2/{name}", posted, self._scenario.timeout_s
+            )
+            return json.loads(body or b"[]")
+        except OSError as error:
+            raise AmfastError(f"cannot reach {target}: {error.strerror or error}") from None
+        except (http.client.HTTPException, json.JSONDecodeError, UnicodeError):
+            raise AmfastError(f"{target} does not answer as an Alertmanager over plain HTTP") from None
+
+
+def _request(target: Target, path: str, posted: object, timeout_s: float) -> bytes:
+    headers = {"Content-Type": "application/json"}
+    if target.token:
+        headers["Authorization"] = f"Bearer {target.token}"
+    method, content = ("GET", None) if posted is None else ("POST", json.dumps(posted).encode())
+    asked_s = time.time()
+    with closing(http.client.HTTPConnection(target.host, target.port, timeout=timeout_s)) as connection:
+        connection.request(method, target.prefix + path, content, headers)
+        answer = connection.getresponse()
+        body = answer.read()
+    if answer.status != http.HTTPStatus.OK:
+        text = body[:200].decode(errors="replace").strip()
+        raise AmfastError(f"{target} answers {method} {path} with status {answer.status}: {text}")
+    date = parsedate_tz(answer.getheader("Date", ""))
+    # The header has whole seconds, and servers keep it for one more.
+    if date and not asked_s - _SKEW_S - 2 <= mktime_tz(date) <= time.time() + _SKEW_S:
+        raise AmfastError(f"the clock of {target} is {mktime_tz(date) - asked_s:+.0f} s from ours: set both")
+    return body
+
+
+def _difference(config: dict[str, Any], scenario: Scenario) -> str:
+    """What a configuration lacks. Versions print matchers in different ways, so the outage itself tests those."""
+    route = config["route"]
+    timers_s = {
+        "group_wait": scenario.group_wait_s,
+        "group_interval": scenario.group_interval_s,
+        "repeat_interval": REPEAT_INTERVAL_S,
+    }
+    for name, seconds in timers_s.items():
+        try:
+            is_same = parse_go_duration(str(route.get(name))) == parse_go_duration(duration(seconds))
+        except DurationError:
+            is_same = False
+        if not is_same:
+            return f"has {name}: {route.get(name, 'the default')}, not {duration(seconds)}"
+    if set(route.get("group_by", ())) != set(GROUP_BY):
+        return "has another group_by"
+    if route["receiver"] != "load" or len(route.get("routes", ())) != 1:
+        return "has other routes"
+    return "" if config.get("inhibit_rules") else "has no inhibition rule"

@@ -1,0 +1,177 @@
+"""``amfast-load outage`` against real nodes: it passes sound ones, and catches each fault that is put in their way."""
+
+from __future__ import annotations
+
+import json
+import os
+import shlex
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+
+from tests.e2e.ports import free_port
+from tests.integration.test_load_tool import LOAD, OPENER, ROOT, counted, program, server
+
+SMALL = (
+    "--alerts=20",
+    "--silences=1",
+    "--group-wait=200ms",
+    "--group-interval=500ms",
+    "--tolerance=2s",
+    "--phase=2500ms",
+    "--peer-timeout=1s",
+)
+AMFAST = f"--program={shlex.join(program('amfast'))}"
+
+
+def outage(*flags: str) -> subprocess.CompletedProcess[str]:
+    command = [*LOAD, "outage", *SMALL, *flags]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=120)
+
+
+def runs(folder: Path) -> list[dict]:
+    programs = json.loads((folder / "report.json").read_text())["programs"]
+    return [run for tested in programs.values() for run in tested["runs"]]
+
+
+@contextmanager
+def begun(*flags: str) -> Iterator[tuple[subprocess.Popen[str], list[int]]]:
+    """The tool and the ids of its two nodes, when the alerts begin."""
+    command = [*LOAD, "outage", *SMALL, AMFAST, "--nodes=2", *flags]
+    with subprocess.Popen(
+        command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+    ) as tool:
+        try:
+            assert any("the alerts begin" in line for line in tool.stderr)
+            nodes = Path(f"/proc/{tool.pid}/task/{tool.pid}/children").read_text().split()
+            assert len(nodes) == 2
+            yield tool, list(map(int, nodes))
+        finally:
+            tool.terminate()
+
+
+@contextmanager
+def faulty_proxy(url: str) -> Iterator[str]:
+    """It loses one notification, holds one back until its resolution, copies one and alters one."""
+    held: list[bytes] = []
+
+    class Proxy(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            body = self.rfile.read(int(self.headers["Content-Length"]))
+            message = json.loads(body)
+            case = message["groupLabels"]["alertname"], message["status"]
+            if case == ("Alert2", "firing"):
+                held.append(body)
+            forwarded = {
+                ("Alert1", "firing"): [],
+                ("Alert2", "firing"): [],
+                ("Alert2", "resolved"): [*held, body],
+                ("Alert3", "resolved"): [body, body],
+                ("Alert4", "firing"): [body.replace(b"firing", b"resolved", 1)],
+            }
+            for content in forwarded.get(case, [body]):
+                with suppress(OSError):
+                    OPENER.open(url, content, timeout=10).close()
+            self.send_response_only(200)
+            self.end_headers()
+
+    class Server(ThreadingHTTPServer):
+        request_queue_size = 100
+
+    with Server(("127.0.0.1", 0), Proxy) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{proxy.server_port}/"
+        finally:
+            proxy.shutdown()
+
+
+def test_amfast_and_alertmanager_pass_side_by_side(tmp_path):
+    go = f"--program={shlex.join(program('go'))}"
+    done = outage(
+        AMFAST, go, "--name=ours", "--name=theirs", "--nodes=1", "--alerts=100", f"--report={tmp_path}"
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "| measure | ours | theirs | ratio |" in done.stdout
+    assert "unknown" not in done.stdout
+    assert [run["notified"]["resolved"] >= 100 for run in runs(tmp_path)] == [True, True]
+    assert len(list(tmp_path.glob("*.svg"))) == 4
+
+
+def test_what_a_proxy_loses_delays_copies_and_alters_is_caught(tmp_path):
+    address = f"127.0.0.1:{free_port()}"
+    with faulty_proxy(f"http://{address}/") as url:
+        done = outage(
+            AMFAST, "--nodes=1", f"--receiver={address}", f"--receiver-url={url}", f"--report={tmp_path}"
+        )
+    assert done.returncode == 1, done.stderr
+    assert runs(tmp_path)[0]["failures"] == ["1 missing", "1 late", "1 copied", "1 wrong"]
+
+
+def test_a_rule_that_does_not_inhibit_is_caught(tmp_path):
+    flags = (
+        f"--receiver=127.0.0.1:{free_port()}",
+        "--search",
+        "--trials=1",
+        "--alerts=900",
+        "--group-wait=3s",
+        "--tolerance=30s",
+    )
+    (tmp_path / "wrong.yml").write_text(outage(*flags, "--print-config").stdout.replace("eu-0", "eu-9"))
+    # The first flag that the tool adds names its own configuration.
+    script = f'shift; exec {shlex.join(program("amfast"))} --config.file={tmp_path}/wrong.yml "$@"'
+    done = outage(*flags, f"--program=sh -c {shlex.quote(script)} sh", "--nodes=1", f"--report={tmp_path}")
+    assert done.returncode == 1, done.stderr
+    assert "000899-x (firing) is inhibited" in runs(tmp_path)[0]["examples"][0]
+
+
+def test_a_running_node_passes_one_trial_after_another(tmp_path):
+    receiver = f"--receiver=127.0.0.1:{free_port()}"
+    with server("amfast", tmp_path, outage(receiver, "--print-config").stdout) as port:
+        done = outage(receiver, f"--target=127.0.0.1:{port}", "--search", "--max-alerts=40")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "| largest outage that passed | 40 alerts |\n| smallest that failed | none |" in done.stdout
+
+
+def test_a_node_with_another_configuration_gets_no_alert_and_the_user_gets_the_right_one(tmp_path):
+    with server("amfast", tmp_path) as port:
+        done = outage(f"--receiver=127.0.0.1:{free_port()}", f"--target=127.0.0.1:{port}")
+        assert (done.returncode, counted(port)) == (2, 0)
+    assert "It needs this configuration:\n\nroute:" in done.stderr
+
+
+def test_a_node_that_cannot_reach_the_receiver_is_found_before_the_outage():
+    done = outage(AMFAST, "--nodes=1", "--tolerance=100ms", f"--receiver-url=http://127.0.0.1:{free_port()}/")
+    assert (done.returncode, done.stdout) == (2, "")
+    assert "a first alert was not notified" in done.stderr
+
+
+def test_a_dead_node_and_a_pause_of_the_tool_are_both_reported():
+    with begun("--tolerance=500ms", "--phase=1s") as (tool, nodes):
+        os.kill(nodes[1], signal.SIGKILL)
+        assert any("the alerts last" in line for line in tool.stderr)
+        tool.send_signal(signal.SIGSTOP)
+        time.sleep(0.2)
+        tool.send_signal(signal.SIGCONT)
+        report, _ = tool.communicate(timeout=60)
+    assert tool.returncode == 1
+    assert "cannot be reached" in report
+    assert "| CPU of a node in all | unknown |" in report
+    assert "The receiver was a bottleneck" in report
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_a_signal_leaves_no_node_and_no_pass(number):
+    with begun() as (tool, nodes):
+        tool.send_signal(number)
+        report, _ = tool.communicate(timeout=60)
+    assert tool.returncode == 130
+    assert "not passed: stopped before the end" in report
+    assert [pid for pid in nodes if Path(f"/proc/{pid}").exists()] == []
