@@ -96,7 +96,7 @@ class AttemptReport:
         self._weigh(notification, outage)
         if notification.wrote_nothing and outage is not None:
             notification.trouble = NOTHING_WRITTEN
-        else:
+        elif outage is not None:
             end_outage(self._context.nflog, self._key)
         self.attempt.error, self._attempts.flaw = "", notification.trouble
         if self._failed_addresses is not None and not notification.wrote_nothing:

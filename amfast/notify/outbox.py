@@ -32,7 +32,7 @@ DAY_US: Final = 86_400 * 1_000_000
 _SWEPT_FROM: Final = 1000
 _JOINED_US: Final = 10_000_000
 """By this time after its start, a node has got the entries that its peers wrote before."""
-_REPORT_SPACING_S: Final = 0.1
+_REPORT_SPACING_US: Final = 100_000
 """The ends of a burst of attempts are reported to the peers once in this time."""
 _BURST_S: Final = 0.02
 """Attempts that closely follow a report wait this long, and share the next. Gossip cannot be hurried more often."""
@@ -121,8 +121,10 @@ class _Known:
     used_us: int = 0
     busy_us: int = 0
     urgent_us: int = 0
+    quiet_until_us: int = 0
+    """The end of the spacing after the last report."""
     next_report: Timer | None = None
-    is_reported: bool = True
+    """This is set while there is something that the peers have not been told."""
     hang_watch: Timer | None = None
     """Reports again when the attempts under way count as hanging."""
 
@@ -287,9 +289,17 @@ class Outbox:
                 known.urgent_us = known.busy_us
         elif not queue.rates(destination.pace):
             return
-        known.is_reported = False
-        if known.next_report is None:
+        self._report_soon(destination, known)
+
+    def _report_soon(self, destination: Destination, known: _Known) -> None:
+        """Report now, or when the spacing is over."""
+        left_us = known.quiet_until_us - self._clock.monotonic_us()
+        if left_us <= 0:
             self._report(destination, known)
+        elif known.next_report is None:
+            known.next_report = self._clock.call_later(
+                left_us / 1e6, partial(self._report, destination, known)
+            )
 
     async def report_attempt(self, destination: Destination) -> None:
         """Tell the peers and the disk of an attempt before it is made, if it counts against a rate.
@@ -300,10 +310,10 @@ class Outbox:
             if counted is None or not self.queue(counted).rates(counted.pace):
                 continue
             known = self._known_as(counted.kind, counted.digest)
-            known.is_reported = False
+            self._report_soon(counted, known)
             if known.next_report is not None:
                 await self._clock.sleep(_BURST_S)
-            if not known.is_reported:
+            if known.next_report is not None:
                 self._report(counted, known)
             self._nflog.hurry()
             if (on_disk := self._nflog.settled()) is not None:
@@ -315,9 +325,7 @@ class Outbox:
         if known.next_report is not None:
             known.next_report.cancel()
         known.next_report = None
-        if known.is_reported:
-            return
-        known.is_reported, queue = True, known.queue
+        queue = known.queue
         self._process = self._process or self._random.getrandbits(30) + 1
         arrivals_us, is_hanging = [], False
         if queue.rates(destination.pace):
@@ -325,9 +333,7 @@ class Outbox:
             arrivals_us = queue.arrivals_for_peers(is_hanging=is_hanging)
         use = rate_log.RateUse(arrivals_us, known.busy_us, known.urgent_us, queue.announced, is_hanging)
         rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.window.period_us)
-        known.next_report = self._clock.call_later(
-            _REPORT_SPACING_S, partial(self._report, destination, known)
-        )
+        known.quiet_until_us = self._clock.monotonic_us() + _REPORT_SPACING_US
 
     def _watch_for_hanging(self, destination: Destination, known: _Known) -> bool:
         """Return whether the node gets no answers. If that may yet come about, have it reported then."""
@@ -337,7 +343,7 @@ class Outbox:
             return False
         left_us = from_us - self._clock.monotonic_us()
         if left_us > 0:
-            after_s = left_us / 1e6 + _REPORT_SPACING_S
+            after_s = (left_us + _REPORT_SPACING_US) / 1e6
             known.hang_watch = self._clock.call_later(after_s, partial(self.report_use, destination))
         return left_us <= 0
 

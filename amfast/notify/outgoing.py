@@ -257,13 +257,7 @@ class Outgoing:
                 self.is_delivered = True
                 waited_us = self._ticket.since_us and self._ticket.began_us - self._ticket.since_us
                 self._report.delivered(self.notification, waited_us)
-                has_failed = (
-                    self._ticket.failures or self._report.is_failing or self._report.attempt.may_have_arrived
-                )
-                # The ticket of a fallback may count from before fallback_after was over.
-                is_other_wait = has_failed or self._ticket.has_outlasted_outage or self.flush.fallback_for
-                was_left_to_peers = self._context.outbox.held_until_us(self.due.key) > 0
-                self.waited_us = 0 if is_other_wait or was_left_to_peers else waited_us
+                self.waited_us = waited_us if waited_us and self._has_only_stood_in_line() else 0
                 return True
             self._failed_us = self._ticket.began_us
             if not error.is_too_many:
@@ -281,6 +275,13 @@ class Outgoing:
                 raise self._report.refused(self.due, error)
             self._back_off(error)
         return False
+
+    def _has_only_stood_in_line(self) -> bool:
+        has_failed = self._ticket.failures or self._report.is_failing or self._report.attempt.may_have_arrived
+        # The ticket of a fallback may count from before fallback_after was over.
+        is_other_wait = has_failed or self._ticket.has_outlasted_outage or self.flush.fallback_for
+        was_left_to_peers = self._context.outbox.held_until_us(self.due.key) > 0
+        return not (is_other_wait or was_left_to_peers)
 
     def _has_had_no_chance(self) -> bool:
         """Whether the latest attempt was made at once or in an outage, and the destination has not worked since."""
@@ -429,7 +430,8 @@ class Outgoing:
         done |= left_out
         done_before, outage = len(done), queue.outage
         try:
-            await outbox.report_attempt(self._destination)
+            if self._has_rate(queue):
+                await outbox.report_attempt(self._destination)
             await self._integration.notify(notification)
             is_delivered = True
         except NotifyError as error:
@@ -462,8 +464,13 @@ class Outgoing:
             queue.on_working()
         elif queue.on_failed(failure, self._ticket):
             self._report.paused(failure)
-        outbox.report_use(self._destination, is_delivered=is_delivered)
+        if queue.in_line or self._has_rate(queue):
+            outbox.report_use(self._destination, is_delivered=is_delivered)
         return failure
+
+    def _has_rate(self, queue: DestinationQueue) -> bool:
+        """Whether an attempt counts against a rate, which the node shares with its peers."""
+        return self._destination.service is not None or bool(queue.rates(self._destination.pace))
 
     def _back_off(self, error: NotifyError) -> None:
         """Set the time before which the next attempt does not line up."""

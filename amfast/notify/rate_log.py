@@ -49,11 +49,11 @@ def record_use(
 ) -> None:
     """Write the entry of a process. It is kept for as long as its arrivals count."""
     shift_us = _shift_us(clock)
-    numbers = {
-        "busy": use.busy_us and use.busy_us + shift_us,
-        "urgent": use.urgent_us and use.urgent_us + shift_us,
-    }
-    texts = {name: str(time_us // 1000) for name, time_us in numbers.items() if time_us}
+    texts = {}
+    if use.busy_us:
+        texts["busy"] = str((use.busy_us + shift_us) // 1000)
+    if use.urgent_us:
+        texts["urgent"] = str((use.urgent_us + shift_us) // 1000)
     if use.is_hanging:
         texts["hanging"] = "1"
     if use.announced is not None:
@@ -64,10 +64,11 @@ def record_use(
     while end > 0:
         count = 1 if len(listed) < _EXACT_ARRIVALS else min(batch_size, end)
         latest_ms = (use.arrivals_us[end - 1] + shift_us) // 1000 + 1
-        listed.append(max(latest_ms, 0) << _COUNT_BITS | count)
+        listed.append(latest_ms << _COUNT_BITS | count if latest_ms > 0 else count)
         end -= count
     key = destination.digest.hex().encode(), RECEIVER, destination.kind, process
-    nflog.record(key, (), listed, max(period_us * 1000, _KEPT_MIN_NS), with_texts(b"", texts))
+    data = with_texts(b"", texts) if texts else b""
+    nflog.record(key, (), listed, max(period_us * 1000, _KEPT_MIN_NS), data)
 
 
 def read_use(entry: EntryFields, clock: Clock, *, is_news: bool) -> RateUse:
