@@ -12,7 +12,7 @@ from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sor
 from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels
-from amfast.model.news import Listing, news_in, place_in_list, uncut
+from amfast.model.news import Listing, news_in, place_in_list
 from amfast.model.notification import Need, Notification, receiver_seen
 from amfast.model.severity import urgency_of
 from amfast.runtime.slices import STEP_ITEMS
@@ -89,9 +89,9 @@ KV.methods.update(
 # Alerts.
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Alert:
-    """One alert. While it fires, ``ends_at`` is the zero time."""
+    """One alert, which must not be changed. While it fires, ``ends_at`` is the zero time."""
 
     go_type: ClassVar[Type]
 
@@ -237,10 +237,10 @@ def data_in_steps(
 
     ``listing`` is what ``max_alerts`` leaves. The caller may do other things wherever it yields.
     """
-    listed, common_of = listing or uncut(notification)
-    news = news_in(notification)
-    flags = ((alert_hash in news, notification.need_of(alert_hash)) for alert_hash in listed.hashes)
-    seen = listed.made(partial(_alert, flags))
+    listed, common_of = listing or (notification.alerts, notification.group_alerts)
+    hashes = listed.hashes
+    are_news = map(news_in(notification).__contains__, hashes)
+    seen = listed.made(partial(_alert, are_news, map(notification.need_of, hashes)))
     while not seen.go_on(STEP_ITEMS):
         yield
     labels: Labels = seen.common_labels
@@ -267,7 +267,7 @@ def data_in_steps(
 
 
 def _worst_firing(group: FlushAlerts) -> Generator[None, None, Alert]:
-    firing = group.still_firing().made(partial(_alert, repeat((False, Need.UNANSWERED))))
+    firing = group.still_firing().made(partial(_alert, repeat(False), repeat(Need.UNANSWERED)))
     while not firing.go_on(STEP_ITEMS):
         yield
     return min(firing.made, key=lambda alert: alert.urgency)
@@ -307,7 +307,8 @@ class Outline(Data):
 
 
 def _alert(
-    news_and_needs: Iterator[tuple[bool, Need]],
+    are_news: Iterator[bool],
+    needs: Iterator[Need],
     labels: dict[str, str],
     annotations: dict[str, str],
     starts_at: Moment,
@@ -323,5 +324,6 @@ def _alert(
         gotime.Time.of(*ends_at) if ends_at else gotime.ZERO,
         generator_url,
         f"{fingerprint:016x}",
-        *next(news_and_needs),
+        next(are_news),
+        next(needs),
     )

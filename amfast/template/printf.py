@@ -47,6 +47,8 @@ def text(value: Value) -> str:
 
 def sprint(arguments: Sequence[Value]) -> str:
     """Implement Go's ``fmt.Sprint``, which puts a space between two operands if neither is a string."""
+    if len(arguments) == 1 and type(arguments[0]) is int:
+        return str(arguments[0])
     printer = Printer()
     after_string = True
     for argument in arguments:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import lru_cache
-from typing import Final
+from typing import Final, TypeVar
 
 import re2
 
@@ -16,6 +16,8 @@ from .quoting import bytes_of, can_backquote, quote, text_of, valid, whole
 from .re2_patterns import compiled
 from .values import FunctionError
 
+T = TypeVar("T")
+
 PATTERN_MAX: Final = 4096
 """A pattern may have this many characters. RE2 compiles in quadratic time, minutes for a mebibyte."""
 PATTERNS_REMEMBERED: Final = 32
@@ -25,6 +27,8 @@ WORK_MAX: Final = 2_000_000_000
 _WORK_PER_STEP: Final = 200
 _COMPILING_STEPS: Final = 1_000
 _MEMORY_MAX: Final = 4 << 20
+_RESULTS_REMEMBERED: Final = 64
+_REMEMBERED_CHARS_MAX: Final = 200
 
 _OPTIONS = re2.Options()
 _OPTIONS.max_mem = _MEMORY_MAX
@@ -54,20 +58,37 @@ work: Final = _effort.take
 """This returns the steps that the last call took beyond those charged for the lengths of its arguments."""
 
 
-def matches(pattern: str, text: str) -> bool:
+def _remembered(function: Callable[..., tuple[T, int]]) -> Callable[..., T]:
+    """Cache a function that gives a result and its steps, as templates ask the same of the labels of every alert.
+
+    Only short arguments are kept. A result from the cache costs the same steps, so the limits do not depend on it.
+    """
+    cached = lru_cache(_RESULTS_REMEMBERED)(function)
+
+    def call(*texts: str) -> T:
+        result, steps = (cached if sum(map(len, texts)) <= _REMEMBERED_CHARS_MAX else function)(*texts)
+        _effort.add(steps)
+        return result
+
+    return call
+
+
+@_remembered
+def matches(pattern: str, text: str) -> tuple[bool, int]:
     """Return whether ``pattern`` is found anywhere in ``text``. Raises FunctionError if it is malformed."""
     try:
         search = _compile(pattern)
     except PatternError as error:
         raise FunctionError(f"error parsing regexp: {error}") from None
     subject = valid(text).encode()
-    if len(subject) * search.programsize > WORK_MAX:
+    work = len(subject) * search.programsize
+    if work > WORK_MAX:
         raise FunctionError(f"match: the pattern is too much work for {len(subject)} bytes")
-    _effort.add(len(subject) * search.programsize // _WORK_PER_STEP)
-    return search.search(subject) is not None
+    return search.search(subject) is not None, work // _WORK_PER_STEP
 
 
-def replace_all(pattern: str, replacement: str, text: str) -> str:
+@_remembered
+def replace_all(pattern: str, replacement: str, text: str) -> tuple[str, int]:
     """Return ``text`` with every match replaced. ``$1`` and ``${name}`` in the replacement stand for groups.
 
     Raises FunctionError if ``pattern`` is malformed, or if the work or the result gets too large.
@@ -127,11 +148,11 @@ class _Replacing:
     """
 
     def __init__(self, search: re2._Regexp, replacement: str, text: str) -> None:
-        self._search = search.search
+        self._pattern = search
         self._instructions: int = search.programsize
-        self._names = _names(search)
-        self._groups: int = search.groups
-        self._replacement = list(self._parts(replacement))
+        self._replacement = replacement
+        self._parsed: list[bytes | int] = []
+        """The parts of the replacement, from the first match on. Most texts have none."""
         text = whole(text)
         self._subject = valid(text).encode()
         self._source = bytes_of(text)
@@ -139,7 +160,8 @@ class _Replacing:
         self._out: list[bytes] = []
         self._room = OUTPUT_MAX
 
-    def run(self) -> str:
+    def run(self) -> tuple[str, int]:
+        """Return the new text, and the steps that it has cost."""
         subject = self._subject
         position = last_end = count = work = 0
         while position <= len(subject):
@@ -148,7 +170,7 @@ class _Replacing:
                 raise FunctionError(
                     f"reReplaceAll: {count} matches in {len(subject)} bytes are too much work"
                 )
-            found = self._search(subject, position)
+            found = self._pattern.search(subject, position)
             if found is None:
                 break
             count += 1
@@ -158,9 +180,8 @@ class _Replacing:
                 self._expand(found)
             last_end = end
             position = end if end > position else position + _width(subject, position)
-        _effort.add(work // _WORK_PER_STEP)
         self._copy(last_end, len(subject))
-        return text_of(b"".join(self._out))
+        return text_of(b"".join(self._out)), work // _WORK_PER_STEP
 
     def _copy(self, start: int, end: int) -> None:
         if self._offsets is not None:
@@ -174,7 +195,8 @@ class _Replacing:
         self._out.append(data)
 
     def _expand(self, found: re2._Match) -> None:
-        for part in self._replacement:
+        self._parsed = self._parsed or list(self._parts(self._replacement))
+        for part in self._parsed:
             if isinstance(part, bytes):
                 self._write(part)
             else:
@@ -184,7 +206,7 @@ class _Replacing:
 
     def _parts(self, replacement: str) -> Iterator[bytes | int]:
         """Yield literal text and numbers of groups. A dollar that starts neither a name nor a number is literal."""
-        position = 0
+        position, names = 0, _names(self._pattern)
         while (dollar := replacement.find("$", position)) >= 0:
             yield bytes_of(replacement[position:dollar])
             position = dollar + 1
@@ -198,17 +220,17 @@ class _Replacing:
             if end == start or (braced and not replacement.startswith("}", end)):
                 yield b"$"
                 continue
-            group = self._group(replacement[start:end])
+            group = self._group(replacement[start:end], names)
             if group is not None:
                 yield group
             position = end + braced
         yield bytes_of(replacement[position:])
 
-    def _group(self, name: str) -> int | None:
+    def _group(self, name: str, names: dict[str, int]) -> int | None:
         is_number = name.isascii() and name.isdigit() and len(name) <= _INDEX_DIGITS_MAX
         if is_number and (name == "0" or name[0] != "0"):
-            return int(name) if int(name) <= self._groups else None
-        return self._names.get(name)
+            return int(name) if int(name) <= self._pattern.groups else None
+        return names.get(name)
 
 
 def _name_end(text: str, position: int) -> int:
