@@ -19,7 +19,7 @@ _MESSAGE: Final = default("discord.default.message")
 _CONTENT: Final = Limit(2000)
 _TITLE_CHARS: Final = 256
 _DESCRIPTION: Final = Limit(4096, note=markdown_note)
-_URLS_REMEMBERED: Final = 100
+_URLS_REMEMBERED: Final = 1000
 _RED: Final = 0x992D22
 _GREEN: Final = 0x2ECC71
 

@@ -46,6 +46,9 @@ class _Recent(NamedTuple):
     error: str = ""
 
 
+_NO_ISSUE: Final = _Recent("")
+
+
 class Jira(Pager[JiraConfig]):
     """Creates, updates and transitions the issues of one project."""
 
@@ -82,8 +85,9 @@ class Jira(Pager[JiraConfig]):
         """Return the group's issues that are open or can be reopened, the open ones first. Usually there is one."""
         results = [issue_in(one) for one in await self._list("issues", search(self.config, texts))]
         searched = min(results, key=lambda issue: issue.is_done, default=None)
-        kept, recent = texts.notification.kept, self._recent.get(self._group(texts), _Recent(""))
-        known = kept.get("jira.key", "") if kept.get("jira.group") == self._group(texts) else recent.key
+        kept, group = texts.notification.kept, self._group(texts)
+        recent = self._recent.get(group, _NO_ISSUE)
+        known = kept.get("jira.key", "") if kept.get("jira.group") == group else recent.key
         open_keys = [issue.key for issue in results if not issue.is_done]
         if not known and (not open_keys or (len(open_keys) == 1 and not texts.is_firing)):
             # The search is checked only where it could hide a page, by calling a closed issue open.
@@ -118,7 +122,7 @@ class Jira(Pager[JiraConfig]):
     async def _create(self, fallback: FallbackTexts) -> None:
         texts = fallback.texts
         if any(0 <= texts.now.ns - at_ns < _LAG_NS for at_ns in self._unsure_ns(texts)):
-            error = self._recent.get(self._group(texts), _Recent("")).error or "the last attempt has failed"
+            error = self._recent.get(self._group(texts), _NO_ISSUE).error or "the last attempt has failed"
             raise NotifyError(
                 f"{error}, but it may have opened an issue: Jira's search gets a minute to show it",
                 retry=True,
@@ -128,8 +132,9 @@ class Jira(Pager[JiraConfig]):
             return
         values = fields(self.config, fallback, is_new=True)
         # This stays if the attempt ends without an answer, also by being cancelled.
-        self._remember(texts, _Recent("", texts.now.ns))
-        texts.notification.done.add(str(texts.now.ns))
+        unsure = _Recent("", texts.now.ns)
+        self._remember(texts, unsure)
+        texts.notification.done.add(str(unsure.at_ns))
         try:
             answer, left_out = await self._write(fallback, None, values)
         except NotifyError as error:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from datetime import datetime
+from functools import lru_cache
 from typing import Any, Final, NamedTuple
 
 from amfast.client.credentials import host_of
@@ -57,12 +58,17 @@ def search(config: JiraConfig, texts: Texts) -> Request:
     jql = f"{' and '.join(conditions)} order by status ASC,resolutiondate DESC"
     body = json_body({"fields": ["status"], "jql": jql, "maxResults": 2})
     is_cloud = config.api_type == "cloud" or (
-        config.api_type == "auto" and host_of(address(config.api_url)).rstrip(".").endswith(_CLOUD)
+        config.api_type == "auto" and _is_in_cloud(address(config.api_url))
     )
     if not is_cloud:
         return Request(below(config.api_url, "search"), body, headers=HEADERS)
     url = below(config.api_url, "search/jql").replace("/rest/api/2/", "/rest/api/3/", 1)
     return Request(url, body, headers=HEADERS)
+
+
+@lru_cache(10)
+def _is_in_cloud(url: str) -> bool:
+    return host_of(url).rstrip(".").endswith(_CLOUD)
 
 
 def matches(config: JiraConfig, texts: Texts, reply: Mapping[str, Any]) -> bool:

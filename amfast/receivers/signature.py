@@ -28,24 +28,48 @@ class Signer(NamedTuple):
     service: str
 
 
+class _Unsigned(NamedTuple):
+    """The parts of a signature that do not depend on the body. The three texts lack only a digest at their end."""
+
+    headers: Mapping[str, str]
+    request: str
+    text: str
+    authorization: str
+    keyed: hmac.HMAC
+
+
 def signed(
     signer: Signer, now_ns: int, method: str, url: str, headers: Mapping[str, str], body: bytes | None
 ) -> Mapping[str, str]:
     """Return the headers of a request with a signature made at ``now_ns``. Raises ValueError for an invalid URL."""
-    stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(now_ns // _NS))
-    all_headers = {**headers, "X-Amz-Date": stamp}
+    unsigned = _unsigned(signer, now_ns // _NS, method, url, tuple(headers.items()))
+    request = unsigned.request + sha256(body or b"").hexdigest()
+    signature = unsigned.keyed.copy()
+    signature.update((unsigned.text + sha256(request.encode()).hexdigest()).encode())
+    return {**unsigned.headers, "Authorization": unsigned.authorization + signature.hexdigest()}
+
+
+@lru_cache(10)
+def _unsigned(
+    signer: Signer, now_s: int, method: str, url: str, headers: tuple[tuple[str, str], ...]
+) -> _Unsigned:
+    """Prepare what the requests of one second share."""
+    stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(now_s))
+    all_headers = dict(headers) | {"X-Amz-Date": stamp}
     if signer.token:
         all_headers["X-Amz-Security-Token"] = signer.token
     host, path, query = _canonical_url(url)
     values = {name.lower(): " ".join(value.split()) for name, value in all_headers.items()} | {"host": host}
     names = sorted(values.keys() - {_UNSIGNED})
     lines = [f"{name}:{values[name]}" for name in names]
-    request = "\n".join([method, path, query, *lines, "", ";".join(names), sha256(body or b"").hexdigest()])
     scope = f"{stamp[:8]}/{signer.region}/{signer.service}/aws4_request"
-    text = f"{_ALGORITHM}\n{stamp}\n{scope}\n{sha256(request.encode()).hexdigest()}"
-    signature = hmac.digest(_signing_key(signer.secret, scope), text.encode(), "sha256").hex()
-    credential = f"Credential={signer.key}/{scope}, SignedHeaders={';'.join(names)}, Signature={signature}"
-    return {**all_headers, "Authorization": f"{_ALGORITHM} {credential}"}
+    return _Unsigned(
+        all_headers,
+        request="\n".join([method, path, query, *lines, "", ";".join(names), ""]),
+        text=f"{_ALGORITHM}\n{stamp}\n{scope}\n",
+        authorization=f"{_ALGORITHM} Credential={signer.key}/{scope}, SignedHeaders={';'.join(names)}, Signature=",
+        keyed=hmac.new(_signing_key(signer.secret, scope), digestmod="sha256"),
+    )
 
 
 @lru_cache(10)

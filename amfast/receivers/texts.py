@@ -49,6 +49,7 @@ class Texts:
         self.notification = notification
         self.templates = templates
         self.fixed = templates.fixed
+        self._group_hash = ""
 
     @property
     def is_firing(self) -> bool:
@@ -58,7 +59,10 @@ class Texts:
     @property
     def group_hash(self) -> str:
         """The hash of the group key, by which services identify the group."""
-        return hashlib.sha256(self.notification.group_key.encode("utf-8", "surrogateescape")).hexdigest()
+        if not self._group_hash:
+            group_key = self.notification.group_key.encode("utf-8", "surrogateescape")
+            self._group_hash = hashlib.sha256(group_key).hexdigest()
+        return self._group_hash
 
     @property
     def now(self) -> gotime.Time:

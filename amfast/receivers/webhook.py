@@ -33,7 +33,7 @@ from amfast.template.rendering import Renderer, discreet
 _NS_PER_S: Final = 1e9
 _VERSION: Final = "4"
 """The version of the message's format."""
-_MAY_REFUSE: Final = re.compile(rb'[cC]ode"|false')
+_MAY_REFUSE: Final = re.compile(rb'[cC]ode"(?!: ?0[,}])|false')
 """A body without these bytes need not be parsed."""
 
 

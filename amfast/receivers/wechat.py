@@ -46,6 +46,8 @@ class Wechat(Pager[WechatConfig]):
     """Posts as one application of a corporation."""
 
     _token = ""
+    _url = ""
+    """Messages go to this address, which has the token."""
     _token_ends_ns = 0
     _token_asked_s = 0.0
     _token_lock: asyncio.Lock | None = None
@@ -63,6 +65,7 @@ class Wechat(Pager[WechatConfig]):
                 # If each asked in turn, the last would send what was true long ago.
                 raise NotifyError("no token: the request for one has failed", retry=True)
             self._token = await self._new_token(texts)
+            self._url = below(self.config.api_url, "message/send", access_token=self._token)
             self._token_ends_ns = now_ns + _TOKEN_NS
 
     async def page(self, fallback: FallbackTexts) -> None:
@@ -70,9 +73,8 @@ class Wechat(Pager[WechatConfig]):
         if notification.now_ns >= self._token_ends_ns:
             await self._renew_token(fallback.texts)
         notification.secrets.add(self._token)
-        url = below(config.api_url, "message/send", access_token=self._token)
         body = message(config, fallback)
-        reply = await self._call(Request(url, json_body(body)))
+        reply = await self._call(Request(self._url, json_body(body)))
         if reply.get("errcode") in _BAD_TOKEN:
             self._token_ends_ns = 0
         if reply.get("errcode"):

@@ -8,6 +8,7 @@ import re
 import ssl
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import asynccontextmanager, contextmanager, suppress
+from functools import lru_cache
 from typing import Final, cast
 
 from aiosmtplib import (
@@ -22,11 +23,13 @@ from aiosmtplib import (
     SMTPServerDisconnected,
     SMTPStatus,
 )
+from aiosmtplib.email import quote_address
 from aiosmtplib.protocol import SMTPProtocol
 
 from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.sockets import HANDSHAKE_S, connected_socket
+from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tls import Contexts
 from amfast.client.tokens import CredentialsRefusedError, Tokens
 from amfast.config.addresses import HostPort
@@ -68,6 +71,9 @@ _XOAUTH2_HINT: Final = (
 )
 _SIZE_DIGITS_MAX: Final = 18
 _LOGIN_REQUIRED: Final = 530
+_RECIPIENT_ACCEPTED: Final = SMTPStatus.completed, SMTPStatus.will_forward, SMTPStatus.cannot_vrfy
+"""With the last of these, the server accepts without checking."""
+_ADDRESSES_REMEMBERED: Final = 100
 
 
 def data_reply_s() -> float:
@@ -103,6 +109,7 @@ class SmtpConnection:
         self._tls = config.tls_config or _NO_TLS
         self._extensions: Mapping[str, str] = {}
         """This outlives the library's copy, which is cleared when the server disconnects."""
+        self._timeouts = Timeouts()
         self._login_hint = ""
         """This says how to log in, if the server may want that and nobody has."""
         if not re.fullmatch("[!-~]*", config.hello):
@@ -167,13 +174,13 @@ class SmtpConnection:
 
     async def quit(self) -> None:
         """Send QUIT if the connection is still open. A failure does not matter, as no mail depends on it."""
-        with suppress(NotifyError):
-            async with self._step("QUIT", REUSED_REPLY_S):
-                await self._smtp.quit()
+        with suppress(NotifyError), self._step("QUIT", REUSED_REPLY_S):
+            await self._smtp.quit()
 
     def close(self) -> None:
         """Close the connection without QUIT."""
         self._smtp.close()
+        self._timeouts.close()
 
     async def _connect(self, context: ssl.SSLContext | None) -> None:
         """Connect, with implicit TLS if there is a context, and read the greeting."""
@@ -212,7 +219,7 @@ class SmtpConnection:
 
     async def _hello(self, *, needs_extensions: bool) -> None:
         """Send EHLO, or HELO to a server that refuses it."""
-        async with self._step("EHLO", REPLY_S, HELLO_HINT):
+        with self._step("EHLO", REPLY_S, HELLO_HINT):
             try:
                 await self._smtp.ehlo()
             except SMTPHeloError as reply:
@@ -223,7 +230,7 @@ class SmtpConnection:
                 if not self._smtp.is_connected or (needs_extensions and not is_unknown):
                     raise
         if self._smtp.is_ehlo_or_helo_needed:
-            async with self._step("HELO", REPLY_S, HELLO_HINT):
+            with self._step("HELO", REPLY_S, HELLO_HINT):
                 await self._smtp.helo()
 
     async def _start_tls(self, context: ssl.SSLContext) -> None:
@@ -233,7 +240,7 @@ class SmtpConnection:
                 f"for one that begins with TLS (port {_IMPLICIT_TLS_PORT}) force_implicit_tls: true",
                 retry=True,
             )
-        async with self._step("STARTTLS", REPLY_S, "see require_tls"):
+        with self._step("STARTTLS", REPLY_S, "see require_tls"):
             await self._smtp.starttls(tls_context=context)
 
     async def _log_in(self, credentials: Credentials, *, is_encrypted: bool) -> None:
@@ -244,7 +251,7 @@ class SmtpConnection:
         user, mechanisms = credentials.user, self._smtp.server_auth_methods
         for mechanism in mechanisms:
             if mechanism == "cram-md5" and (secret := credentials.secret()):
-                async with self._step(_CREDENTIALS, REPLY_S, "see auth_username and auth_secret"):
+                with self._step(_CREDENTIALS, REPLY_S, "see auth_username and auth_secret"):
                     await self._smtp.auth_crammd5(_bytes(user), _bytes(secret))
                 return
             if mechanism == "plain" and (password := credentials.password()):
@@ -277,7 +284,7 @@ class SmtpConnection:
             ) from None
         token = header.partition(" ")[2]
         response = _base64(f"user={user}\1auth=Bearer {token}\1\1")
-        async with self._step("the token", REPLY_S):
+        with self._step("the token", REPLY_S):
             reply = await self._smtp.execute_command(b"AUTH XOAUTH2")
             for line in (response, b""):  # A server sends the details of a refusal as one more challenge.
                 if reply.code == SMTPStatus.auth_continue:
@@ -317,7 +324,7 @@ class SmtpConnection:
         ``SMTP.auth_plain`` cannot send ``auth_identity``. ``SMTP.auth_login`` puts the user name into the command,
         which Alertmanager does not do and not every server expects.
         """
-        async with self._step(_CREDENTIALS, REPLY_S, "see auth_username and auth_password"):
+        with self._step(_CREDENTIALS, REPLY_S, "see auth_username and auth_password"):
             for line in lines:
                 reply = await self._smtp.execute_command(line)
                 if reply.code != SMTPStatus.auth_continue:
@@ -330,11 +337,11 @@ class SmtpConnection:
     ) -> dict[str, NotifyError]:
         """Send MAIL and RCPT, and return the error of each refused recipient. ``addresses`` has SMTP's spelling."""
         sender, *recipients = addresses
-        encoding, options = ("utf-8", ["SMTPUTF8"]) if has_utf8 else ("ascii", [])
+        encoding, options = ("utf-8", [b"SMTPUTF8"]) if has_utf8 else ("ascii", [])
         what = f"the sender {mail.sender}"
-        async with self._step(what, first_reply_s):
+        with self._step(what, first_reply_s):
             try:
-                await self._smtp.mail(sender, options=options, encoding=encoding)
+                await self._name_sender(sender, encoding, options)
             except SMTPSenderRefused as reply:
                 raise refusal(self._server, what, reply, self._address_hint(reply, "from")) from None
             except ValueError as error:
@@ -342,27 +349,36 @@ class SmtpConnection:
         refused = {}
         for recipient, address in zip(mail.recipients, recipients, strict=True):
             what = f"the recipient {recipient}"
-            async with self._step(what, REPLY_S):
+            with self._step(what, REPLY_S):
                 try:
-                    await self._smtp.rcpt(address, encoding=encoding)
+                    await self._name_recipient(address, encoding)
                 except SMTPRecipientRefused as reply:
                     if reply.code == SMTPStatus.domain_unavailable:
                         raise
-                    if reply.code != SMTPStatus.cannot_vrfy:  # With 252 the server accepts without checking.
-                        hint = self._address_hint(reply, mail.recipients[recipient])
-                        refused[recipient] = recipient_refusal(self._server, what, reply, hint)
+                    hint = self._address_hint(reply, mail.recipients[recipient])
+                    refused[recipient] = recipient_refusal(self._server, what, reply, hint)
                 except ValueError as error:
                     hint = f"see {mail.recipients[recipient]}"
                     refused[recipient] = refusal(self._server, what, _unsendable(error), hint)
         return refused
 
+    async def _name_sender(self, address: str, encoding: str, options: Sequence[bytes]) -> None:
+        reply = await self._smtp.execute_command(b"MAIL", b"FROM:" + _quoted(address, encoding), *options)
+        if reply.code != SMTPStatus.completed:
+            raise SMTPSenderRefused(reply.code, reply.message, address)
+
+    async def _name_recipient(self, address: str, encoding: str) -> None:
+        reply = await self._smtp.execute_command(b"RCPT", b"TO:" + _quoted(address, encoding))
+        if reply.code not in _RECIPIENT_ACCEPTED:
+            raise SMTPRecipientRefused(reply.code, reply.message, address)
+
     async def _send_message(self, message: bytes, pause: Pause) -> None:
         """Send DATA and the message, in steps. ``SMTP.data`` would keep the event loop for 17 ms per megabyte."""
-        async with self._step("the mail", REPLY_S, "see from and to"):
+        with self._step("the mail", REPLY_S, "see from and to"):
             reply = await self._smtp.execute_command(b"DATA")
             if reply.code != SMTPStatus.start_input:
                 raise SMTPDataError(reply.code, reply.message)
-        async with self._step("the mail", data_reply_s(), may_deliver=True):
+        with self._step("the mail", data_reply_s(), may_deliver=True):
             if (protocol := self._smtp.protocol) is None:
                 raise SMTPServerDisconnected("")
             writing = asyncio.create_task(_write(protocol, message, pause))
@@ -385,10 +401,10 @@ class SmtpConnection:
             return "this server does not relay for this host: see smarthost and auth_username"
         return f"see {key}"
 
-    @asynccontextmanager
-    async def _step(
+    @contextmanager
+    def _step(
         self, what: str, timeout_s: float, hint: str = "", *, may_deliver: bool = False
-    ) -> AsyncIterator[None]:
+    ) -> Iterator[None]:
         """Limit the time of one step of the conversation, and turn the library's errors into NotifyError.
 
         ``hint`` is added to a permanent refusal. ``may_deliver`` marks the step after which the server may have the
@@ -398,7 +414,7 @@ class SmtpConnection:
         lost = UnconfirmedError if may_deliver else NotifyError
         is_in_order = False
         try:
-            async with asyncio.timeout(timeout_s):
+            with Timeout(self._timeouts, timeout_s):
                 yield
             is_in_order = True
         except NotifyError:
@@ -451,6 +467,12 @@ def _unsendable(error: ValueError) -> SMTPResponseException:
     if isinstance(error, UnicodeEncodeError) and error.encoding == "ascii":
         return SMTPResponseException(550, "it accepts only ASCII in addresses")
     return SMTPResponseException(553, "the address has a character that SMTP does not allow")
+
+
+@lru_cache(_ADDRESSES_REMEMBERED)
+def _quoted(address: str, encoding: str) -> bytes:
+    """Spell an address for a command. ``SMTP.mail`` and ``SMTP.rcpt`` would parse it each time. Raises ValueError."""
+    return quote_address(address).encode(encoding)
 
 
 def _ascii_if_possible(address: str) -> str:

@@ -58,6 +58,8 @@ class Content:
         self._total = len(texts.data.alerts)
         self._headers = _headers(config, self._fallback, index)
         self._headers["From"] = _with_address(self._headers.get("From", ""), sender, has_utf8=form.has_utf8)
+        self._last: tuple[object, bytes] = None, b""
+        """What was last encoded, and its message. The one that was measured is usually the one that is sent."""
         self.errors = self._fallback.errors
         """This lists what kept the message from being as configured."""
 
@@ -162,8 +164,11 @@ class Content:
     def _encoded(self, parts: Parts, note: str = "") -> bytes:
         """Encode the message, with ``note`` appended to its subject."""
         headers = self._headers | {"Subject": self._headers["Subject"] + note}
-        lines = [header(name, value, has_utf8=self._form.has_utf8) for name, value in headers.items()]
-        return b"".join([*lines, body(parts.items())])
+        content = headers, list(parts.items())
+        if content != self._last[0]:
+            lines = [header(name, value, has_utf8=self._form.has_utf8) for name, value in headers.items()]
+            self._last = content, b"".join([*lines, body(parts.items())])
+        return self._last[1]
 
 
 def _headers(config: EmailConfig, fallback: FallbackTexts, index: int) -> dict[str, str]:

@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 import uvloop
 
+from amfast.client.timeouts import Timeouts
 from amfast.config.addresses import HostPort
 from amfast.config.kinds import Secret
 from amfast.config.receivers.email import EmailConfig
@@ -571,13 +572,8 @@ def test_a_message_that_is_abandoned_while_the_server_is_slow_is_never_completed
     certificates: Certificates,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    limits: list[asyncio.Timeout] = []
-
-    def recorded_timeout(seconds: float | None) -> asyncio.Timeout:
-        limits.append(asyncio.timeouts.timeout(seconds))
-        return limits[-1]
-
-    monkeypatch.setattr(asyncio, "timeout", recorded_timeout)
+    timeouts = Timeouts()
+    monkeypatch.setattr("amfast.receivers.mail.connection.Timeouts", lambda: timeouts)
 
     async def main() -> bytes:
         received: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
@@ -591,7 +587,9 @@ def test_a_message_that_is_abandoned_while_the_server_is_slow_is_never_completed
             elif cause == "refused":
                 writer.write(b"554 5.7.1 spam\r\n")
             else:
-                limits[-1].reschedule(0)
+                (limit,) = timeouts.under_way
+                limit.end_s = 0
+                timeouts.set_timer(0)
             await asyncio.wait([attempt])
             rest = b""
             with suppress(OSError):

@@ -34,5 +34,7 @@ def test_a_request_is_signed_as_the_library_signs_it(
     keys = ReadOnlyCredentials("AKID", "SECRET", token)
     botocore.auth.SigV4Auth(keys, "sns", "eu-west-1").add_auth(request)
     who = Signer("AKID", "SECRET", token, "eu-west-1", "sns")
+    for earlier_s in (NOW_S - 1, NOW_S):
+        signed(who, earlier_s * 10**9, "POST", url, headers, b"another message")
     ours = signed(who, NOW_S * 10**9, "POST", url, headers, body)
     assert ours == dict(request.headers.items())
