@@ -163,15 +163,12 @@ def _config(kind: str, entry: str, alerts: bytes) -> str:
     )
 
 
-def _notifying(server: str, kind: str, machine: Machine, entry: str, alerts: bytes) -> Node | None:
-    """Start a server that notifies of the alerts from now on. Return None if it does not know the kind."""
+def _started(server: str, machine: Machine, config: str) -> Node | None:
+    """Start a server. Return None if it does not know the kind of receiver."""
     try:
-        node = start(machine, server, _config(kind, entry, alerts))
+        return start(machine, server, config)
     except RefusedError:
         return None
-    _post(node, alerts)
-    time.sleep(_APART_S)
-    return node
 
 
 def costs_us(servers: Sequence[str], kind: str, alerts: bytes, seconds: int) -> dict[str, float]:
@@ -181,9 +178,13 @@ def costs_us(servers: Sequence[str], kind: str, alerts: bytes, seconds: int) -> 
         outside = {server: stack.enter_context(_outside(kind, folder / server)) for server in servers}
         machine = stack.enter_context(Machine())
         nodes = {
-            server: _notifying(server, kind, machine, its_entry, alerts)
+            server: _started(server, machine, _config(kind, its_entry, alerts))
             for server, (_, its_entry) in outside.items()
         }
+        # No server gets alerts before all run, or a slow start would use up the rate of a destination.
+        for node in filter(None, nodes.values()):
+            _post(node, alerts)
+            time.sleep(_APART_S)
 
         def look() -> dict[str, tuple[int, int]]:
             """The notifications and the nanoseconds of processor time of each server."""
