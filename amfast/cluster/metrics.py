@@ -56,7 +56,10 @@ def _gauges(node: Node) -> Iterator[Family]:
         _PREFIX + "members", "gauge", "Members of the cluster, this one included.", len(node.members())
     )
     yield single(
-        "alertmanager_peer_position", "gauge", "This node's place among the members by name.", node.position()
+        "alertmanager_peer_position",
+        "gauge",
+        "This node's place among the members by name.",
+        node.core.position(),
     )
     yield single(
         _PREFIX + "health_score",

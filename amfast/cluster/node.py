@@ -10,6 +10,7 @@ import logging
 from collections.abc import Callable
 from functools import partial
 
+from amfast._ext.gossip.lzw import compress
 from amfast._ext.gossip.stream import wrap_stream
 from amfast._ext.gossip.swim import ALIVE, SUSPECT, Core, Event, Member, RemoteError, StreamMessage
 from amfast.cluster.address import format_address
@@ -29,6 +30,11 @@ PING_BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5)
 
 LARGE_BYTES = 256 << 10
 """A longer message takes milliseconds to compress, so a thread does that."""
+
+_SAMPLES = 8
+_SAMPLE_BYTES = 4 << 10
+_COMPRESSED_SHARE_MAX = 0.85
+"""A large message is compressed if its samples shrink to this share. The hashes of alerts do not shrink at all."""
 
 _LABEL_TYPE = 244
 _EMPTY_PUSH_PULL = b"\x06\x83\xa4Join\xc2\xa5Nodes\x00\xacUserStateLen\x00"
@@ -72,11 +78,6 @@ class Node:
         """Return all members that are alive or suspected, including this node, sorted by name."""
         return sorted(m for m in self.core.members() if m.state in (ALIVE, SUSPECT))
 
-    def position(self) -> int:
-        """Return the position of this node among the members, or their number if it is not among them."""
-        names = [member.name for member in self.members()]
-        return names.index(self.name) if self.name in names else len(names)
-
     async def push_pull_request(self, *, join: bool) -> bytes:
         """Return the request that begins a push/pull."""
         return await self._wrapped(await self._push_pull(join=join), self._label)
@@ -91,8 +92,7 @@ class Node:
 
     def uncompressed_request(self, part: bytes) -> bytes:
         """Return a user message for a stream without LZW, which would take longer than sending its bytes."""
-        head = bytes((_LABEL_TYPE, len(self._label))) + self._label if self._label else b""
-        return head + self.core.user_message(part)
+        return _label_head(self._label) + self.core.user_message(part)
 
     async def _push_pull(self, *, join: bool) -> list[bytes]:
         """Return this node's half of a push/pull, in pieces."""
@@ -220,4 +220,17 @@ class Node:
 
 
 def _wrap(pieces: list[bytes], label: bytes) -> bytes:
-    return wrap_stream(b"".join(pieces), label)
+    message = b"".join(pieces)
+    if len(message) > LARGE_BYTES and not _is_compressible(message):
+        return b"".join([_label_head(label), message])  # Unlike +, this lets the event loop run meanwhile.
+    return wrap_stream(message, label)
+
+
+def _is_compressible(message: bytes) -> bool:
+    starts = range(0, len(message), len(message) // _SAMPLES)
+    samples = b"".join([message[start : start + _SAMPLE_BYTES] for start in starts])
+    return len(compress(samples)) <= _COMPRESSED_SHARE_MAX * len(samples)
+
+
+def _label_head(label: bytes) -> bytes:
+    return bytes((_LABEL_TYPE, len(label))) + label if label else b""

@@ -105,7 +105,7 @@ class Peer:
         self._tasks = Tasks(clock)
         self._sending_oversize: set[str] = set()
         self._timer: Timer | None = None
-        self._armed_us = 0
+        self._armed_us: int | None = None
         self._settled = Gate()
         self._left = asyncio.Event()
         self._leaving = False
@@ -239,7 +239,7 @@ class Peer:
 
     def position(self) -> int:
         """Return the position of this node among the members, sorted by name, from 0."""
-        return self._node.position()
+        return self._core.position()
 
     def absent(self) -> list[Absent]:
         """Return the members that are gone and were not replaced, and the configured peers that do not answer."""
@@ -421,14 +421,16 @@ class Peer:
 
         After a pause of this process, the answer to a probe may be waiting there.
         """
-        self._timer = None
+        # The timer that has fired stays in place meanwhile, so that none is set for the deadline that is due now.
+        fired = self._timer
         try:
             self._network.poll()
             self._core.run(self._clock.monotonic_us())
+            self._armed_us = None
             self.pump()
         finally:
             # Without a timer, a core that has failed would never be called again.
-            if self._timer is None and not self._closed:
+            if self._timer is fired and not self._closed:
                 self._timer = self._clock.call_later(_RETRY_S, self._on_timer)
 
     async def _settle(self) -> None:

@@ -127,6 +127,8 @@ class Core:
         """Return the entry with this name and its meta data, or None."""
     def alive_count(self) -> int:
         """The number of entries that are neither dead nor left, including this node."""
+    def position(self) -> int:
+        """How many of those have a name that sorts before this node's; all of them if it is not among them."""
     def health_score(self) -> int: ...
     def queued_user_messages(self) -> int: ...
     def prune_user_messages(self, keep: int) -> int:

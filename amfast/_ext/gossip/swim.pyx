@@ -637,6 +637,18 @@ cdef class Core:
     def alive_count(self):
         return self.table.living
 
+    def position(self):
+        cdef Node* node
+        cdef int32_t i, before = 0
+        if self.table.count == 0 or self.table.nodes[SELF].state >= S_DEAD:
+            return self.table.living
+        for i in range(self.table.count):
+            node = &self.table.nodes[self.table.order[i]]
+            # Names in UTF-8 have the same order as their characters.
+            if node.state < S_DEAD and node.name[:node.name_size] < self.name:
+                before += 1
+        return before
+
     def health_score(self):
         return self.state.score
 

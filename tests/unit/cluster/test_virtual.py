@@ -465,6 +465,37 @@ def test_streams_and_push_pulls_are_capped():
     virtual_cluster(body)
 
 
+def test_the_position_counts_the_live_members_whose_names_come_first():
+    async def body(wire, start):
+        names = ["é", "ab", "a", "z"]
+        nodes = [await start(number, [1], peer_name=name) for number, name in enumerate(names, 1)]
+        await wire.clock.sleep(2)
+        assert [node.peer.position() for node in nodes] == [3, 1, 0, 2]
+        await nodes[2].peer.leave()
+        await wire.clock.sleep(2)
+        assert [node.peer.position() for node in nodes] == [2, 0, 3, 1]
+
+    virtual_cluster(body)
+
+
+@pytest.mark.parametrize("label", ["", "prod"])
+@pytest.mark.parametrize("shrinks", [True, False])
+def test_a_large_state_is_compressed_only_if_it_shrinks(shrinks, label):
+    async def body(_wire, start):
+        async def at_once(work):
+            return work()
+
+        node = await start(1, label=label)
+        node.peer._node._run = at_once
+        state = b"silence " * 40_000 if shrinks else random.Random(1).randbytes(320_000)
+        node.nfl.seen = {state}
+        request = await node.peer._node.push_pull_request(join=False)
+        assert (state not in request) == shrinks
+        assert state in StreamReader(label.encode()).feed(request).user_state
+
+    virtual_cluster(body)
+
+
 def test_a_peer_that_goes_while_its_long_message_is_read_leaves_nothing_but_what_it_said():
     async def body(wire, start):
         node, other = await start(1), await start(2)
