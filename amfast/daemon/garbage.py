@@ -42,7 +42,7 @@ def collect_young() -> None:
     lets any number of them pile up, and at last examines all at once.
     """
     if gc.isenabled() and young_objects() > LEFT_OBJECTS:
-        gc.collect(1 if gc.get_count()[1] > YOUNG_ROUNDS else 0)
+        gc.collect(1 if gc.get_count()[1] >= YOUNG_ROUNDS else 0)
 
 
 def resident_pages() -> int:

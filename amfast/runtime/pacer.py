@@ -19,7 +19,7 @@ OTHERS_SHARE: Final = 4
 """Other work may take this many times as long as the waiting work. Without a limit, a busy loop would starve it."""
 WOKEN_MIN: Final = 8
 """An iteration wakes at least this many waiters, since it cannot know how many will fit into the budget."""
-HOUSEKEEPING_US: Final = 10_000
+HOUSEKEEPING_US: Final = 40_000
 
 
 class Pacer:
@@ -73,8 +73,8 @@ class Pacer:
             self._loop.call_soon(self._end_iteration)
 
     def _end_iteration(self) -> None:
-        """Close the current budget, and wake twice as many waiters as the last one had room for."""
-        count = max(WOKEN_MIN, 2 * self._resumed)
+        """Close the current budget, and wake as many waiters as it had room for, or more if all found room."""
+        count = max(WOKEN_MIN, self._resumed if self._postponed else self._resumed * 3 // 2)
         self._deadline_us = self._resumed = 0
         self._is_end_scheduled = False
         queue = self._queue

@@ -133,6 +133,24 @@ def test_short_steps_fill_the_budget_and_get_their_share_of_a_busy_loop(others_u
     asyncio.run(main())
 
 
+def test_few_waiters_are_woken_in_vain() -> None:
+    class CountingLoop(asyncio.SelectorEventLoop):
+        waits = 0
+
+        def create_future(self) -> asyncio.Future:
+            self.waits += 1
+            return super().create_future()
+
+    async def main() -> None:
+        work = Work()
+        await asyncio.gather(*[work.steps(100) for _ in range(1000)])
+
+    loop = CountingLoop()
+    with asyncio.Runner(loop_factory=lambda: loop) as runner:
+        runner.run(main())
+    assert loop.waits < 1300
+
+
 @on_both_loops
 def test_new_work_neither_starves_the_queue_nor_waits_for_it(run) -> None:
     async def main() -> None:
