@@ -80,18 +80,11 @@ class PeerNotifications:
         if self._in_force is None:
             self._early.append(entry)
         elif (writer := self._note(entry)) is not None and (keep := self._recording.keep) is not None:
-            resolved = self._sent_resolutions(entry)
+            alerts = entry.firing, self._sent_resolutions(entry)
             group = self._group(entry.group_key, entry.receiver)
-            texts = self._nflog.notes_of(entry)
-            if left_out := listed_in(texts, LEFT_OUT):
-                resolved = tuple(alert for alert in resolved if alert not in left_out)
-            alerts = entry.firing, resolved
-            details = warning_details(texts[WARNING][:WARNING_CHARS_MAX]) if texts.get(WARNING) else b""
-            if (listed := listed_in(texts)) is None and ALL_LISTED_AT in texts:
-                details += ONLY_CHANGES_DETAILS
-            whom = entry.integration, entry.idx
-            delivered = Delivered(group, *whom, _UNKNOWN_REASON, *alerts, 1, *writer, details)
-            keep(delivered if listed is None else delivered.with_only(listed))
+            delivered = Delivered(group, entry.integration, entry.idx, _UNKNOWN_REASON, *alerts, 1, *writer)
+            notes = self._nflog.notes_of(entry)
+            keep(_with_notes(delivered, notes) if notes else delivered)
 
     def _note(self, entry: EntryFields) -> Writer | None:
         """Note the latest notification, and return its writer. Returns None if the entry stands for none."""
@@ -131,8 +124,7 @@ class PeerNotifications:
     def _parsed(self, key: str, logged_as: str) -> GroupInfo:
         """Read the labels out of a group's key. Its route may be unknown here, if configurations differ."""
         receiver, owner = notified_and_owner(logged_as)
-        end = key.find("}:{") + 1
-        labels = _labels_in(key, end + 2)
+        end = first_end = key.find("}:{") + 1
         for _ in range(10):  # The same characters may stand in the value of a matcher.
             if not end:
                 break
@@ -140,7 +132,19 @@ class PeerNotifications:
                 labels = _labels_in(key, end + 2)
                 return GroupInfo(key, labels, receiver, name=(route.name, route.group_values(labels)))
             end = key.find("}:{", end) + 1
-        return GroupInfo(key, labels, receiver, name=(key, ()))
+        return GroupInfo(key, _labels_in(key, first_end + 2), receiver, name=(key, ()))
+
+
+def _with_notes(delivered: Delivered, notes: dict[str, str]) -> Delivered:
+    """Take into account what the writer of an entry has noted about its message."""
+    resolved = delivered.resolved
+    if left_out := listed_in(notes, LEFT_OUT):
+        resolved = tuple(alert for alert in resolved if alert not in left_out)
+    details = warning_details(notes[WARNING][:WARNING_CHARS_MAX]) if notes.get(WARNING) else b""
+    if (listed := listed_in(notes)) is None and ALL_LISTED_AT in notes:
+        details += ONLY_CHANGES_DETAILS
+    delivered = delivered._replace(resolved=resolved, details=details)
+    return delivered if listed is None else delivered.with_only(listed)
 
 
 def _integration(entry: EntryFields) -> IntegrationName:

@@ -192,6 +192,8 @@ class NotificationLog:
 
         ``others`` are the rest of the group, which is flushed again at ``next_us``.
         """
+        if not muted and key not in self.pending_resolved:
+            return
         entry = self.peek(key)
         notified = self.omitted(key).union(() if entry is None else entry.firing).intersection(muted)
         self.pending_resolved.keep(
@@ -264,16 +266,16 @@ class NotificationLog:
 
         That takes no more memory than the old entry did, whatever peers send.
         """
-        if self.pending_resolved:
+        if key in self.pending_resolved:
             self.pending_resolved.settle(key, (*new.firing, *new.resolved))
-        if self.unannounced:
+        if key in self.unannounced:
             self.unannounced.settle(key, (*new.firing, *new.resolved))
         if old is not None and old.entry.resolved and old.entry.resolved != new.resolved:
             self.recoveries.note(key, old.entry, self._clock.now_ns())
         if new.firing and key in self.recoveries:
             self.recoveries.forget(key, new.firing)
         was_firing = () if old is None else old.entry.firing
-        if not self._omitted and (not was_firing or was_firing == new.firing):
+        if key not in self._omitted and was_firing in ((), new.firing, new.resolved):
             return
         omitted = frozenset(was_firing).difference(new.firing, new.resolved)
         if omitted := omitted or self._omitted.get(key, _NOTHING).difference(new.firing, new.resolved):
@@ -347,7 +349,8 @@ class NotificationLog:
 
         Raises ValueError, with nothing merged, for data that does not decode.
         """
-        return self._take(decode_entries(without_known(data, self._logged)))
+        unknown = without_known(data, self._logged)
+        return self._take(decode_entries(unknown)) if unknown else 0
 
     def merging(self, data: bytes | memoryview) -> Iterator[None]:
         """Merge gossiped entries in steps, with the result of :meth:`merge`."""
