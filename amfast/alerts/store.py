@@ -25,7 +25,7 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, batches, exhaust
 
 ALERTS_PER_FRAME = 500
-"""A frame of the alerts file holds this many alerts, which share their label pairs and one write in a thread."""
+"""A frame of the alerts file holds this many alerts, which share their label pairs."""
 PART_EFFORT = 10 * STEP_BYTES
 """A body that takes the parser more effort is read twice: it is checked in parts, and then stored in the same parts.
 

@@ -39,6 +39,9 @@ SOON_S: Final = 5.0
 """An alert that waits for its first notification is saved within this time, as it may be over by the next start."""
 PAUSES_MAX: Final = 100
 """The file remembers this many restarts. An alert that was last repeated before them counts as repeated after."""
+JOINED_FRAMES: Final = 8
+JOINED_BYTES: Final = 256 << 10
+"""Frames go to a thread once there are so many or they are so large, as waking it costs as much as making one."""
 
 LogKey: TypeAlias = tuple[bytes, str, str, int]
 
@@ -100,7 +103,7 @@ class Restored:
 
 
 class AlertsFile:
-    """Writes and reads the file of alerts and group timers, a frame at a time."""
+    """Writes and reads the file of alerts and group timers, a few frames at a time."""
 
     def __init__(
         self,
@@ -276,8 +279,8 @@ class AlertsFile:
         try:
             new = await run(self._begin)
             await run(partial(new.write, HEADER))
-            for content in self._frames():
-                await self._append(new, frame(content), run)
+            for data in _joined(map(frame, self._frames())):
+                await self._append(new, data, run)
             await run(new.put_in_place)
         except OSError as error:
             self._errors += 1
@@ -297,7 +300,7 @@ class AlertsFile:
         return True
 
     async def _append(self, new: NewFile, data: bytes, run: RunInThread) -> None:
-        """Write a frame. If the disk is short of room, the history gives some, but only if the whole file then fits."""
+        """Write frames. If the disk is short of room, the history gives some, but only if the whole file then fits."""
         while not await run(partial(self._write_if_room, new, data)):
             rest = max(await self._measure() - new.size, len(data))
             await run(partial(self._make_room, new, rest))
@@ -433,6 +436,17 @@ def _doubt_of(row: object) -> tuple[int, int]:
         case [int(hashed), int(at_ns)]:
             return hashed, at_ns
     raise ValueError(f"{row!r:.40} is no alert with a time")
+
+
+def _joined(frames: Iterable[bytes]) -> Iterator[bytes]:
+    waiting: list[bytes] = []
+    for data in frames:
+        waiting.append(data)
+        if len(waiting) >= JOINED_FRAMES or sum(map(len, waiting)) >= JOINED_BYTES:
+            yield b"".join(waiting)
+            waiting.clear()
+    if waiting:
+        yield b"".join(waiting)
 
 
 def _slices(dump: Callable[[int], tuple[int, bytes]]) -> Iterator[bytes]:

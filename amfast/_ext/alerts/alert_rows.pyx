@@ -11,20 +11,25 @@ from libc.stdint cimport UINT32_MAX, int32_t, int64_t, uint8_t, uint32_t, uint64
 from libc.stdlib cimport free, malloc
 from libc.string cimport memcpy
 
+from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from cpython.unicode cimport PyUnicode_DecodeUTF8
 
 from amfast._ext.alerts.incident cimport Incident, end_micros, micros
 from amfast._ext.codec.fnv cimport FNV_START, fnv_part
 from amfast._ext.codec.instant cimport ZERO_S, Instant, instant_of, is_before, is_unset
-from amfast._ext.alerts.pool cimport FEW_PAIRS, Pair, Pool, compare_bytes
-from amfast._ext.codec.protobuf cimport Reader, read_nested, read_varint, reader_of, write_varint
-from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_init, slots_next
+from amfast._ext.messages.message cimport Text, reserve
+from amfast._ext.alerts.pool cimport FEW_PAIRS, Name, Pair, Pool, compare_bytes
+from amfast._ext.codec.protobuf cimport VARINT_BYTES_MAX, Reader, put_varint, read_nested, read_varint, reader_of
+from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_resize
 from amfast._ext.alerts.table cimport RESTORED, STORED, TIMEOUT, Form, Row, StoredAlert, Table, notes_of
 
 cdef enum:
     FLAG_TIMEOUT = 1
     FRAME_BYTES_MAX = 1 << 20  # unless one alert alone takes more
     OFFSET_MAX_S = 90060  # 24 hours and 60 minutes, the largest offset that the time parser accepts
+    ROW_NUMBERS = 13  # beside those of its labels and annotations
+    SLOTS_PER_ROW = 12  # An alert has about four pairs of its own, so the index of a slice seldom has to grow.
+    FIRST_SLOTS_MAX = 1 << 14
     NS_PER_S = 1000000000
 
 cdef uint32_t SPREAD = 2654435769  # odd, so that different numbers stay different
@@ -50,107 +55,132 @@ cdef inline int64_t unzigzag(uint64_t value) noexcept nogil:
 def dump(Table table not None, now_ns, uint32_t start, uint32_t count):
     cdef Instant now = instant_of(now_ns, 0)
     cdef uint32_t id, end = min(table.rows_size, start + count)
-    cdef bytearray pairs = bytearray(), rows = bytearray(), out = bytearray()
-    cdef uint32_t used = 0, used_before
-    cdef Py_ssize_t pairs_before, rows_before
-    cdef Slots numbers
+    cdef _Writer writer = _Writer(table, min(count, table.rows_size))
+    cdef Extent before
     cdef Row* row
-    slots_init(&numbers)
-    try:
-        for id in range(start, end):
-            row = &table.rows[id]
-            if row.labels == NULL or not (table.states[id] & STORED or row.groups):
-                continue
-            if not row.groups and not is_unset(&row.ends) and not is_before(&now, &row.ends):
-                continue  # it is resolved, and all its receivers have been notified
-            used_before, pairs_before, rows_before = used, len(pairs), len(rows)
-            _dump_row(table, id, &numbers, &used, pairs, rows)
-            if len(pairs) + len(rows) > FRAME_BYTES_MAX and rows_before:
-                used, end = used_before, id
-                del pairs[pairs_before:], rows[rows_before:]
-                break
-    finally:
-        free(numbers.at)
-    write_varint(out, used)
-    out += pairs
-    out += rows
-    return (end if end < table.rows_size else 0), bytes(out)
+    for id in range(start, end):
+        row = &table.rows[id]
+        if row.labels == NULL or not (table.states[id] & STORED or row.groups):
+            continue
+        if not row.groups and not is_unset(&row.ends) and not is_before(&now, &row.ends):
+            continue  # it is resolved, and all its receivers have been notified
+        before = writer.extent()
+        writer.add(id)
+        if writer.is_overfull() and before.rows_bytes:
+            return id, writer.up_to(before)
+    return (end if end < table.rows_size else 0), writer.up_to(writer.extent())
 
 
 def dump_some(Table table not None, list alerts not None):
-    cdef bytearray pairs = bytearray(), rows = bytearray(), out = bytearray()
-    cdef uint32_t used = 0
-    cdef Slots numbers
+    cdef _Writer writer = _Writer(table, len(alerts))
     cdef StoredAlert stored
-    slots_init(&numbers)
-    try:
-        for stored in alerts:
-            if stored is None or stored.table is not table:
-                raise ValueError("an alert is not of this table")
-            _dump_row(table, stored.row, &numbers, &used, pairs, rows)
-            if len(pairs) + len(rows) > FRAME_BYTES_MAX:
-                break
-    finally:
-        free(numbers.at)
-    write_varint(out, used)
-    return bytes(out + pairs + rows)
+    for stored in alerts:
+        if stored is None or stored.table is not table:
+            raise ValueError("an alert is not of this table")
+        writer.add(stored.row)
+        if writer.is_overfull():
+            break
+    return writer.up_to(writer.extent())
 
 
-cdef int _dump_row(
-    Table table, uint32_t id, Slots* numbers, uint32_t* used, bytearray pairs, bytearray rows
-) except -1:
-    cdef Row* row = &table.rows[id]
-    cdef Form* form = &table.forms[row.current_form]
-    rows.append(FLAG_TIMEOUT if table.states[id] & TIMEOUT else 0)
-    _dump_time(rows, &row.starts)
-    _dump_time(rows, &row.ends)
-    _dump_time(rows, &row.updated)
-    _dump_pairs(table.pool, row.labels, row.labels_size, numbers, used, pairs, rows)
-    _dump_pairs(table.pool, notes_of(form), form.notes_size, numbers, used, pairs, rows)
-    write_varint(rows, 0 if form.url == NOTHING else _number(table.pool, form.url, numbers, used, pairs) + 1)
+cdef struct Extent:
+    uint32_t pairs_count
+    size_t pairs_bytes, rows_bytes
+
+
+@cython.final
+@cython.no_gc
+cdef class _Writer:
+    """Collects the pairs and the rows of one slice."""
+
+    cdef Table table
+    cdef Text pairs, rows
+    cdef Slots numbers  # of the pairs within the slice
+
+    def __cinit__(self, Table table, size_t expected_rows):
+        self.table = table
+        slots_resize(&self.numbers, min((expected_rows + 1) * SLOTS_PER_ROW, <size_t>FIRST_SLOTS_MAX))
+
+    def __dealloc__(self):
+        free(self.pairs.bytes)
+        free(self.rows.bytes)
+        free(self.numbers.at)
+
+    cdef Extent extent(self) noexcept:
+        return Extent(self.numbers.used, self.pairs.size, self.rows.size)
+
+    cdef bint is_overfull(self) noexcept:
+        return self.pairs.size + self.rows.size > FRAME_BYTES_MAX
+
+    cdef bytes up_to(self, Extent extent):
+        """Return the slice as it was when it had this extent."""
+        cdef uint8_t[VARINT_BYTES_MAX] head
+        cdef size_t head_bytes = put_varint(head, extent.pairs_count) - &head[0]
+        cdef bytes data = PyBytes_FromStringAndSize(NULL, head_bytes + extent.pairs_bytes + extent.rows_bytes)
+        cdef char* at = PyBytes_AS_STRING(data)
+        memcpy(at, head, head_bytes)
+        if extent.rows_bytes:
+            memcpy(at + head_bytes, self.pairs.bytes, extent.pairs_bytes)
+            memcpy(at + head_bytes + extent.pairs_bytes, self.rows.bytes, extent.rows_bytes)
+        return data
+
+    cdef int add(self, uint32_t id) except -1:
+        cdef Row* row = &self.table.rows[id]
+        cdef Form* form = &self.table.forms[row.current_form]
+        reserve(&self.rows, (<size_t>ROW_NUMBERS + row.labels_size + form.notes_size) * VARINT_BYTES_MAX)
+        cdef uint8_t* at = self.rows.bytes + self.rows.size
+        at[0] = FLAG_TIMEOUT if self.table.states[id] & TIMEOUT else 0
+        at = _put_time(at + 1, &row.starts)
+        at = _put_time(at, &row.ends)
+        at = _put_time(at, &row.updated)
+        at = self._put_pairs(at, row.labels, row.labels_size)
+        at = self._put_pairs(at, notes_of(form), form.notes_size)
+        at = put_varint(at, 0 if form.url == NOTHING else self._number(form.url) + 1)
+        self.rows.size = at - self.rows.bytes
+        return 0
+
+    cdef uint8_t* _put_pairs(self, uint8_t* at, const uint32_t* ids, uint32_t size) except NULL:
+        cdef uint32_t i
+        at = put_varint(at, size)
+        for i in range(size):
+            at = put_varint(at, self._number(ids[i]))
+        return at
+
+    cdef inline uint32_t _number(self, uint32_t id) except? 0xFFFFFFFF:
+        """Return the number of a pair within the slice. Its texts are written when it is first used."""
+        cdef Slots* numbers = &self.numbers
+        cdef uint32_t tag = id * SPREAD  # unique to this pair
+        cdef uint32_t place = slots_home(numbers, tag)
+        while numbers.at[place].id != NOTHING:
+            if numbers.at[place].tag == tag:
+                return numbers.at[place].id
+            place = slots_next(numbers, place)
+        cdef Pair* pair = self.table.pool.pairs[id]
+        cdef Name* name = &self.table.pool.names[pair.name]
+        _write_sized(&self.pairs, name.bytes, name.size)
+        _write_sized(&self.pairs, pair.bytes + pair.value_at, pair.value_size)
+        slots_add(numbers, tag, numbers.used)
+        return numbers.used - 1
+
+
+cdef inline int _write_sized(Text* text, const uint8_t* data, size_t size) except -1:
+    reserve(text, VARINT_BYTES_MAX + size)
+    cdef uint8_t* at = put_varint(text.bytes + text.size, size)
+    memcpy(at, data, size)
+    text.size = at + size - text.bytes
     return 0
 
 
-cdef int _dump_time(bytearray out, Instant* time) except -1:
+cdef inline uint8_t* _put_time(uint8_t* at, Instant* time) noexcept:
     cdef int64_t s = time.s
     cdef uint32_t ns = time.ns
     if s < FIRST_S:
         s, ns = FIRST_S, 1  # a time of exactly zero would count as unset
     elif s > LAST_S:
         s = LAST_S
-    write_varint(out, zigzag(s))
-    write_varint(out, ns)
-    write_varint(out, zigzag(time.offset_s))
-    return 0
-
-
-cdef int _dump_pairs(
-    Pool pool, const uint32_t* ids, uint32_t size, Slots* numbers, uint32_t* used, bytearray pairs, bytearray rows
-) except -1:
-    cdef uint32_t i
-    write_varint(rows, size)
-    for i in range(size):
-        write_varint(rows, _number(pool, ids[i], numbers, used, pairs))
-    return 0
-
-
-cdef uint32_t _number(Pool pool, uint32_t id, Slots* numbers, uint32_t* used, bytearray pairs) except? 0xFFFFFFFF:
-    """Return the number of a pair within the slice. Its texts are written when it is first used."""
-    cdef Pair* pair
-    cdef uint32_t tag = id * SPREAD  # unique to this pair
-    cdef uint32_t place = slots_home(numbers, tag)
-    while numbers.at[place].id != NOTHING:
-        if numbers.at[place].tag == tag:
-            return numbers.at[place].id
-        place = slots_next(numbers, place)
-    pair = pool.pairs[id]
-    write_varint(pairs, pool.names[pair.name].size)
-    pairs += pool.names[pair.name].bytes[:pool.names[pair.name].size]
-    write_varint(pairs, pair.value_size)
-    pairs += (pair.bytes + pair.value_at)[:pair.value_size]
-    slots_add(numbers, tag, used[0])
-    used[0] += 1
-    return used[0] - 1
+    at = put_varint(at, zigzag(s))
+    at = put_varint(at, ns)
+    return put_varint(at, zigzag(time.offset_s))
 
 
 # Reading

@@ -535,7 +535,7 @@ def test_it_is_written_every_minute_less_often_where_that_takes_long(
             await write()
 
         async def in_a_slow_thread(work: Callable[[], Any]) -> Any:
-            await clock.sleep(takes_s / 7)  # there are seven calls: begin, header, four frames, put in place
+            await clock.sleep(takes_s / 4)  # there are four calls: begin, header, the frames, put in place
             return work()
 
         life.file.write = slow_write  # type: ignore[method-assign]
