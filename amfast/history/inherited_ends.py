@@ -32,6 +32,8 @@ class InheritedEnds:
         room = _ALERTS_MAX - len(self._seen)
         if now_ns > self._started_ns + _AFTER_START_NS or not room or not alerts.resolved:
             return []
+        if not alerts.begun_before(self._started_ns):
+            return []
         resolved = only(alerts, frozenset(alerts.resolved) - self._seen)
         hashes = frozenset(
             resolved.hashes[position] for position in resolved.begun_before(self._started_ns)[:room]

@@ -5,7 +5,9 @@ from __future__ import annotations
 import json
 from array import array
 from collections.abc import Sequence
+from functools import lru_cache
 from itertools import zip_longest
+from operator import sub
 from typing import Any, Final, NamedTuple
 
 from amfast._ext.messages.history_lines import notification_lines
@@ -14,7 +16,7 @@ from amfast.history.batch import Changes, Notifications
 from amfast.history.packing import number_bytes, numbers, pack, unpack
 from amfast.history.schema import with_checksum
 from amfast.model.entry_kinds import CHANGES
-from amfast.model.group_name import id_of
+from amfast.model.group_name import GroupName, id_of
 from amfast.model.json_text import encode
 from amfast.model.timestamp import NS
 
@@ -148,13 +150,13 @@ def ends_by_cause(found: Changes) -> list[tuple[str, bytes, bytes]]:
 
     A sender resolves an alert by reporting an end that has come. Otherwise the end comes because no report follows.
     """
-    reports = numbers(found.reported_at)
+    ends_ns = numbers(found.ended_at)
+    leads_ns = list(map(sub, ends_ns, numbers(found.reported_at)))
+    if leads_ns and (details := _ended_by(min(leads_ns))) == _ended_by(max(leads_ns)):
+        return [(details, found.ended, found.ended_at)]
     by_cause: dict[str, tuple[array[int], array[int]]] = {}
-    for alert, end_ns, reported_ns in zip_longest(numbers(found.ended), numbers(found.ended_at), reports):
-        if reported_ns is None or _SKEW_NS < end_ns - reported_ns < _DOUBT_NS:
-            details = ""
-        else:
-            details = ',"endedBy":"sender"' if end_ns <= reported_ns + _SKEW_NS else ',"endedBy":"expiry"'
+    for alert, end_ns, lead_ns in zip_longest(numbers(found.ended), ends_ns, leads_ns):
+        details = _ended_by(lead_ns)
         if details not in by_cause:
             by_cause[details] = array("q"), array("q")
         by_cause[details][0].append(alert)
@@ -162,31 +164,27 @@ def ends_by_cause(found: Changes) -> list[tuple[str, bytes, bytes]]:
     return [(details, alerts.tobytes(), ends.tobytes()) for details, (alerts, ends) in by_cause.items()]
 
 
+def _ended_by(lead_ns: int | None) -> str:
+    """Return the details of an end that came so long after the last report."""
+    if lead_ns is None or _SKEW_NS < lead_ns < _DOUBT_NS:
+        return ""
+    return ',"endedBy":"sender"' if lead_ns <= _SKEW_NS else ',"endedBy":"expiry"'
+
+
 def group_json(group: GroupInfo | None) -> str:
     """Return the JSON that the API shows of a group."""
     if group is None:
         return ""
-    details = {
-        "id": id_of(group.name),
-        "key": group.key,
-        "labels": dict(group.labels),
-        "receiver": {"name": group.receiver},
-    }
-    return encode(details)
+    return _group_json(group.name, group.key, group.receiver, *group.labels.items())
 
 
-_GROUPS: Final[dict[int, tuple[GroupInfo, bytes]]] = {}
-"""The JSON of groups is cached by address. No other object can get an address while its group is held here."""
+@lru_cache(_REMEMBERED_MAX)
+def _group_json(name: GroupName, key: str, receiver: str, *labels: tuple[str, str]) -> str:
+    return encode({"id": id_of(name), "key": key, "labels": dict(labels), "receiver": {"name": receiver}})
 
 
 def _group_bytes(group: GroupInfo) -> bytes:
-    if (known := _GROUPS.get(id(group))) is not None:
-        return known[1]
-    if len(_GROUPS) >= _REMEMBERED_MAX:
-        _GROUPS.clear()
-    details = group_json(group).encode("utf-8", "replace")
-    _GROUPS[id(group)] = group, details
-    return details
+    return group_json(group).encode("utf-8", "replace")
 
 
 _INTEGRATIONS: Final[dict[tuple[object, ...], bytes]] = {}
