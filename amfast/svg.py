@@ -31,7 +31,7 @@ def chart(title: str, x_label: str, y_label: str, lines: Sequence[Line], *, log_
     x_ticks = _decades(min(xs), max(xs)) if log_x else _steps(min(xs), max(xs))
     scale: Callable[[float], float] = log10 if log_x else float
     x_low, x_high = scale(x_ticks[0]), scale(x_ticks[-1])
-    legend = max(_RIGHT, *(44 + 6 * len(line.name) for line in lines))
+    legend = max(_RIGHT, *(48 + 6 * len(line.name) for line in lines))
     right, bottom = _WIDTH - min(legend, _WIDTH // 2), _HEIGHT - _BOTTOM
 
     def at(x: float, y: float) -> tuple[float, float]:

@@ -95,6 +95,10 @@ class _Runs:
                 progress.step("setting the silences, which can take a minute to reach all nodes")
                 await preparation.set_silences(cluster.targets[0])
             await preparation.wait_for_silences(cluster.targets)
+            if not await preparation.wait_for_gossip(cluster.targets):
+                progress.step(
+                    "/metrics does not show that the gossip is quiet: the silences may cause copies"
+                )
             play = Play(scenario, alerts, cluster, preparation.members, inbox, progress)
             try:
                 await (play.trial() if settings.search else play.whole())

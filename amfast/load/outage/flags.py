@@ -109,6 +109,7 @@ def _scenario(chosen: argparse.Namespace) -> Scenario:
         peer_timeout_s=chosen.peer_timeout,
         timeout_s=chosen.timeout,
         probe_interval_s=chosen.probe_interval,
+        allow_copies=chosen.allow_copies,
     )
     if not chosen.search and not scenario.change_within_s <= scenario.phase_s <= _PHASE_MAX_S:
         raise AmfastError(
@@ -150,6 +151,7 @@ def _parser() -> Parser:
     add("--target", action="append", metavar="ADDRESS", help="each running node (default 127.0.0.1:9093)")
     add("--print-config", action="store_true", help="print the configuration that the targets need, and end")
     add("--search", action="store_true", help="find the largest outage that passes, beginning with --alerts")
+    add("--allow-copies", action="store_true", help="count copies, but pass in spite of them")
     add("--quiet", action="store_true", help="no progress")
     for name, read, default, metavar, text in _flags():
         suffix = f" (default {default:g}{'s' if metavar == 'TIME' else ''})" if default else ""

@@ -47,6 +47,15 @@ class Faults:
 
     counts: Counter[str]
     examples: list[str]
+    allowed: tuple[str, ...]
+
+    @property
+    def failures(self) -> list[str]:
+        return [
+            f"{self.counts[fault]:,} {fault}"
+            for fault in FAULTS
+            if self.counts[fault] and fault not in self.allowed
+        ]
 
     def add(self, fault: str, example: str) -> None:
         self.counts[fault] += 1
@@ -73,7 +82,7 @@ class Ledger:
         self.begins = Changes("firing", scenario.all_alerts)
         self.ends = Changes("resolved", scenario.all_alerts)
         self.notifications = 0
-        self.faults = Faults(Counter(), [])
+        self.faults = Faults(Counter(), [], ("copied",) if scenario.allow_copies else ())
         """Copied and wrong notifications. Only ``verdict`` knows what is missing or late."""
         self.last_news_s = began_s
         self.began_s = began_s
@@ -141,7 +150,7 @@ class Ledger:
 
     def verdict(self, now_s: float, all_due_s: float = inf) -> Verdict:
         """Judge all changes. None has more time than until ``all_due_s``."""
-        faults = Faults(self.faults.counts.copy(), self.faults.examples.copy())
+        faults = Faults(self.faults.counts.copy(), self.faults.examples.copy(), self.faults.allowed)
         delays_s: dict[str, list[float]] = {"firing": [], "resolved": []}
         awaited = 0
         for number, changes, since_s, within_s in self._owed():

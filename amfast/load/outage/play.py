@@ -86,7 +86,7 @@ class Play:
                 self._problems.append(f"the alerts were not taken within {within_s:g} s")
                 return
             await self._until_failure(self._all_due_s)
-            if not (await self._verdict()).faults.counts:
+            if not self._scenario.allow_copies and not (await self._verdict()).faults.failures:
                 await self._until_failure(self._copies_until_s())
 
     async def clear(self) -> None:
@@ -138,7 +138,7 @@ class Play:
 
     async def _until_failure(self, until_s: float) -> None:
         while time.monotonic() < until_s:
-            if self._ledger.faults.counts or self._generator.problems:
+            if self._ledger.faults.failures or self._generator.problems:
                 return
             await asyncio.sleep(_TICK_S)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import http.client
 import json
+import re
 import time
 from collections.abc import Sequence
 from contextlib import closing
@@ -26,6 +27,7 @@ _GOSSIP_S: Final = 90.0
 _LOOK_S: Final = 0.2
 _SKEW_S: Final = 2.0
 _SPARE_S: Final = 600.0
+_QUEUED: Final = re.compile(rb"^alertmanager_cluster_messages_queued [1-9]", re.MULTILINE)
 
 
 def stamp_in(seconds: float) -> str:
@@ -103,6 +105,19 @@ class Preparation:
                 if time.monotonic() > until_s:
                     raise AmfastError(f"only {count} silences have reached {target} in {_GOSSIP_S:g} s")
                 await asyncio.sleep(_LOOK_S)
+
+    async def wait_for_gossip(self, targets: Sequence[Target]) -> bool:
+        """Whether the queues were seen empty. Silences in them hold up the notification log, which causes copies."""
+        until_s, timeout_s = time.monotonic() + _GOSSIP_S, self._scenario.timeout_s
+        try:
+            for target in targets if self.members > 1 else ():
+                while _QUEUED.search(await asyncio.to_thread(_request, target, "/metrics", None, timeout_s)):
+                    if time.monotonic() > until_s:
+                        return False
+                    await asyncio.sleep(_LOOK_S)
+        except (AmfastError, OSError, http.client.HTTPException):  # A proxy may hide the metrics.
+            return False
+        return True
 
     async def _silences_at(self, target: Target) -> int:
         return sum(

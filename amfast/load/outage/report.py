@@ -138,8 +138,9 @@ def _figures(run: Result) -> Iterator[_Figure]:
 
 
 def _search(settings: OutageSettings, results: Results) -> Iterator[str]:
+    copies = "copies allowed" if settings.scenario.allow_copies else "without copies"
     yield "# The largest outage\n"
-    yield f"All must come within {settings.scenario.first_within_s:g} s of the beginning, without copies.\n"
+    yield f"All must come within {settings.scenario.first_within_s:g} s of the beginning, {copies}.\n"
     yield _row("measure", *results)
     yield _row("---", *["---:"] * len(results))
     sizes_by_bound = zip(*map(bounds, results.values()), strict=True)

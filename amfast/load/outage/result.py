@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from amfast.load.outage.cluster import Usage
-from amfast.load.outage.ledger import FAULTS, Verdict
+from amfast.load.outage.ledger import Verdict
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,8 +31,7 @@ class Result:
     @property
     def failures(self) -> list[str]:
         """Why this is no pass; empty if it is one."""
-        counts = self.verdict.faults.counts
-        reasons = [f"{counts[fault]:,} {fault}" for fault in FAULTS if counts[fault]] + self.problems
+        reasons = self.verdict.faults.failures + self.problems
         if self.stopped:
             return ["stopped before the end", *reasons]
         if not reasons and (self.verdict.awaited or not self.verdict.delays_s["firing"]):

@@ -25,6 +25,7 @@ class Scenario:
     peer_timeout_s: float = 15.0
     timeout_s: float = 10.0
     probe_interval_s: float = 1.0
+    allow_copies: bool = False
 
     @property
     def replaced(self) -> int:

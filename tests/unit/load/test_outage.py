@@ -18,13 +18,13 @@ PLAIN, SILENCED, SOURCE, TARGET = 1, 97, 0, 899
 """The source is silenced too, so that it needs no notification of its own."""
 
 
-def outage(begins: dict[int, float], ends: dict[int, float]) -> Ledger:
+def outage(begins: dict[int, float], ends: dict[int, float], allow_copies: bool = False) -> Ledger:
     def send(changes: Changes, times: dict[int, float]) -> None:
         for number, at_s in times.items():
             changes.sent(range(number, number + 1), at_s)
             changes.answered(range(number, number + 1), at_s)
 
-    ledger = Ledger(Scenario(alerts=2000), ALERTS, 3, 0)
+    ledger = Ledger(Scenario(alerts=2000, allow_copies=allow_copies), ALERTS, 3, 0)
     send(ledger.begins, begins)
     send(ledger.ends, ends)
     return ledger
@@ -101,6 +101,14 @@ def test_notifications_of_another_run_are_no_fault_and_no_pass():
 
 def test_a_trial_gives_no_more_time_to_an_alert_that_was_taken_late():
     assert outage({PLAIN: 15}, {}).verdict(20, all_due_s=20).faults.counts == {"missing": 1}
+
+
+def test_copies_that_are_allowed_are_counted_and_excuse_nothing_else():
+    ledger = outage({PLAIN: 0}, {PLAIN: 120}, allow_copies=True)
+    for at_s in (10, 25):
+        ledger.read(message("firing", PLAIN), at_s)
+    faults = ledger.verdict(300).faults
+    assert (faults.counts["copied"], faults.failures) == (1, ["1 missing"])
 
 
 def test_the_usual_outage_has_1798_groups():
