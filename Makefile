@@ -66,10 +66,10 @@ cluster: build
 	-@command -v curl >/dev/null || scripts/install-packages curl
 	$(VENV_PYTHON) examples/cluster/run.py $(ARGS)
 
-# It writes its figures into docs/performance.md.
+# It writes its figures into docs/performance.md. `make bench ARGS='outage sizing'` renews only these blocks.
 bench: bytecode
-	PYTHONPATH=. $(VENV_PYTHON) bench/renew.py
-	$(VENV_PYTHON) -m pytest bench
+	PYTHONPATH=. $(VENV_PYTHON) bench/renew.py $(ARGS)
+	$(if $(ARGS),,$(VENV_PYTHON) -m pytest bench)
 
 # Two hours, or `make soak ARGS='--minutes 10'`.
 soak: build

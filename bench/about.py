@@ -15,14 +15,17 @@ def first_line(*command: str) -> str:
     return (done.stdout + done.stderr).partition("\n")[0]
 
 
+def go_version() -> str:
+    return first_line(GO_ALERTMANAGER, "--version").split()[2] if GO_ALERTMANAGER else "none was found"
+
+
 def main() -> None:
     place = machine()
-    version = first_line(GO_ALERTMANAGER, "--version").split()[2] if GO_ALERTMANAGER else "none was found"
     print(f"- Machine: {place['cpu']}, {place['cores']} cores, Python {place['python']}")
     commit = first_line("git", "log", "-1", "--format=%h", "--", "amfast")
     changes = " with changes" if first_line("git", "status", "--short", "amfast") else ""
     print(f"- amfast: the package as of commit {commit}{changes}, on {time.strftime('%Y-%m-%d')}")
-    print(f"- Alertmanager: {version}")
+    print(f"- Alertmanager: {go_version()}")
 
 
 if __name__ == "__main__":

@@ -36,9 +36,11 @@ class RefusedError(RuntimeError):
 class Feed:
     """Bodies of POSTs, made once for all servers."""
 
-    def __init__(self, numbers: Sequence[int], batch: int, shape: Shape | None = None) -> None:
+    def __init__(
+        self, numbers: Sequence[int], batch: int, shape: Shape | None = None, age_s: int = 60
+    ) -> None:
         shape = shape or Shape()
-        start = stamp(time.time_ns() - 60 * 10**9)
+        start = stamp(time.time_ns() - age_s * 10**9)
         self.alerts = len(numbers)
         self.batches = [
             Batch(shape.json_of(number, start, stamp(0), _SENDER_URL) for number in numbers[i : i + batch])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 import re
 import subprocess
 import sys
@@ -14,12 +15,22 @@ PAGE = ROOT / "docs" / "performance.md"
 BLOCK = re.compile(r"^<!-- (bench/\w+\.py) -->\n.*?^<!-- end -->$", re.DOTALL | re.MULTILINE)
 
 
+def fill(script: str, printed: str) -> None:
+    """The page is read anew, so that what somebody has written during the measurement stays."""
+    renewed = f"<!-- {script} -->\n\n{printed}\n<!-- end -->"
+    PAGE.write_text(BLOCK.sub(lambda block: renewed if block[1] == script else block[0], PAGE.read_text()))
+
+
 def main() -> int:
     """A script that fails leaves a line that says so, in place of figures of another run."""
+    scripts = {Path(script).stem: script for script in BLOCK.findall(PAGE.read_text())}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("names", nargs="*", metavar="NAME", help=f"renew only these of: {', '.join(scripts)}")
+    names = parser.parse_args().names or list(scripts)
+    if unknown := [name for name in names if name not in scripts]:
+        parser.error(f"no block is named {', '.join(unknown)}; there are {', '.join(scripts)}")
     failed: list[str] = []
-
-    def measure(block: re.Match[str]) -> str:
-        script = block[1]
+    for script in (scripts[name] for name in names):
         say(script)
         done = subprocess.run(
             [sys.executable, script], stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT
@@ -28,9 +39,7 @@ def main() -> int:
             failed.append(script)
         printed = "This could not be measured.\n" if done.returncode else done.stdout
         print(printed, flush=True)
-        return f"<!-- {script} -->\n\n{printed}\n<!-- end -->"
-
-    PAGE.write_text(BLOCK.sub(measure, PAGE.read_text()))
+        fill(script, printed)
     say(f"failed: {', '.join(failed)}" if failed else f"{PAGE.relative_to(ROOT)} has the new figures")
     return bool(failed)
 

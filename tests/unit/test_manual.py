@@ -159,13 +159,15 @@ def table_rows(page: str) -> dict[str, list[str]]:
 
 def test_the_figures_of_the_readme_are_those_of_the_last_measurement() -> None:
     measured = table_rows("docs/performance.md")
+    rows = table_rows("README.md")
+    outage = [cells for cells in rows.values() if len(cells) == 3 and cells[0] in measured]
+    assert outage == [measured[cells[0]][:3] for cells in outage]
     shown = {
         name: cells[1]
-        for name, cells in table_rows("README.md").items()
-        if re.fullmatch(r"[\d.]+", cells[-1])
+        for name, cells in rows.items()
+        if len(cells) == 2 and re.fullmatch(r"[\d.]+", cells[1])
     }
-    ours, theirs = (float(measured[name][1].split()[0]) for name in ("amfast", "Alertmanager"))
-    assert len(shown) == 5
+    assert len(shown) == 4
     for name, figure in shown.items():
-        ratio = theirs / ours if "busy node" in name else float(measured[name][3])
+        ratio = float(measured[name][3])
         assert float(figure) == pytest.approx(ratio, abs=0.51 * 10 ** -len(figure.partition(".")[2])), name
