@@ -172,7 +172,7 @@ def _started(server: str, machine: Machine, config: str) -> Node | None:
 
 
 def costs_us(servers: Sequence[str], kind: str, alerts: bytes, seconds: int) -> dict[str, float]:
-    """Processor time of one notification by server; without those that do not know the kind."""
+    """Processor time of one notification by server; without those that do not know the kind or send nothing."""
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         outside = {server: stack.enter_context(_outside(kind, folder / server)) for server in servers}
@@ -196,6 +196,10 @@ def costs_us(servers: Sequence[str], kind: str, alerts: bytes, seconds: int) -> 
         before = look()
         time.sleep(seconds)
         after = look()
+    for server, (count, _) in before.items():
+        if after[server][0] == count:
+            say(f"{server} has sent no notification of the kind {kind}")
+            del after[server]
     return {
         server: (spent_ns - before[server][1]) / 1e3 / (count - before[server][0])
         for server, (count, spent_ns) in after.items()
@@ -222,7 +226,7 @@ def main() -> None:
         costs = costs_us(list(kinds()), kind, alerts, arguments.seconds)
         ours, theirs = costs.get("amfast"), costs.get("go")
         if ours is None:
-            print(f"| {kind} | does not start; is its extra installed? | - | - |", flush=True)
+            print(f"| {kind} | does not start or send; is its extra installed? | - | - |", flush=True)
             continue
         beside = f"{theirs:,.0f} µs | {theirs / ours:.1f}" if theirs else "|"
         print(f"| {kind} | {ours:,.0f} µs | {beside} |", flush=True)
