@@ -231,7 +231,9 @@ class AwaitInhibitors(Stage):
         return None if cold_start is None or cold_start.is_over else _with_doubts(cold_start, flush, alerts)
 
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
-        return self._cold_start is None or not self._cold_start.may_concern(alerts)
+        if self._cold_start is None or not self._cold_start.may_concern(alerts):
+            return True
+        return not self._muters.inhibitions.may_mute(alerts)
 
     async def __call__(self, _flush: Flush, alerts: Alerts) -> Alerts:
         return alerts

@@ -3,7 +3,7 @@
 
 from cpython.bytes cimport PyBytes_FromStringAndSize
 from cpython.unicode cimport PyUnicode_1BYTE_DATA, PyUnicode_GET_LENGTH
-from libc.stdint cimport int32_t, int64_t, uint8_t, uint32_t
+from libc.stdint cimport INT64_MAX, int32_t, int64_t, uint8_t, uint32_t
 from libc.string cimport memcpy
 
 cdef extern from "Python.h":
@@ -212,6 +212,8 @@ cdef uint8_t* write_second(uint8_t* out, Instant* time) noexcept nogil:
 
 cdef object total_ns(Instant* time):
     """Return the nanoseconds since the epoch, which take more than 64 bits for distant years."""
+    if 0 <= time.s < INT64_MAX // NS:
+        return time.s * NS + time.ns
     return <object>time.s * NS + time.ns
 
 
