@@ -12,6 +12,8 @@ from pathlib import Path
 from about import go_version
 from processes import GO_ALERTMANAGER, NAMES, PYTHON, kinds
 
+from amfast.load.report import machine
+
 ROOT = Path(__file__).parents[1]
 CHARTS = {"cpu.svg": "The processor time of a node", "delay-firing.svg": "The delay of notifications"}
 
@@ -42,7 +44,7 @@ def measure(*flags: str) -> dict[str, str]:
         print(printed, end="")
         sys.exit(tool.returncode)
     print(printed.partition("\n\n")[2])
-    print(f"Measured on {time.strftime('%Y-%m-%d')}. Alertmanager: {go_version()}.")
+    print(f"Measured on {time.strftime('%Y-%m-%d')}, {machine()['cpu']}. Alertmanager: {go_version()}.")
     return files
 
 
