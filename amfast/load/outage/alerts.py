@@ -27,6 +27,20 @@ def group_of(number: int) -> int:
     return 2 * family_of(number) + takes_child_route
 
 
+def in_group_with(number: int, alerts: int) -> list[int]:
+    family = range(family_of(number), alerts, _FAMILIES)
+    return [other for other in family if group_of(other) == group_of(number)]
+
+
+def annotations_of(number: int) -> dict[str, str]:
+    pod = f"Pod checkout-{number:06d}"
+    return {
+        "description": f"{pod} has not been ready for more than 10 minutes (value {number % 97}.{number % 10})",
+        "runbook_url": f"https://runbooks.example.com/Alert{number % _NAMES}",
+        "summary": f"{pod} is not ready",
+    }
+
+
 def sources(alerts: int) -> range:
     """The alerts that inhibit others: the critical ones of ``eu-0``."""
     return range(0, alerts, _SOURCE_EVERY)
@@ -68,12 +82,10 @@ class Alerts:
 
     def json(self, number: int, starts_at: str, ends_at: str) -> bytes:
         """An alert as Prometheus writes it. None of its texts needs an escape."""
-        pod = f"Pod checkout-{number:06d}"
+        notes = '","'.join(map('":"'.join, annotations_of(number).items()))
         labels = '","'.join(map('":"'.join, self.labels(number).items()))
         return (
-            f'{{"annotations":{{"description":"{pod} has not been ready for more than 10 minutes '
-            f'(value {number % 97}.{number % 10})",'
-            f'"runbook_url":"https://runbooks.example.com/Alert{number % _NAMES}","summary":"{pod} is not ready"}},'
+            f'{{"annotations":{{"{notes}"}},'
             f'"endsAt":"{ends_at}","startsAt":"{starts_at}","generatorURL":"http://prometheus.example.com:9090'
             f'/graph?g0.expr=kube_pod_ready+%3D%3D+0\\u0026g0.tab=1","labels":{{"{labels}"}}}}'
         ).encode()

@@ -14,7 +14,16 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any, Final
 
-from amfast.load.outage.alerts import Alerts, can_be_inhibited, family_of, group_of, silenced, sources
+from amfast.load.outage.alerts import (
+    Alerts,
+    annotations_of,
+    can_be_inhibited,
+    family_of,
+    group_of,
+    in_group_with,
+    silenced,
+    sources,
+)
 from amfast.load.outage.scenario import GROUP_BY, Scenario
 
 FAULTS: Final = ("missing", "late", "copied", "wrong")
@@ -113,8 +122,10 @@ class Ledger:
                 continue
             changes = {"firing": self.begins, "resolved": self.ends}[alert["status"]]
             statuses[number] = changes.status
-            if alert["labels"] != self._alerts.labels(number):
-                mistake = f"{self._name(number, changes)} has other labels than were sent"
+            if alert["labels"] != self._alerts.labels(number) or alert["annotations"] != annotations_of(
+                number
+            ):
+                mistake = f"{self._name(number, changes)} has other labels or annotations than were sent"
             elif objection := self._objection(number, changes, at_s):
                 mistake = f"{self._name(number, changes)} {objection}"
             elif at_s < changes.notified_s[number]:
@@ -125,7 +136,9 @@ class Ledger:
         labels = self._alerts.labels(min(statuses))
         group_labels = {name: labels[name] for name in GROUP_BY}
         group = "/".join(group_labels.values())
-        if objection := _group_objection(message, group_labels, statuses):
+        if objection := _group_objection(message, group_labels, statuses) or self._all_clear_objection(
+            statuses, at_s
+        ):
             mistake = f"{group} {objection}"
         if mistake:
             self.faults.add("wrong", f"{mistake}, at {at_s - self.began_s:.1f} s")
@@ -146,6 +159,17 @@ class Ledger:
         for source in self._sources_of(number):
             if self.begins.known_s[source] < earliest_flush_s and at_s < self.ends.sent_s[source]:
                 return "is inhibited"
+        return ""
+
+    def _all_clear_objection(self, statuses: dict[int, str], at_s: float) -> str:
+        """Why a notification must not have resolved its whole group; empty if it may, or has not."""
+        if "firing" in statuses.values():
+            return ""
+        earliest_flush_s = max(map(self.ends.sent_s.__getitem__, statuses))
+        for number in in_group_with(min(statuses), self._scenario.all_alerts):
+            was_known = max(self.begins.known_s[number], self.begins.notified_s[number]) < earliest_flush_s
+            if was_known and at_s < self.ends.sent_s[number] and not self._sources_of(number):
+                return f"is resolved in spite of {self._name(number, self.begins)}"
         return ""
 
     def verdict(self, now_s: float, all_due_s: float = inf) -> Verdict:

@@ -32,7 +32,7 @@ def outage(begins: dict[int, float], ends: dict[int, float], allow_copies: bool 
 
 def message(status: str, *numbers: int, alerts: Alerts = ALERTS) -> bytes:
     group = {name: alerts.labels(numbers[0])[name] for name in GROUP_BY}
-    listed = [{"status": status, "labels": alerts.labels(number)} for number in numbers]
+    listed = [json.loads(alerts.json(number, "", "")) | {"status": status} for number in numbers]
     return json.dumps({"status": status, "groupLabels": group, "alerts": listed}).encode()
 
 
@@ -82,14 +82,33 @@ def test_only_what_no_correct_node_would_do_is_a_fault(begins, ends, firing, res
         message("firing", 1, 1),
         message("firing", 5000),
         message("firing", 1).replace(b"api-1", b"api-2"),
+        message("firing", 1).replace(b"is not ready", b"is ready"),
         message("firing", 1).replace(b"firing", b"resolved", 1),
     ],
-    ids=["no object", "no text", "two groups", "twice", "unknown", "altered", "other status"],
+    ids=[
+        "no object",
+        "no text",
+        "two groups",
+        "twice",
+        "unknown",
+        "other label",
+        "other annotation",
+        "other status",
+    ],
 )
 def test_a_garbled_notification_is_wrong(body):
     ledger = outage({1: 0, 4: 0}, {})
     ledger.read(body, 10)
     assert ledger.faults.counts == {"wrong": 1}
+
+
+@pytest.mark.parametrize(("other_begins_s", "wrong"), [(0, 1), (65, 0)])
+def test_a_group_is_not_resolved_while_a_notified_alert_of_it_fires(other_begins_s, wrong):
+    first, other = 3, 3 + 899 * 2
+    ledger = outage({first: 0, other: other_begins_s}, {first: 60})
+    ledger.read(message("firing", first, other), other_begins_s + 10)
+    ledger.read(message("resolved", first), 80)
+    assert ledger.faults.counts["wrong"] == wrong
 
 
 def test_notifications_of_another_run_are_no_fault_and_no_pass():
