@@ -132,7 +132,7 @@ class Delivery:
         context, key = self._context, self.key(flush)
         if flush.only_for and self._is_passed_over(flush, key):
             return self._pending(key).union(alerts.resolved, flush.muted_resolved)
-        if await self.take_over(flush):
+        if key in context.outbox.sending and await context.outbox.take_over(key, flush):
             flush, alerts = await renew(flush, alerts)
         due = self._deduplicate(key, flush, alerts)
         if due is not None and stagger_s:
@@ -174,8 +174,7 @@ class Delivery:
 
     async def take_over(self, flush: Flush) -> bool:
         """End what an earlier flush of the group still does to deliver here. False if there is nothing."""
-        outbox = self._context.outbox
-        return bool(outbox.sending) and await outbox.take_over(self.key(flush), flush)
+        return await self._context.outbox.take_over(self.key(flush), flush)
 
     def _settle(self, flush: Flush, key: Key) -> None:
         """Note that the group has nothing left to send, unless the group of a twin route has."""
@@ -628,10 +627,9 @@ class Delivery:
         return kept
 
     def _notification(self, flush: Flush, due: Due) -> Notification:
-        data = _receiver_data(due)
-        kept = texts_in(data) if data else {}
-        for name in NOTES:
-            kept.pop(name, None)
+        kept = {}
+        if data := _receiver_data(due):
+            kept = {name: text for name, text in texts_in(data).items() if name not in NOTES}
         known_resolved = due.known_resolved()
         if due.resolved and due.entry is not None:
             known_resolved = (*known_resolved, *self._old_recoveries(due.key, due.sent_alerts, due.entry))
@@ -666,7 +664,8 @@ class Delivery:
         needs = dict.fromkeys(due.missed, Need.MISSED)
         if due.reminders and (new := due.newly_firing()):
             needs |= dict.fromkeys(due.reminders.intersection(due.firing) - new, Need.REMINDED)
-        if known := [first.still_knows(flush, due.alerts) for first in self.stands_in_for]:
+        if self.stands_in_for:
+            known = [first.still_knows(flush, due.alerts) for first in self.stands_in_for]
             for alert_hash in set(known[0]).intersection(*known[1:]):
                 needs[alert_hash] = min(of_first[alert_hash] for of_first in known)
         if flush.acknowledged is not None:

@@ -377,7 +377,7 @@ class DestinationQueue:
             if 0 < most <= len(under_way_us):
                 room_us = max(room_us, under_way_us[-most] + HUNG_US)
         # Retries without an answer slow down, but a new critical alert is worth an attempt at once.
-        for rate in self.rates(pace) if self._urgent_since_us <= self._tried_us else ():
+        for rate in self.rates(pace) if self._drops and self._urgent_since_us <= self._tried_us else ():
             if self._drops * _UNANSWERED_PART >= rate.messages and self.window.own_us:
                 room_us = max(room_us, self.window.own_us[-1] + min(_retry_spacing_us(rate), _RETRY_MAX_US))
         if self.doubted and under_way_us:
