@@ -152,9 +152,9 @@ def _post(node: Node, alerts: bytes) -> None:
     connection.close()
 
 
-def _config(kind: str, entry: str, alerts: bytes) -> str:
-    groups = {one["labels"]["instance"] for one in json.loads(alerts)} if kind in _WITH_RATES else set()
-    own = {n: re.sub(r"(127\.0\.0\.1:\d+)", rf"\1/{n}", entry) for n in sorted(groups)}
+def _config(kind: str, entry: str, groups: int) -> str:
+    destinations = groups if kind in _WITH_RATES else 0
+    own = {n: re.sub(r"(127\.0\.0\.1:\d+)", rf"\1/{n}", entry) for n in range(destinations)}
     return _CONFIG.format(
         kind=kind,
         entry=entry,
@@ -171,19 +171,19 @@ def _started(server: str, machine: Machine, config: str) -> Node | None:
         return None
 
 
-def costs_us(servers: Sequence[str], kind: str, alerts: bytes, seconds: int) -> dict[str, float]:
+def costs_us(servers: Sequence[str], kind: str, groups: int, alerts: int, seconds: int) -> dict[str, float]:
     """Processor time of one notification by server; without those that do not know the kind or send nothing."""
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         outside = {server: stack.enter_context(_outside(kind, folder / server)) for server in servers}
         machine = stack.enter_context(Machine())
         nodes = {
-            server: _started(server, machine, _config(kind, its_entry, alerts))
+            server: _started(server, machine, _config(kind, its_entry, groups))
             for server, (_, its_entry) in outside.items()
         }
         # No server gets alerts before all run, or a slow start would use up the rate of a destination.
         for node in filter(None, nodes.values()):
-            _post(node, alerts)
+            _post(node, _alerts(groups, alerts))
             time.sleep(_APART_S)
 
         def look() -> dict[str, tuple[int, int]]:
@@ -222,8 +222,7 @@ def main() -> None:
     print("| kind | amfast | Alertmanager | times cheaper |\n| --- | ---: | ---: | ---: |")
     for kind in arguments.kinds:
         say(kind)
-        alerts = _alerts(groups, arguments.alerts)
-        costs = costs_us(list(kinds()), kind, alerts, arguments.seconds)
+        costs = costs_us(list(kinds()), kind, groups, arguments.alerts, arguments.seconds)
         ours, theirs = costs.get("amfast"), costs.get("go")
         if ours is None:
             print(f"| {kind} | does not start or send; is its extra installed? | - | - |", flush=True)
