@@ -13,7 +13,7 @@ from amfast.load.measure import Measured, measured
 from amfast.load.outage import command as outage
 from amfast.load.outage.flags import OutageSettings
 from amfast.load.plan import Plan
-from amfast.load.process import pid_of
+from amfast.load.process import server_pid
 from amfast.load.progress import Progress
 from amfast.load.run import Run
 from amfast.model.errors import AmfastError
@@ -40,7 +40,7 @@ def run(args: Sequence[str]) -> int:
 async def _single_run(plan: Plan, progress: Progress) -> Measured:
     run = Run(plan, progress)
     on_signals(run.stop)
-    pid = pid_of(plan.targets[0]) if len(plan.targets) == 1 else None
+    pid = server_pid(plan.targets[0]) if len(plan.targets) == 1 else None
     return await measured(run.go, pid, 0.0)
 
 

@@ -16,7 +16,7 @@ from typing import Any, Final
 from amfast.load.flags import Comparison
 from amfast.load.measure import Measured, measured
 from amfast.load.plan import Plan
-from amfast.load.process import Server, pid_of
+from amfast.load.process import Server, server_pid
 from amfast.load.report import as_json, machine
 from amfast.load.run import Run
 from amfast.load.target import Target, parse_target
@@ -113,7 +113,7 @@ async def _server(what: str, cores: tuple[int, int] | None) -> AsyncIterator[tup
             yield server.target, server.pid
     else:
         target = parse_target(what)
-        yield target, pid_of(target)
+        yield target, server_pid(target)
 
 
 def use_core(versus: Comparison) -> None:

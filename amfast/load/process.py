@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import http.client
 import itertools
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -28,6 +30,8 @@ _START_S: Final = 30.0
 _STOP_S: Final = 15.0
 _PORTS: Final = range(20_000, 32_000)
 _LISTENING: Final = "0A"
+_METRICS_S: Final = 5.0
+_START_TIME: Final = re.compile(rb"^process_start_time_seconds (\S+)", re.MULTILINE)
 _TAIL_BYTES: Final = 300
 _port_indexes: Final = itertools.count(os.getpid() * 101)
 """Programs that were started one after the other begin their search for ports far apart."""
@@ -43,6 +47,14 @@ def cpu_ns(pid: int) -> int:
     return total
 
 
+def runnable_s() -> float:
+    """The time in which this thread has run. On Linux it includes the time in which it has waited for a CPU."""
+    waited_ns = 0
+    with contextlib.suppress(OSError, IndexError):
+        waited_ns = int(Path("/proc/thread-self/schedstat").read_bytes().split()[1])
+    return time.thread_time() + waited_ns / 1e9
+
+
 def rss_bytes(pid: int) -> int:
     """Resident memory; 0 if unknown."""
     with contextlib.suppress(OSError):
@@ -52,11 +64,32 @@ def rss_bytes(pid: int) -> int:
     return 0
 
 
+def server_pid(target: Target) -> int | None:
+    """The process of a server on this machine. None if another one listens for it, such as a port forwarder."""
+    if (pid := pid_of(target)) is None:
+        return None
+    headers = {"Authorization": f"Bearer {target.token}"} if target.token else {}
+    connection = http.client.HTTPConnection(target.host, target.port, timeout=_METRICS_S)
+    with contextlib.closing(connection), contextlib.suppress(OSError, ValueError, http.client.HTTPException):
+        connection.request("GET", f"{target.prefix}/metrics", headers=headers)
+        sample = _START_TIME.search(connection.getresponse().read())
+        if sample is not None and _has_started_at(pid, float(sample[1])):
+            return pid
+    return None
+
+
+def _has_started_at(pid: int, started_s: float) -> bool:
+    """Whether a process has the start time that the clients of Prometheus compute, to a tick of the kernel."""
+    boot_s = int(Path("/proc/stat").read_text().partition("btime")[2].split()[0])
+    ticks = int(Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[19])
+    return round((started_s - boot_s) * os.sysconf("SC_CLK_TCK")) == ticks
+
+
 def pid_of(target: Target) -> int | None:
     """The process on this machine that listens at an address, if this user may look at it."""
     if not target.host.startswith("127.") and target.host not in ("localhost", "::1"):
         return None
-    inodes = {f"socket:[{inode}]" for inode in _listeners(target.port)}
+    inodes = {f"socket:[{inode}]" for inode in _listeners(target)}
     for folder in Path("/proc").glob("[0-9]*") if inodes else ():
         with contextlib.suppress(OSError):
             for handle in (folder / "fd").iterdir():
@@ -66,15 +99,24 @@ def pid_of(target: Target) -> int | None:
     return None
 
 
-def _listeners(port: int) -> list[str]:
-    found = []
-    for table in ("tcp", "tcp6"):
+def _listeners(target: Target) -> list[str]:
+    """The inodes of the sockets that listen at the address of a target, or at all addresses."""
+    hosts = ("127.0.0.1", "::1") if target.host == "localhost" else (target.host, f"::ffff:{target.host}")
+    inodes = []
+    for table, family in (("tcp", socket.AF_INET), ("tcp6", socket.AF_INET6)):
         with contextlib.suppress(OSError):
             for line in Path(f"/proc/net/{table}").read_text().splitlines()[1:]:
                 fields = line.split()
-                if fields[3] == _LISTENING and int(fields[1].rpartition(":")[2], 16) == port:
-                    found.append(fields[9])
-    return found
+                digits, _, port = fields[1].partition(":")
+                if fields[3] != _LISTENING or int(port, 16) != target.port:
+                    continue
+                # The kernel prints an address as numbers of 32 bits.
+                packed = b"".join(
+                    int(word, 16).to_bytes(4, sys.byteorder) for word in re.findall(".{8}", digits)
+                )
+                if not any(packed) or socket.inet_ntop(family, packed) in hosts:
+                    inodes.append(fields[9])
+    return inodes
 
 
 @contextmanager

@@ -16,6 +16,8 @@ from pathlib import Path
 
 import pytest
 
+from amfast.load.process import server_pid
+from amfast.load.target import Target
 from tests.e2e.ports import free_port
 from tests.integration.test_load_tool import LOAD, OPENER, ROOT, counted, program, server
 
@@ -175,3 +177,29 @@ def test_a_signal_leaves_no_node_and_no_pass(number):
     assert tool.returncode == 130
     assert "not passed: stopped before the end" in report
     assert [pid for pid in nodes if Path(f"/proc/{pid}").exists()] == []
+
+
+@pytest.mark.parametrize("kind", ["amfast", "go"])
+def test_a_node_whose_clock_is_a_little_behind_passes(kind):
+    ahead = (
+        "import runpy, time; now_ns = time.time_ns; time.time_ns = lambda: now_ns() + 300_000_000;"
+        "runpy.run_module('amfast.load', run_name='__main__')"
+    )
+    command = [LOAD[0], "-c", ahead, "outage", *SMALL, "--nodes=1", f"--program={shlex.join(program(kind))}"]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=120)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("kind", ["amfast", "go"])
+def test_the_cost_of_a_forwarder_is_not_taken_for_that_of_the_node(kind, tmp_path):
+    class Forwarder(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.send_response_only(200)
+            self.end_headers()
+            with OPENER.open(f"http://127.0.0.1:{port}{self.path}", timeout=10) as answer:
+                self.wfile.write(answer.read())
+
+    with server(kind, tmp_path) as port, ThreadingHTTPServer(("127.0.0.1", 0), Forwarder) as forwarder:
+        threading.Thread(target=forwarder.handle_request, daemon=True).start()
+        assert server_pid(Target("127.0.0.1", forwarder.server_port)) is None
+        assert server_pid(Target("127.0.0.1", port)) not in (None, os.getpid())

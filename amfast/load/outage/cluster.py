@@ -11,7 +11,7 @@ from pathlib import Path
 
 from amfast.load.outage.flags import OutageSettings
 from amfast.load.outage.scenario import duration
-from amfast.load.process import Server, cpu_ns, free_port, pid_of, rss_bytes
+from amfast.load.process import Server, cpu_ns, free_port, rss_bytes, server_pid
 from amfast.load.target import Target
 
 
@@ -45,7 +45,7 @@ async def cluster_of(
     ``fill`` is called with the first fresh node. The others get its state when they join, far sooner than by gossip.
     """
     if program is None:
-        yield Cluster(settings.targets, tuple(map(pid_of, settings.targets)))
+        yield Cluster(settings.targets, tuple(map(server_pid, settings.targets)))
         return
     async with AsyncExitStack() as stack:
         config = Path(

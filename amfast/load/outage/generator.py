@@ -13,6 +13,7 @@ from typing import Final
 from amfast.load.client import Connection
 from amfast.load.outage.alerts import Alerts
 from amfast.load.outage.ledger import Changes
+from amfast.load.process import runnable_s
 from amfast.load.target import POST_TAIL, Target
 
 _BATCH: Final = 64
@@ -25,8 +26,8 @@ class Generator:
         self.problems: Counter[str] = Counter()
         self.longest_wait_s = 0.0
         self.sending_s = 0.0
-        self.writing_s = 0.0
-        """The part of ``sending_s`` in which the nodes waited for the next request to be written."""
+        self.busy_s = 0.0
+        """The part of ``sending_s`` in which this program did not wait for the nodes."""
         self._alerts = alerts
         self._senders = [Connection(target, timeout_s) for target in targets]
         self._probes = [Connection(target, timeout_s) for target in targets]
@@ -41,6 +42,7 @@ class Generator:
         connections = self._senders
         for first in range(0, len(numbers), _BATCH):
             batch, began_s = numbers[first : first + _BATCH], time.monotonic()
+            busy_before_s = runnable_s()
             body = b"[%b]" % b",".join([self._alerts.json(number, starts_at, ends_at) for number in batch])
             tail, sent_s = b"%d%b" % (len(body), POST_TAIL), time.monotonic()
             if changes is not None:
@@ -51,7 +53,7 @@ class Generator:
                     for connection in connections
                 )
             )
-            self.writing_s += sent_s - began_s
+            self.busy_s += runnable_s() - busy_before_s
             self.sending_s += time.monotonic() - began_s
             connections = list(compress(connections, accepted))
             if not connections:

@@ -13,7 +13,7 @@ from amfast.load.outage.alerts import Alerts
 from amfast.load.outage.cluster import Cluster, Usage
 from amfast.load.outage.generator import Generator
 from amfast.load.outage.ledger import Ledger, Verdict
-from amfast.load.outage.preparation import after_the_run, stamp_in
+from amfast.load.outage.preparation import after_the_run, past_end, stamp_in
 from amfast.load.outage.receiver import Inbox
 from amfast.load.outage.result import Result
 from amfast.load.outage.scenario import REPEATS, Scenario
@@ -122,7 +122,7 @@ class Play:
         replaced = self._scenario.replaced
         oldest, starts_at = self._firing[0]
         self._firing[0] = oldest[replaced:], starts_at
-        await self._generator.send(oldest[:replaced], starts_at, stamp_in(0), self._ledger.ends)
+        await self._generator.send(oldest[:replaced], starts_at, past_end(starts_at), self._ledger.ends)
         for numbers, starts_at in self._firing:
             await self._generator.send(numbers, starts_at, after_the_run(self._scenario))
         newest, _ = self._firing[-1]
@@ -130,7 +130,7 @@ class Play:
 
     async def _resolve(self) -> None:
         for numbers, starts_at in self._firing:
-            await self._generator.send(numbers, starts_at, stamp_in(0), self._ledger.ends)
+            await self._generator.send(numbers, starts_at, past_end(starts_at), self._ledger.ends)
 
     def _copies_until_s(self) -> float:
         """The last node has had its turn by then, also if it is slower than the first."""
@@ -203,10 +203,10 @@ class Play:
     def _bottlenecks(self) -> list[str]:
         generator, inbox, notable_s = self._generator, self._inbox, _OWN_SHARE * self._scenario.tolerance_s
         notes = []
-        if generator.writing_s > max(notable_s, generator.sending_s / 2):
+        if generator.busy_s > max(notable_s, generator.sending_s / 2):
             notes.append(
-                f"The generator was a bottleneck: it took {generator.writing_s:.1f} s to write alerts "
-                f"that were sent in {generator.sending_s:.1f} s."
+                f"The generator was a bottleneck: it worked or waited for a CPU during {generator.busy_s:.1f} s "
+                f"of the {generator.sending_s:.1f} s in which it sent alerts."
             )
         if self._longest_pause_s > notable_s:
             notes.append(

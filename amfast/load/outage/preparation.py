@@ -26,12 +26,19 @@ _GOSSIP_S: Final = 90.0
 """A cluster settles within a minute, and what gossip has lost comes with the full exchange of each minute."""
 _LOOK_S: Final = 0.2
 _SKEW_S: Final = 2.0
+_BEHIND_MAX_S: Final = _SKEW_S + 2
+"""A node's ``Date`` may be this far behind: the header has whole seconds, and servers keep it for one more."""
 _SPARE_S: Final = 600.0
 _QUEUED: Final = re.compile(rb"^alertmanager_cluster_messages_queued [1-9]", re.MULTILINE)
 
 
 def stamp_in(seconds: float) -> str:
     return stamp(time.time_ns() + int(seconds * 1e9))
+
+
+def past_end(starts_at: str) -> str:
+    """An end that has passed also for a node whose clock is behind. Of two future ends, a node keeps the later."""
+    return max(starts_at, stamp_in(-_BEHIND_MAX_S))
 
 
 def after_the_run(scenario: Scenario) -> str:
@@ -76,7 +83,7 @@ class Preparation:
         scenario, title = self._scenario, self._alerts.title
         alert = {
             "labels": {"alertname": title},
-            "startsAt": stamp_in(-scenario.group_wait_s - _SKEW_S),
+            "startsAt": stamp_in(-scenario.group_wait_s - _BEHIND_MAX_S),
             "endsAt": after_the_run(scenario),
         }
         for target in targets:
@@ -95,7 +102,7 @@ class Preparation:
 
     async def set_silences(self, target: Target) -> None:
         for number in silenced(self._scenario.silences):
-            silence = self._alerts.silence(number, stamp_in(-_SKEW_S), after_the_run(self._scenario))
+            silence = self._alerts.silence(number, stamp_in(-_BEHIND_MAX_S), after_the_run(self._scenario))
             await self._ask(target, "silences", silence)
 
     async def wait_for_silences(self, targets: Sequence[Target]) -> None:
@@ -150,9 +157,10 @@ def _request(target: Target, path: str, posted: object, timeout_s: float) -> byt
         text = body[:200].decode(errors="replace").strip()
         raise AmfastError(f"{target} answers {method} {path} with status {answer.status}: {text}")
     date = parsedate_tz(answer.getheader("Date", ""))
-    # The header has whole seconds, and servers keep it for one more.
-    if date and not asked_s - _SKEW_S - 2 <= mktime_tz(date) <= time.time() + _SKEW_S:
-        raise AmfastError(f"the clock of {target} is {mktime_tz(date) - asked_s:+.0f} s from ours: set both")
+    if date and not asked_s - _BEHIND_MAX_S <= mktime_tz(date) <= time.time() + _SKEW_S:
+        raise AmfastError(
+            f"the clock of {target} is {mktime_tz(date) - asked_s:+.0f} s from ours: synchronise them"
+        )
     return body
 
 

@@ -57,3 +57,10 @@ def test_on_a_core_for_a_moment_only():
         raise RuntimeError("left in a hurry")
     assert inside == {min(own)}
     assert os.sched_getaffinity(0) == own
+
+
+def test_a_listener_at_another_address_with_the_same_port_is_not_taken():
+    with socket.create_server(("127.0.0.2", 0)) as listener:
+        port = listener.getsockname()[1]
+        assert pid_of(Target("127.0.0.2", port)) == os.getpid()
+        assert pid_of(Target("127.0.0.1", port)) is None
