@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import http.client
 import itertools
 import os
 import re
@@ -30,8 +29,10 @@ _START_S: Final = 30.0
 _STOP_S: Final = 15.0
 _PORTS: Final = range(20_000, 32_000)
 _LISTENING: Final = "0A"
-_METRICS_S: Final = 5.0
-_START_TIME: Final = re.compile(rb"^process_start_time_seconds (\S+)", re.MULTILINE)
+_SERVER_COMMAND: Final = re.compile(
+    rb"^([^\0]*python[\d.]*\0(-\w\0)*)?[^\0]*(alertmanager|amfast)[^/\0]*\0|\0--?config\.file"
+)
+"""A server is known by the name of its program, or by its flag. The words of a command end with a null byte."""
 _TAIL_BYTES: Final = 300
 _port_indexes: Final = itertools.count(os.getpid() * 101)
 """Programs that were started one after the other begin their search for ports far apart."""
@@ -68,21 +69,10 @@ def server_pid(target: Target) -> int | None:
     """The process of a server on this machine. None if another one listens for it, such as a port forwarder."""
     if (pid := pid_of(target)) is None:
         return None
-    headers = {"Authorization": f"Bearer {target.token}"} if target.token else {}
-    connection = http.client.HTTPConnection(target.host, target.port, timeout=_METRICS_S)
-    with contextlib.closing(connection), contextlib.suppress(OSError, ValueError, http.client.HTTPException):
-        connection.request("GET", f"{target.prefix}/metrics", headers=headers)
-        sample = _START_TIME.search(connection.getresponse().read())
-        if sample is not None and _has_started_at(pid, float(sample[1])):
+    with contextlib.suppress(OSError):
+        if _SERVER_COMMAND.search(Path(f"/proc/{pid}/cmdline").read_bytes()):
             return pid
     return None
-
-
-def _has_started_at(pid: int, started_s: float) -> bool:
-    """Whether a process has the start time that the clients of Prometheus compute, to a tick of the kernel."""
-    boot_s = int(Path("/proc/stat").read_text().partition("btime")[2].split()[0])
-    ticks = int(Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[19])
-    return round((started_s - boot_s) * os.sysconf("SC_CLK_TCK")) == ticks
 
 
 def pid_of(target: Target) -> int | None:

@@ -6,6 +6,7 @@ import json
 import os
 import shlex
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -192,14 +193,6 @@ def test_a_node_whose_clock_is_a_little_behind_passes(kind):
 
 @pytest.mark.parametrize("kind", ["amfast", "go"])
 def test_the_cost_of_a_forwarder_is_not_taken_for_that_of_the_node(kind, tmp_path):
-    class Forwarder(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            self.send_response_only(200)
-            self.end_headers()
-            with OPENER.open(f"http://127.0.0.1:{port}{self.path}", timeout=10) as answer:
-                self.wfile.write(answer.read())
-
-    with server(kind, tmp_path) as port, ThreadingHTTPServer(("127.0.0.1", 0), Forwarder) as forwarder:
-        threading.Thread(target=forwarder.handle_request, daemon=True).start()
-        assert server_pid(Target("127.0.0.1", forwarder.server_port)) is None
+    with server(kind, tmp_path) as port, socket.create_server(("127.0.0.1", 0)) as forwarder:
+        assert server_pid(Target(*forwarder.getsockname())) is None
         assert server_pid(Target("127.0.0.1", port)) not in (None, os.getpid())

@@ -21,7 +21,7 @@ from amfast.load.progress import Progress
 
 _TICK_S: Final = 0.02
 _OWN_SHARE: Final = 0.1
-"""This program says so if it has used up this share of the tolerance itself."""
+"""The receiver says so if it has used up this share of the tolerance itself."""
 _OTHER_FILES: Final = 64
 
 
@@ -203,7 +203,7 @@ class Play:
     def _bottlenecks(self) -> list[str]:
         generator, inbox, notable_s = self._generator, self._inbox, _OWN_SHARE * self._scenario.tolerance_s
         notes = []
-        if generator.busy_s > max(notable_s, generator.sending_s / 2):
+        if generator.busy_s > max(self._scenario.tolerance_s, generator.sending_s) / 2:
             notes.append(
                 f"The generator was a bottleneck: it worked or waited for a CPU during {generator.busy_s:.1f} s "
                 f"of the {generator.sending_s:.1f} s in which it sent alerts."
