@@ -17,11 +17,14 @@ from amfast.load.outage.preparation import after_the_run, past_end, stamp_in
 from amfast.load.outage.receiver import Inbox
 from amfast.load.outage.result import Result
 from amfast.load.outage.scenario import REPEATS, Scenario
+from amfast.load.process import runnable_s
 from amfast.load.progress import Progress
 
 _TICK_S: Final = 0.02
 _OWN_SHARE: Final = 0.1
 """The receiver says so if it has used up this share of the tolerance itself."""
+_BUSY_SHARE: Final = 0.8
+"""A second is busy if this program has worked or waited for a CPU for this share of it."""
 _OTHER_FILES: Final = 64
 
 
@@ -53,6 +56,7 @@ class Play:
         self._phases: dict[str, Usage] = {}
         self._timeline: list[tuple[float, float]] = []
         self._longest_pause_s = 0.0
+        self._longest_busy_s = 0.0
 
     async def whole(self) -> None:
         """The alerts begin, last and resolve. Then the last node gets its turn to send copies."""
@@ -173,6 +177,7 @@ class Play:
                     group.create_task(self._inbox.read_when_quiet(self._ledger.read)),
                     group.create_task(self._generator.probe(self._scenario.probe_interval_s)),
                     group.create_task(self._watch_pauses()),
+                    group.create_task(self._watch_busy_seconds()),
                     group.create_task(self._watch_seconds()),
                 ]
                 yield
@@ -187,6 +192,17 @@ class Play:
             due_s = time.monotonic() + _TICK_S
             await asyncio.sleep(_TICK_S)
             self._longest_pause_s = max(self._longest_pause_s, time.monotonic() - due_s)
+
+    async def _watch_busy_seconds(self) -> None:
+        """A receiver that is short of CPU slows the nodes down without ever making a long pause."""
+        in_a_row_s = 0.0
+        while True:
+            began_s, runnable_before_s = time.monotonic(), runnable_s()
+            await asyncio.sleep(1)
+            took_s = time.monotonic() - began_s
+            is_busy = runnable_s() - runnable_before_s > _BUSY_SHARE * took_s
+            in_a_row_s = in_a_row_s + took_s if is_busy else 0.0
+            self._longest_busy_s = max(self._longest_busy_s, in_a_row_s)
 
     async def _watch_seconds(self) -> None:
         ledger, first = self._ledger, self._cluster.usage()
@@ -211,6 +227,10 @@ class Play:
         if self._longest_pause_s > notable_s:
             notes.append(
                 f"The receiver was a bottleneck: it did not listen for {self._longest_pause_s:.1f} s."
+            )
+        elif self._longest_busy_s > self._scenario.tolerance_s / 2:
+            notes.append(
+                f"The receiver was a bottleneck: it was short of CPU for {self._longest_busy_s:.0f} s."
             )
         if inbox.connections_max + _OTHER_FILES >= inbox.open_files_max:
             notes.append(
