@@ -30,9 +30,9 @@ _STOP_S: Final = 15.0
 _PORTS: Final = range(20_000, 32_000)
 _LISTENING: Final = "0A"
 _SERVER_COMMAND: Final = re.compile(
-    rb"^([^\0]*python[\d.]*\0(-\w\0)*)?[^\0]*(alertmanager|amfast)[^/\0]*\0|\0--?config\.file"
+    rb"^([^\0]*python[\d.]*\0(-\w\0)*)?[^:\0]*(alertmanager|amfast)[^/\0]*\0|\0--?config\.file"
 )
-"""A server is known by the name of its program, or by its flag. The words of a command end with a null byte."""
+"""A server is known by the name of its program, or by its flag. Words end with a null byte; titles have a colon."""
 _TAIL_BYTES: Final = 300
 _port_indexes: Final = itertools.count(os.getpid() * 101)
 """Programs that were started one after the other begin their search for ports far apart."""
