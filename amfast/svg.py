@@ -14,7 +14,7 @@ _TICKS = 5
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class Curve:
     """One curve; ``dashed`` for computed values, not measured ones."""
 
     name: str
@@ -22,7 +22,7 @@ class Line:
     dashed: bool = False
 
 
-def chart(title: str, x_label: str, y_label: str, lines: Sequence[Line], *, log_x: bool = False) -> str:
+def chart(title: str, x_label: str, y_label: str, lines: Sequence[Curve], *, log_x: bool = False) -> str:
     """The text of an SVG file; the vertical axis begins at zero."""
     xs = [x for line in lines for x, _ in line.points]
     ys = [y for line in lines for _, y in line.points]

@@ -15,8 +15,8 @@ from urllib.parse import quote
 from processes import Node, cpu_ns, memory_kib
 
 from amfast.load.batch import Batch, stamp
-from amfast.load.client import Answer, Connection
-from amfast.load.shape import TWELFTH, Shape
+from amfast.load.client import LoadAnswer, LoadConnection
+from amfast.load.shape import TWELFTH, AlertShape
 from amfast.load.target import POST_TAIL, Target
 
 TIMEOUT_S = 120.0
@@ -37,9 +37,9 @@ class Feed:
     """Bodies of POSTs, made once for all servers."""
 
     def __init__(
-        self, numbers: Sequence[int], batch: int, shape: Shape | None = None, age_s: int = 60
+        self, numbers: Sequence[int], batch: int, shape: AlertShape | None = None, age_s: int = 60
     ) -> None:
-        shape = shape or Shape()
+        shape = shape or AlertShape()
         start = stamp(time.time_ns() - age_s * 10**9)
         self.alerts = len(numbers)
         self.batches = [
@@ -60,11 +60,11 @@ class Client:
     """A connection to one server."""
 
     node: Node
-    connection: Connection
+    connection: LoadConnection
 
     @classmethod
     def to(cls, node: Node) -> Client:
-        return cls(node, Connection(Target("127.0.0.1", node.http_port), TIMEOUT_S))
+        return cls(node, LoadConnection(Target("127.0.0.1", node.http_port), TIMEOUT_S))
 
     async def send(self, feed: Feed, seconds_max: float = 3600.0) -> int:
         """Post everything once, one request after the other; returns how many alerts were taken in time."""
@@ -78,14 +78,14 @@ class Client:
                 break
         return taken
 
-    async def get(self, path: str) -> Answer:
+    async def get(self, path: str) -> LoadAnswer:
         return await self.ask((self.connection.target.get(path),))
 
-    async def post(self, path: str, body: bytes = b"") -> Answer:
+    async def post(self, path: str, body: bytes = b"") -> LoadAnswer:
         head = self.connection.target.post_head().replace(b"/api/v2/alerts", path.encode(), 1)
         return await self.ask((head + b"%d" % len(body) + POST_TAIL, body))
 
-    async def ask(self, parts: Sequence[bytes]) -> Answer:
+    async def ask(self, parts: Sequence[bytes]) -> LoadAnswer:
         await self.connection.open()
         answer = await self.connection.ask(parts)
         if answer.status != 200:

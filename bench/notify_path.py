@@ -22,7 +22,7 @@ from alert_feed import Client
 from pinned import SENDER_CORE, start
 from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds
 
-from amfast.load.client import Connection
+from amfast.load.client import LoadConnection
 from amfast.load.target import Target
 
 CONFIG = """\
@@ -146,7 +146,7 @@ async def run(kind: str, groups: int, interval_s: int) -> Result:
 
 async def _post_all(node: Node, groups: int, interval_s: int) -> list[float]:
     """Post one alert after the other, evenly; returns when each was taken."""
-    client = Client(node, Connection(Target("127.0.0.1", node.http_port), 60.0))
+    client = Client(node, LoadConnection(Target("127.0.0.1", node.http_port), 60.0))
     posted_s, began_s = [], time.monotonic()
     for number in range(groups):
         await client.post("/api/v2/alerts", alert(number, datetime.now(UTC)))

@@ -9,9 +9,9 @@ import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from amfast._ext.http.request_heads import Heads
-from amfast.web.connection import Connection
+from amfast.web.connection import ServerConnection
 from amfast.web.http_metrics import HttpMetrics
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.server_context import ServerContext
 
 HEAD = (
@@ -44,19 +44,19 @@ class Transport:
         return None
 
 
-def connection(*, remembers: bool) -> tuple[Connection, ServerContext, Transport]:
+def connection(*, remembers: bool) -> tuple[ServerConnection, ServerContext, Transport]:
     answer = HttpMetrics(time.perf_counter_ns).wrap(
         lambda _: Response(200), "POST", "/api/v2/alerts", sized=False
     )
 
-    def handler(request: Request) -> object:
+    def handler(request: WebRequest) -> object:
         if remembers:
             request.answers[True] = answer
         return answer(request)
 
     transport = Transport()
     shared = ServerContext(handler, Clock(), logging.getLogger("bench"))  # type: ignore[arg-type]
-    made = Connection(shared)
+    made = ServerConnection(shared)
     made.connection_made(transport)  # type: ignore[arg-type]
     return made, shared, transport
 

@@ -13,8 +13,7 @@ import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from amfast._ext.codec.pb import encode_silence
-from amfast.config.types import InhibitRule
-from amfast.config.types import Route as RouteConfig
+from amfast.config.types import InhibitRule, RouteConfig
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.regex import Pattern

@@ -94,7 +94,7 @@ def data() -> Data:
     return data_of(notification())
 
 
-TEMPLATES = load_templates([], lambda: gotime.Time(NOW_NS))
+TEMPLATES = load_templates([], lambda: gotime.GoTime(NOW_NS))
 
 
 @pytest.mark.parametrize("name", TEXTS)

@@ -45,7 +45,9 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 @pytest.fixture
 def without_sharing(monkeypatch):
     """The nodes of the simulator keep their alerts to themselves."""
-    from amfast.sim.contract.node import Node
+    from amfast.sim.contract.node import ContractNode
 
-    usual = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=False))
+    usual = ContractNode.options
+    monkeypatch.setattr(
+        ContractNode, "options", lambda node: replace(usual(node), cluster_share_alerts=False)
+    )

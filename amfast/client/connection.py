@@ -16,16 +16,16 @@ _SERVER_ERROR: Final = 500
 _NOT_HTTP: Final = "the answer is not valid HTTP"
 
 
-class Connection(asyncio.Protocol):
+class ClientConnection(asyncio.Protocol):
     """Sends requests and parses their answers. It calls ``on_idle`` whenever it can take another request.
 
     Once the headers of an answer have arrived, the answer counts, even if its body is too long, too slow or broken. The
     connection is closed then, and also when the server sends something that no request asked for.
     """
 
-    def __init__(self, on_idle: Callable[[Connection], None]) -> None:
+    def __init__(self, on_idle: Callable[[ClientConnection], None]) -> None:
         self.loop = asyncio.get_running_loop()
-        self.on_lost: Callable[[Connection], None] = lambda _connection: None
+        self.on_lost: Callable[[ClientConnection], None] = lambda _connection: None
         self.is_closed = False
         self.idle_since_s = 0.0
         self.opened_s = self.loop.time()

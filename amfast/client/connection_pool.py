@@ -6,7 +6,7 @@ import asyncio
 import weakref
 from typing import Final
 
-from amfast.client.connection import Connection
+from amfast.client.connection import ClientConnection
 from amfast.client.http_route import HttpRoute
 
 KEPT_S: Final = 300.0
@@ -24,7 +24,7 @@ class IdleConnections:
 
     def __init__(self, route: HttpRoute) -> None:
         self.route = route
-        self.connections: list[Connection] = []
+        self.connections: list[ClientConnection] = []
 
 
 class ConnectionPool:
@@ -32,7 +32,7 @@ class ConnectionPool:
 
     def __init__(self) -> None:
         self._by_route = weakref.WeakValueDictionary[HttpRoute, IdleConnections]()
-        self._kept: dict[Connection, IdleConnections] = {}
+        self._kept: dict[ClientConnection, IdleConnections] = {}
         """All idle connections, with the oldest first."""
         self._timer: asyncio.TimerHandle | None = None
 
@@ -43,7 +43,7 @@ class ConnectionPool:
             found = self._by_route[route] = IdleConnections(route)
         return found
 
-    def put(self, idle: IdleConnections, connection: Connection) -> None:
+    def put(self, idle: IdleConnections, connection: ClientConnection) -> None:
         """Keep a connection that has finished its request."""
         connection.idle_since_s = connection.loop.time()
         self._kept[connection] = idle
@@ -53,7 +53,7 @@ class ConnectionPool:
         if self._timer is None:
             self._timer = connection.loop.call_later(KEPT_S, self._close_expired)
 
-    def take(self, idle: IdleConnections, within_s: float, edition: object) -> Connection | None:
+    def take(self, idle: IdleConnections, within_s: float, edition: object) -> ClientConnection | None:
         """Remove and return an open connection that was used in the last ``within_s`` seconds, if there is one.
 
         Connections that are too old, or of another ``edition``, are closed on the way.
@@ -98,6 +98,6 @@ class ConnectionPool:
                 return
             self._close(oldest)
 
-    def _close(self, connection: Connection) -> None:
+    def _close(self, connection: ClientConnection) -> None:
         self._kept.pop(connection).connections.remove(connection)
         connection.close()

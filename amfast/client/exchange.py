@@ -9,13 +9,13 @@ from typing import Final, NamedTuple
 
 from amfast.client import heads
 from amfast.client.answers import Answer
-from amfast.client.connection import MISDIRECTED, Connection
+from amfast.client.connection import MISDIRECTED, ClientConnection
 from amfast.client.connection_pool import KEPT_S, ConnectionPool, IdleConnections
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.errors import HttpError
 from amfast.client.http_route import connect, route_to
 from amfast.client.proxies import proxy_for
-from amfast.client.tls import Contexts, stamp_of
+from amfast.client.tls import ClientTlsContexts, stamp_of
 from amfast.client.urls import in_parts, proxy_of, target_of
 from amfast.config.http import HttpConfig
 from amfast.config.tls import TlsConfig
@@ -29,7 +29,7 @@ WHILE_DIALLING: Final = "No connection was made."
 """This note is on the cancellation of a request that has not left the node."""
 
 
-class Prepared(NamedTuple):
+class PreparedRequest(NamedTuple):
     """All of a request except its body, in a form that can be sent many times."""
 
     idle: IdleConnections
@@ -47,9 +47,9 @@ class Exchange:
     def __init__(self, environment: Mapping[str, str], dials: DialMetrics) -> None:
         self._environment = environment
         self._dials = dials
-        self._contexts = Contexts()
+        self._contexts = ClientTlsContexts()
         self._pool = ConnectionPool()
-        self._open: set[Connection] = set()
+        self._open: set[ClientConnection] = set()
         self._loads = 0
 
     def close(self) -> None:
@@ -74,7 +74,7 @@ class Exchange:
         headers: list[tuple[str, str]],
         config: HttpConfig,
         secrets: frozenset[str],
-    ) -> Prepared:
+    ) -> PreparedRequest:
         """Find the route of a request and write its head. Raises HttpError."""
         try:
             place, query = in_parts(url)
@@ -88,9 +88,9 @@ class Exchange:
         for login in (target.login, proxy and proxy.login):
             if login:
                 secrets |= {login[1], heads.basic(*login).partition(" ")[2]}
-        return Prepared(self._pool.of_route(route), head, secrets)
+        return PreparedRequest(self._pool.of_route(route), head, secrets)
 
-    async def send(self, request: Prepared, body: bytes | None, *, once: bool) -> Answer:
+    async def send(self, request: PreparedRequest, body: bytes | None, *, once: bool) -> Answer:
         """Send a request and return its answer. Raises HttpError.
 
         If a kept connection turns out to be dead, the request is repeated on a new one. ``once`` forbids that where
@@ -122,8 +122,8 @@ class Exchange:
             new.close_if_abandoned()
             raise
 
-    async def _dial(self, idle: IdleConnections) -> Connection:
-        connection = Connection(partial(self._pool.put, idle))
+    async def _dial(self, idle: IdleConnections) -> ClientConnection:
+        connection = ClientConnection(partial(self._pool.put, idle))
         self._dials.begin()
         try:
             await connect(connection, idle.route, self._contexts)
@@ -138,6 +138,6 @@ class Exchange:
             self._open.add(connection)
         return connection
 
-    def _forget(self, count_closed: Callable[[], None], connection: Connection) -> None:
+    def _forget(self, count_closed: Callable[[], None], connection: ClientConnection) -> None:
         self._open.discard(connection)
         count_closed()

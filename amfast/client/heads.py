@@ -7,17 +7,17 @@ from functools import lru_cache
 from typing import Final
 
 from amfast.client.errors import HttpError
-from amfast.client.urls import Login, Target
+from amfast.client.urls import Login, UrlTarget
 
 _REMEMBERED: Final = 100
 
 
 def request(
     method: str,
-    target: Target,
+    target: UrlTarget,
     query: str,
     headers: list[tuple[str, str]],
-    proxy: Target | None,
+    proxy: UrlTarget | None,
 ) -> bytes:
     """Return the head of a request without ``Content-Length``. Raises HttpError.
 

@@ -21,14 +21,14 @@ from amfast.client.credentials import (
 )
 from amfast.client.dial_metrics import DialMetrics
 from amfast.client.errors import HttpError
-from amfast.client.exchange import WHILE_DIALLING, Exchange, Prepared
+from amfast.client.exchange import WHILE_DIALLING, Exchange, PreparedRequest
 from amfast.client.timeouts import Timeout, Timeouts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
 from amfast.model.errors import AmfastError
 from amfast.model.notification import ANSWER_S
 from amfast.runtime.clock import Clock
-from amfast.runtime.tracing import Attribute, Tracing
+from amfast.runtime.tracing import Attribute, CurrentTracer
 
 REQUESTS_MAX: Final = 10
 """One call makes at most this many requests, redirects included, as in Go's ``net/http``."""
@@ -77,7 +77,7 @@ class HttpClient(Protocol):
 class _Cached(NamedTuple):
     """A prepared request, and what it was prepared from."""
 
-    request: Prepared
+    request: PreparedRequest
     headers: Mapping[str, str]
     config: HttpConfig
     """The cache knows a configuration by its ``id``, which this reference keeps from being reused."""
@@ -100,11 +100,11 @@ class NetworkClient:
         clock: Clock,
         rng: random.Random,
         environment: Mapping[str, str],
-        tracing: Tracing | None = None,
+        tracing: CurrentTracer | None = None,
         dials: DialMetrics | None = None,
     ) -> None:
         self._clock = clock
-        self._tracing = tracing or Tracing()
+        self._tracing = tracing or CurrentTracer()
         self._dials = dials or DialMetrics()
         self._timeouts = Timeouts()
         self._exchange = Exchange(environment, self._dials)
@@ -231,7 +231,7 @@ class NetworkClient:
 
     def _cached(
         self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig
-    ) -> Prepared | None:
+    ) -> PreparedRequest | None:
         cached = self._cache.get((method, url, id(config)))
         return cached.request if cached is not None and cached.headers == headers else None
 
@@ -253,7 +253,7 @@ class NetworkClient:
 
     async def _prepare(
         self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig, *, is_foreign: bool
-    ) -> Prepared:
+    ) -> PreparedRequest:
         """Add the credentials to a request, and cache it if they cannot change. Raises HttpError."""
         own = list(own_headers(config, is_foreign=is_foreign))
         if is_foreign:

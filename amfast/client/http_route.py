@@ -6,12 +6,12 @@ import contextlib
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from amfast.client.connection import Connection
+from amfast.client.connection import ClientConnection
 from amfast.client.errors import HttpError, why
 from amfast.client.sockets import dial
-from amfast.client.tls import Contexts
+from amfast.client.tls import ClientTlsContexts
 from amfast.client.tunnels import SOCKS, Tunnel
-from amfast.client.urls import Target
+from amfast.client.urls import UrlTarget
 from amfast.config.http import HttpConfig, SecretLists
 from amfast.config.tls import TlsConfig
 
@@ -26,12 +26,12 @@ class HttpRoute(NamedTuple):
     """Whether the server itself is reached over TLS."""
     tls: TlsConfig | None
     """The TLS settings are None if neither the server nor the proxy uses TLS."""
-    proxy: Target | None
+    proxy: UrlTarget | None
     connect_headers: SecretLists
     """The headers of the CONNECT request to the proxy."""
 
 
-def route_to(target: Target, proxy: Target | None, config: HttpConfig) -> HttpRoute:
+def route_to(target: UrlTarget, proxy: UrlTarget | None, config: HttpConfig) -> HttpRoute:
     """Return the route for requests to a target."""
     is_tls = target.scheme == "https"
     tls = config.tls_config if is_tls or (proxy is not None and proxy.scheme == "https") else None
@@ -42,7 +42,7 @@ def route_to(target: Target, proxy: Target | None, config: HttpConfig) -> HttpRo
     return HttpRoute(target.host, target.port, is_tls, tls, proxy, config.proxy_connect_header)
 
 
-async def connect(connection: Connection, route: HttpRoute, contexts: Contexts) -> None:
+async def connect(connection: ClientConnection, route: HttpRoute, contexts: ClientTlsContexts) -> None:
     """Open a connection along a route. Raises HttpError."""
     context = None if route.tls is None else contexts.get(route.tls)
     name = (route.tls and route.tls.server_name) or route.host

@@ -20,7 +20,7 @@ Stamp = tuple[tuple[int, ...] | None, ...]
 """The inode, the times and the size of each file. A copy may keep the modification time, but not the time of change."""
 
 
-class Contexts:
+class ClientTlsContexts:
     """Caches one context for each ``tls_config``, and rebuilds it when one of its files changes."""
 
     def __init__(self) -> None:

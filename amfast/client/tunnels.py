@@ -12,7 +12,7 @@ from amfast.client.answers import HEADER_BYTES_MAX
 from amfast.client.errors import HttpError
 from amfast.client.heads import basic, joined
 from amfast.client.sockets import HANDSHAKE_S
-from amfast.client.urls import Target
+from amfast.client.urls import UrlTarget
 from amfast.config.http import SecretLists
 from amfast.model.version import USER_AGENT
 
@@ -59,7 +59,7 @@ class Tunnel(asyncio.Protocol):
         """Abort the connection."""
         self._transport.abort()
 
-    async def open(self, proxy: Target, headers: SecretLists, host: str, port: int) -> None:
+    async def open(self, proxy: UrlTarget, headers: SecretLists, host: str, port: int) -> None:
         """Have the proxy connect to a host. Only an HTTP proxy gets the ``headers``. Raises HttpError."""
         try:
             async with asyncio.timeout(_ANSWER_S):
@@ -90,7 +90,7 @@ class Tunnel(asyncio.Protocol):
             transport = found
         protocol.connection_made(transport)
 
-    async def _open_http(self, proxy: Target, headers: SecretLists, host: str, port: int) -> None:
+    async def _open_http(self, proxy: UrlTarget, headers: SecretLists, host: str, port: int) -> None:
         place = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
         own = [
             (name, "" if value is None else value.reveal()) for name, values in headers for value in values
@@ -112,7 +112,7 @@ class Tunnel(asyncio.Protocol):
             hint = ": it wants another name and password" if answer.status in _UNAUTHORIZED else ""
             raise HttpError(f"the proxy refuses the connection with {answer.status}{hint}")
 
-    async def _open_socks(self, proxy: Target, host: str, port: int) -> None:
+    async def _open_socks(self, proxy: UrlTarget, host: str, port: int) -> None:
         """Open a SOCKS tunnel. The proxy resolves the name, also for the scheme ``socks5``, as in Go."""
         read, write = self._reader.readexactly, self._transport.write
         methods = (_NO_AUTH,) if proxy.login is None else (_NO_AUTH, _PASSWORD)

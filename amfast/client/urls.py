@@ -23,7 +23,7 @@ Login = tuple[str, str]
 """A name and a password."""
 
 
-class Target(NamedTuple):
+class UrlTarget(NamedTuple):
     """The parts of a URL before its query."""
 
     scheme: str
@@ -48,7 +48,7 @@ def in_parts(url: str) -> tuple[str, str]:
 
 
 @lru_cache(_REMEMBERED)
-def target_of(url: str) -> Target:
+def target_of(url: str) -> UrlTarget:
     """Parse an http or https URL that has no query. Raises ValueError."""
     if url_problem(url):
         raise ValueError
@@ -56,14 +56,14 @@ def target_of(url: str) -> Target:
 
 
 @lru_cache(_REMEMBERED)
-def proxy_of(url: str) -> Target:
+def proxy_of(url: str) -> UrlTarget:
     """Parse the URL of an HTTP or SOCKS proxy. Raises ValueError."""
     if proxy_problem(url):
         raise ValueError
     return _read(url)
 
 
-def _read(url: str) -> Target:
+def _read(url: str) -> UrlTarget:
     scheme, _, rest = url.partition("://")
     scheme = scheme.lower()
     authority, _, path = re.split(r"[?#]", rest, maxsplit=1)[0].partition("/")
@@ -74,7 +74,7 @@ def _read(url: str) -> Target:
     name, _, password = user.partition(":")
     if int(port or 0) > _PORT_MAX:
         raise ValueError
-    return Target(
+    return UrlTarget(
         scheme,
         host,
         int(port) if port else _PORTS[scheme],

@@ -37,7 +37,7 @@ HEADS_BYTES_MAX = 1 << 10
 """This much room is kept for the headers that precede the parts of a full state."""
 
 
-class State(Protocol):
+class ReplicatedState(Protocol):
     """A state that a channel replicates."""
 
     def marshalling(self) -> Iterator[bytes]:
@@ -53,10 +53,10 @@ class State(Protocol):
 
 
 Merging = Callable[[memoryview], Iterator[None]]
-"""Merges as a :class:`State` does, a slice at each step. It raises ValueError before anything is merged."""
+"""Merges as a :class:`ReplicatedState` does, a slice at each step. It raises ValueError before anything is merged."""
 
 
-class Traffic:
+class MessageCounts:
     """The number and the bytes of the messages of one kind (``full_state`` or ``update``)."""
 
     __slots__ = ("received", "received_bytes", "sent", "sent_bytes")
@@ -76,7 +76,7 @@ class Traffic:
 class Channel:
     """Sends the updates of one state."""
 
-    def __init__(self, key: str, state: State, channels: Channels, merging: Merging | None) -> None:
+    def __init__(self, key: str, state: ReplicatedState, channels: Channels, merging: Merging | None) -> None:
         self.key = key
         self.state = state
         self.merging = merging
@@ -180,8 +180,8 @@ class Channels:
         self.is_backlogged = is_backlogged
         """This says whether the queue of gossip is too long for news to travel in time."""
         self.by_key: dict[str, Channel] = {}
-        self.full_state = Traffic()
-        self.update = Traffic()
+        self.full_state = MessageCounts()
+        self.update = MessageCounts()
         self._log = log
         self._may_warn = may_warn
         self._slices = slices
@@ -192,7 +192,7 @@ class Channels:
         """Something to call and wait for until all states that came are merged; None if they are."""
         return None if self._slices is None else self._slices.settled()
 
-    def add(self, key: str, state: State, merging: Merging | None = None) -> Channel:
+    def add(self, key: str, state: ReplicatedState, merging: Merging | None = None) -> Channel:
         channel = self.by_key[key] = Channel(key, state, self, merging)
         return channel
 

@@ -11,7 +11,7 @@ from amfast._ext.gossip.wire import SizeError
 from amfast.cluster.channels import Channel
 from amfast.cluster.errors import describe, warn_of_size
 from amfast.cluster.network import Network
-from amfast.cluster.node import Node
+from amfast.cluster.node import GossipNode
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES
 
@@ -26,7 +26,7 @@ class Exchanges:
     def __init__(
         self,
         *,
-        node: Node,
+        node: GossipNode,
         network: Network,
         tcp_timeout_s: float,
         pump: Callable[[], None],

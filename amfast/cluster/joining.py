@@ -14,8 +14,8 @@ from amfast.cluster.address import format_address
 from amfast.cluster.errors import describe
 from amfast.cluster.exchanges import Exchanges
 from amfast.cluster.metrics import JoinCounters
-from amfast.cluster.node import Node
-from amfast.cluster.options import Options
+from amfast.cluster.node import GossipNode
+from amfast.cluster.options import ClusterOptions
 from amfast.cluster.resolve import Lookup, addresses_of, resolve, resolve_each
 from amfast.cluster.strangers import LABEL_HINT, judge
 from amfast.runtime.clock import Clock
@@ -42,8 +42,8 @@ class Joining:
     def __init__(
         self,
         *,
-        options: Options,
-        node: Node,
+        options: ClusterOptions,
+        node: GossipNode,
         exchanges: Exchanges,
         lookup: Lookup,
         clock: Clock,

@@ -13,7 +13,7 @@ _READ_BYTES = 1 << 20
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Line:
+class PeerStream:
     """An open stream to a peer, with or without TLS."""
 
     reader: asyncio.StreamReader
@@ -25,12 +25,12 @@ class KeptLines:
     """The idle streams by address. ``dial`` opens one within a timeout, and one is closed after ``idle_s``."""
 
     def __init__(
-        self, dial: Callable[[bytes, int, float], Awaitable[Line]], clock: Clock, idle_s: float
+        self, dial: Callable[[bytes, int, float], Awaitable[PeerStream]], clock: Clock, idle_s: float
     ) -> None:
         self._dial = dial
         self._clock = clock
         self._idle_s = idle_s
-        self._idle: dict[tuple[bytes, int], dict[Line, Timer]] = {}
+        self._idle: dict[tuple[bytes, int], dict[PeerStream, Timer]] = {}
         self._is_closed = False
 
     async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
@@ -51,7 +51,7 @@ class KeptLines:
             for line in tuple(idle):
                 self._take(address, line).close()
 
-    async def _use(self, address: tuple[bytes, int], line: Line, request: bytes) -> StreamMessage:
+    async def _use(self, address: tuple[bytes, int], line: PeerStream, request: bytes) -> StreamMessage:
         try:
             if line.reader.at_eof() or line.reader.exception() is not None:
                 raise ConnectionError("the peer closed the connection")  # noqa: TRY301 - it must be closed too
@@ -67,7 +67,7 @@ class KeptLines:
             self._idle.setdefault(address, {})[line] = timer
         return reply
 
-    def _take(self, address: tuple[bytes, int], line: Line) -> Line:
+    def _take(self, address: tuple[bytes, int], line: PeerStream) -> PeerStream:
         idle = self._idle[address]
         idle.pop(line).cancel()
         if not idle:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from amfast.cluster.node import Node
+from amfast.cluster.node import GossipNode
 from amfast.model.metric import Family, single
 
 _PREFIX = "alertmanager_cluster_"
@@ -21,7 +21,7 @@ class JoinCounters:
     refresh_failed: int = 0
 
 
-def families(node: Node, joins: JoinCounters) -> Iterator[Family]:
+def families(node: GossipNode, joins: JoinCounters) -> Iterator[Family]:
     """Return all families of the cluster part."""
     yield from _gauges(node)
     yield from _counters(node, joins)
@@ -43,7 +43,7 @@ def families(node: Node, joins: JoinCounters) -> Iterator[Family]:
     yield from _oversize(node)
 
 
-def _gauges(node: Node) -> Iterator[Family]:
+def _gauges(node: GossipNode) -> Iterator[Family]:
     yield Family(
         _PREFIX + "peer_info",
         "gauge",
@@ -75,7 +75,7 @@ def _gauges(node: Node) -> Iterator[Family]:
     )
 
 
-def _counters(node: Node, joins: JoinCounters) -> Iterator[Family]:
+def _counters(node: GossipNode, joins: JoinCounters) -> Iterator[Family]:
     for name, help_text, value in (
         ("reconnections_total", "Successful attempts to join a failed peer.", joins.reconnected),
         ("reconnections_failed_total", "Failed attempts to join a failed peer.", joins.reconnect_failed),
@@ -90,7 +90,7 @@ def _counters(node: Node, joins: JoinCounters) -> Iterator[Family]:
         yield single(_PREFIX + name, "counter", help_text, value)
 
 
-def _traffic(node: Node) -> Iterator[Family]:
+def _traffic(node: GossipNode) -> Iterator[Family]:
     full, update = node.channels.full_state, node.channels.update
     counters = node.core.counters()
     for name, help_text, full_value, update_value in (
@@ -103,7 +103,7 @@ def _traffic(node: Node) -> Iterator[Family]:
         yield Family(_PREFIX + "messages_" + name, "counter", help_text, samples, ("msg_type",))
 
 
-def _oversize(node: Node) -> Iterator[Family]:
+def _oversize(node: GossipNode) -> Iterator[Family]:
     channels = tuple(node.channels.by_key.values())
     for name, attribute, help_text in (
         ("sent", "oversize_sent", "Updates too large for gossip, one per member they were sent to."),

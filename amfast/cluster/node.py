@@ -43,7 +43,7 @@ _SERIES_MAX = 1024
 """A metric has at most this many series, because its labels contain names from the network."""
 
 
-class Node:
+class GossipNode:
     """The membership core, with everything else that makes one member of the cluster."""
 
     def __init__(

@@ -8,7 +8,7 @@ from amfast.config import cluster_tls
 
 
 @dataclass(frozen=True, slots=True)
-class Options:
+class ClusterOptions:
     """The ``--cluster.*`` flags (docs/alertmanager/gossip.md, Intervals and limits). Durations are seconds."""
 
     listen_address: str

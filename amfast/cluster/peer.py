@@ -19,7 +19,7 @@ from amfast.cluster.address import (
     split_host_port,
 )
 from amfast.cluster.advertise import Interfaces, advertise_ip
-from amfast.cluster.channels import BACKLOG_MESSAGES, Channel, Channels, Merging, State
+from amfast.cluster.channels import BACKLOG_MESSAGES, Channel, Channels, Merging, ReplicatedState
 from amfast.cluster.conflicts import Conflicts
 from amfast.cluster.errors import describe
 from amfast.cluster.exchanges import Exchanges
@@ -28,8 +28,8 @@ from amfast.cluster.joining import Joining
 from amfast.cluster.log_rate_limit import LogRateLimit
 from amfast.cluster.metrics import families
 from amfast.cluster.network import Network
-from amfast.cluster.node import Node
-from amfast.cluster.options import Options
+from amfast.cluster.node import GossipNode
+from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peers import Absent, PeerTable
 from amfast.cluster.questions import Questions
 from amfast.cluster.requests import Requests
@@ -75,7 +75,7 @@ class Peer:
 
     def __init__(
         self,
-        options: Options,
+        options: ClusterOptions,
         *,
         clock: Clock,
         log: logging.Logger,
@@ -117,7 +117,7 @@ class Peer:
         self.questions = Questions(self.requests, self.roster)
         """Parts of the node ask other amfast members, and answer them, through this."""
         self._core: Core
-        self._node: Node
+        self._node: GossipNode
         self._streams: Streams
         self._exchanges: Exchanges
         self._joining: Joining
@@ -154,7 +154,7 @@ class Peer:
         self.pump()
 
     def add_state(
-        self, key: str, state: State, merging: Merging | None = None, *, is_urgent: bool = False
+        self, key: str, state: ReplicatedState, merging: Merging | None = None, *, is_urgent: bool = False
     ) -> Callable[[bytes], None]:
         """Replicate ``state`` under the name ``key``. Return a function that broadcasts one delimited record.
 
@@ -334,7 +334,7 @@ class Peer:
             tcp_timeout_us=round(options.tcp_timeout_s * _US),
         )
         self.roster.attach(self._core)
-        self._node = Node(
+        self._node = GossipNode(
             core=self._core,
             channels=Channels(
                 self._gossip,

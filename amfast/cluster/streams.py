@@ -11,7 +11,7 @@ from amfast._ext.codec.pb import decode_part
 from amfast._ext.gossip.swim import RemoteError, StreamMessage, StreamReader
 from amfast._ext.gossip.wire import LabelError, SizeError
 from amfast.cluster.errors import warn_of_size
-from amfast.cluster.node import Node
+from amfast.cluster.node import GossipNode
 from amfast.cluster.requests import Requests, is_request
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread
@@ -45,7 +45,7 @@ class Streams:
     def __init__(
         self,
         label: bytes,
-        node: Node,
+        node: GossipNode,
         log: logging.Logger,
         *,
         clock: Clock,

@@ -11,7 +11,7 @@ from typing import cast
 from amfast._ext.gossip.swim import Core, StreamMessage
 from amfast.cluster.address import format_address, format_ip, is_unspecified
 from amfast.cluster.datagrams import Datagrams, datagrams_of
-from amfast.cluster.kept import KeptLines, Line, read_message
+from amfast.cluster.kept import KeptLines, PeerStream, read_message
 from amfast.cluster.network import Handler, Stream
 from amfast.model.errors import AmfastError
 from amfast.runtime.clock import Clock, Timer
@@ -171,9 +171,9 @@ async def _dial(ip: bytes, port: int, timeout_s: float) -> tuple[asyncio.StreamR
         return await asyncio.open_connection(format_ip(ip), port)
 
 
-async def _dial_line(ip: bytes, port: int, timeout_s: float) -> Line:
+async def _dial_line(ip: bytes, port: int, timeout_s: float) -> PeerStream:
     reader, writer = await _dial(ip, port, timeout_s)
-    return Line(reader, writer.write, writer.transport.abort)
+    return PeerStream(reader, writer.write, writer.transport.abort)
 
 
 class _Inbound(asyncio.Protocol):

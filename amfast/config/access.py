@@ -12,7 +12,7 @@ from amfast.config.emit import Tree
 from amfast.config.files import read_secret
 from amfast.config.kinds import BOOL, FILE, TEXT, Text
 from amfast.config.nodes import Sequence
-from amfast.config.schema import Block, JsonSchema, Kind, Place, key
+from amfast.config.schema import Block, JsonSchema, Kind, YamlCursor, key
 from amfast.matching.matcher import valid_label_name
 from amfast.model.errors import ConfigError
 from amfast.model.permission import Permission
@@ -26,7 +26,7 @@ class _Network(Text):
 
     is_text = False
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         text = super().read(place)
         try:
             ip_network(text)
@@ -38,7 +38,7 @@ class _Network(Text):
 class _Names(Kind[tuple[str, ...]]):
     title = "text or list of text"
 
-    def read(self, place: Place) -> tuple[str, ...]:
+    def read(self, place: YamlCursor) -> tuple[str, ...]:
         return TEXTS.read(place) if isinstance(place.node, Sequence) else (TEXT.read(place),)
 
     def show(self, value: tuple[str, ...]) -> Tree:
@@ -51,7 +51,7 @@ class _Names(Kind[tuple[str, ...]]):
 _NETWORKS: Final = ListOf(_Network("address or network"))
 
 
-def _refuse_empty(place: Place, values: dict[str, tuple[object, ...]]) -> None:
+def _refuse_empty(place: YamlCursor, values: dict[str, tuple[object, ...]]) -> None:
     """A key that a template has left empty would otherwise count as missing, and allow more than was meant."""
     for name, items in values.items():
         if name in place.values and not (items and all(items)):
@@ -93,7 +93,7 @@ class AccessProxy(Block):
     groups_separator: str = key(TEXT, ",", "What stands between two groups.")
     sign_out_url: str = key(TEXT, "", "Where a person signs out. The web UI and refusals lead there.")
 
-    def checked(self, place: Place) -> AccessProxy:
+    def checked(self, place: YamlCursor) -> AccessProxy:
         _refuse_empty(
             place, {"from": self.networks, "as": self.users, "groups_separator": (self.groups_separator,)}
         )
@@ -122,7 +122,7 @@ class AccessRule(Block):
     may: tuple[str, ...] = key(TEXTS, (), f"Any of {', '.join(Permission)}.", required=True)
     only: Pairs = key(TEXT_MAP, (), "`silence` holds only for alerts with all these labels.")
 
-    def checked(self, place: Place) -> AccessRule:
+    def checked(self, place: YamlCursor) -> AccessRule:
         _refuse_empty(
             place, {"users": self.users, "groups": self.groups, "from": self.networks, "only": self.only}
         )
@@ -155,7 +155,7 @@ class Access(Block):
         ListOf(BlockOf(lambda: AccessRule)), (), "What no rule grants is refused.", required=True
     )
 
-    def checked(self, place: Place) -> Access:
+    def checked(self, place: YamlCursor) -> Access:
         has_groups = self.proxy is not None and self.proxy.groups_header
         if not has_groups and any(rule.groups for rule in self.rules):
             place.refuse("a rule with groups needs proxy.groups_header", "rules")

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 
 from amfast.config.emit import Tree
 from amfast.config.kinds import SECRET_TEXT, Secret, secret_of, text_of
-from amfast.config.schema import JsonSchema, Kind, Place
+from amfast.config.schema import JsonSchema, Kind, YamlCursor
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url, normal_url, proxy_problem, url_problem
 from amfast.config.variables import with_example_values
@@ -27,7 +27,7 @@ class _Url(Kind["Url | None"]):
         self._problem = problem
         self._pattern = pattern
 
-    def read(self, place: Place) -> Url | None:
+    def read(self, place: YamlCursor) -> Url | None:
         text = text_of(place)
         if text is None:
             return None
@@ -55,10 +55,10 @@ class _SecretUrl(Kind["Secret | None"]):
     title = "secret URL"
     is_secret: ClassVar = True
 
-    def read(self, place: Place) -> Secret | None:
+    def read(self, place: YamlCursor) -> Secret | None:
         return self._checked(place, secret_of(place, may_be_template=False))
 
-    def _checked(self, place: Place, secret: Secret | None) -> Secret | None:
+    def _checked(self, place: YamlCursor, secret: Secret | None) -> Secret | None:
         if secret is None or secret.reveal() == SECRET_TEXT:
             return secret
         if secret.parts and place.walk.keeps_variables:
@@ -80,7 +80,7 @@ class _SecretTemplateUrl(_SecretUrl):
 
     title = "secret URL template"
 
-    def read(self, place: Place) -> Secret | None:
+    def read(self, place: YamlCursor) -> Secret | None:
         secret = secret_of(place, may_be_template=True)
         if secret is None or not secret.reveal():
             return None
@@ -108,7 +108,7 @@ class HostPort:
 class _HostPort(Kind["HostPort | None"]):
     title = "host:port"
 
-    def read(self, place: Place) -> HostPort | None:
+    def read(self, place: YamlCursor) -> HostPort | None:
         text = text_of(place)
         if not text:
             return None

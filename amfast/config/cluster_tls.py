@@ -10,7 +10,7 @@ from amfast.config.containers import BlockOf
 from amfast.config.files import read_bytes
 from amfast.config.kinds import BOOL, TEXT
 from amfast.config.lines import document, lines_of
-from amfast.config.schema import Block, Place, Walk, is_null, key, read_block
+from amfast.config.schema import Block, ConfigWalk, YamlCursor, is_null, key, read_block
 from amfast.config.server_tls import (
     FILE,
     PEM_FILE,
@@ -43,7 +43,7 @@ class ClientTls(Block):
     min_version: str = key(VERSION, "")
     max_version: str = key(VERSION, "")
 
-    def checked(self, place: Place) -> ClientTls:
+    def checked(self, place: YamlCursor) -> ClientTls:
         for name, text, file in (
             ("ca", self.ca, self.ca_file),
             ("cert", self.cert, self.cert_file),
@@ -79,7 +79,7 @@ class ClusterTls(Block):
     server: ServerTls = key(BlockOf(lambda: ServerTls), ServerTls(), name="tls_server_config")
     client: ClientTls = key(BlockOf(lambda: ClientTls), ClientTls(), name="tls_client_config")
 
-    def checked(self, place: Place) -> ClusterTls:
+    def checked(self, place: YamlCursor) -> ClusterTls:
         server, client = (place.values.get(f"tls_{side}_config") for side in ("server", "client"))
         if server is None or is_null(server):
             place.refuse("needs a tls_server_config")
@@ -96,8 +96,8 @@ def load_cluster_tls(path: str | Path) -> ClusterTls:
     """
     path = Path(path)
     root = document(read_bytes(path, "the file of --cluster.tls-config"), path.name)
-    walk = Walk(MatcherMode.FALLBACK, found={FILE: path})
-    tls = read_block(ClusterTls, Place(walk, root))
+    walk = ConfigWalk(MatcherMode.FALLBACK, found={FILE: path})
+    tls = read_block(ClusterTls, YamlCursor(walk, root))
     if walk.problems:
         raise ConfigError("\n".join(lines_of(path.name, walk.problems)))
     return tls

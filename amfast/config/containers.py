@@ -13,10 +13,10 @@ from amfast.config.places import pairs
 from amfast.config.scalars import resolve
 from amfast.config.schema import (
     Block,
+    BlockShape,
     JsonSchema,
     Kind,
-    Place,
-    Shape,
+    YamlCursor,
     describe,
     is_null,
     name_of,
@@ -49,7 +49,7 @@ class ListOf(Kind[tuple[T, ...]]):
         super().__init__(())
         self._item = item
 
-    def read(self, place: Place) -> tuple[T, ...]:
+    def read(self, place: YamlCursor) -> tuple[T, ...]:
         return tuple(value for _, value in items(place, self._item))
 
     def show(self, value: tuple[T, ...]) -> Tree:
@@ -62,11 +62,11 @@ class ListOf(Kind[tuple[T, ...]]):
         item = self._item.json_schema()
         return {"type": "array", "items": item if self._item.null_is_absent else nullable(item)}
 
-    def shapes(self) -> Iterable[Shape]:
+    def shapes(self) -> Iterable[BlockShape]:
         return self._item.shapes()
 
 
-def items(place: Place, kind: Kind[T]) -> list[tuple[Place, T]]:
+def items(place: YamlCursor, kind: Kind[T]) -> list[tuple[YamlCursor, T]]:
     """The items of a list, each with its place."""
     if not isinstance(place.node, Sequence):
         single = isinstance(place.node, Scalar) and isinstance(kind, Text)
@@ -88,7 +88,7 @@ class _Texts(Kind["tuple[str, ...] | None"]):
 
     title = "list of text"
 
-    def read(self, place: Place) -> tuple[str, ...]:
+    def read(self, place: YamlCursor) -> tuple[str, ...]:
         return ListOf(TEXT).read(place)
 
     def show(self, value: tuple[str, ...] | None) -> Tree:
@@ -108,7 +108,7 @@ class MapOf(Kind[tuple[tuple[str, T], ...]]):
         super().__init__(())
         self._item = item
 
-    def read(self, place: Place) -> tuple[tuple[str, T], ...]:
+    def read(self, place: YamlCursor) -> tuple[tuple[str, T], ...]:
         return tuple((at.key, self._item.value(at)) for at in entries(place))
 
     def show(self, value: tuple[tuple[str, T], ...]) -> Tree:
@@ -120,7 +120,7 @@ class MapOf(Kind[tuple[tuple[str, T], ...]]):
     def json_schema(self) -> JsonSchema:
         return {"type": "object", "additionalProperties": nullable(self._item.json_schema())}
 
-    def shapes(self) -> Iterable[Shape]:
+    def shapes(self) -> Iterable[BlockShape]:
         return self._item.shapes()
 
 
@@ -129,7 +129,7 @@ class _RegexpMap(Kind[Pairs]):
 
     title = "map to regular expression"
 
-    def read(self, place: Place) -> Pairs:
+    def read(self, place: YamlCursor) -> Pairs:
         found = []
         for at in entries(place):
             if is_null(at.node):
@@ -155,7 +155,7 @@ def _explained(error: MatcherError) -> str:
     return f"{error} (to leave out values, write matchers with !~)" if "`(?!`" in str(error) else str(error)
 
 
-def entries(place: Place) -> list[Place]:
+def entries(place: YamlCursor) -> list[YamlCursor]:
     """The values of a map with their places."""
     return [place.at_key(name.text, node) for name, node in pairs(place, once_with_merges=True)]
 
@@ -165,7 +165,7 @@ class _Matchers(Kind[tuple[Matcher, ...]]):
 
     title = "list of matchers"
 
-    def read(self, place: Place) -> tuple[Matcher, ...]:
+    def read(self, place: YamlCursor) -> tuple[Matcher, ...]:
         if isinstance(place.node, Sequence):
             simple = [_matcher_of(node) for node in place.node.items]
             if None not in simple:  # nearly always true
@@ -194,7 +194,7 @@ class _MatcherText(Text):
     If somebody writes a mapping of names to values, the error has the text to write instead.
     """
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         if meant := _meant_matchers(place.node):
             place.refuse(f"expected text, write {meant}")
             return ""
@@ -238,7 +238,7 @@ class BlockOf(Kind[B]):
     def named(self) -> str:
         return f"[{name_of(self._block())}](#{name_of(self._block()).lower()})"
 
-    def read(self, place: Place) -> B:
+    def read(self, place: YamlCursor) -> B:
         return read_block(self._block(), place.based() if self._based else place)
 
     def show(self, value: B) -> Tree:
@@ -250,7 +250,7 @@ class BlockOf(Kind[B]):
     def json_schema(self) -> JsonSchema:
         return {"$ref": f"#/$defs/{name_of(self._block())}"}
 
-    def shapes(self) -> Iterable[Shape]:
+    def shapes(self) -> Iterable[BlockShape]:
         return (shape_of(self._block()),)
 
 
@@ -262,7 +262,7 @@ class ValueBlockOf(BlockOf[B]):
     def __init__(self, block: Callable[[], type[B]], *, based: bool = False) -> None:
         super().__init__(block, based=based)
 
-    def value(self, place: Place) -> B:
+    def value(self, place: YamlCursor) -> B:
         return self._block()() if is_null(place.node) else self.read(place)
 
     def empty(self, value: B | None) -> bool:
@@ -274,7 +274,7 @@ class _Anything(Kind[Any]):
 
     title = "anything"
 
-    def read(self, place: Place) -> Any:  # noqa: ANN401 - see the title
+    def read(self, place: YamlCursor) -> Any:  # noqa: ANN401 - see the title
         node = place.node
         if isinstance(node, Scalar):
             return resolve(node.text) if node.plain else node.text
@@ -305,7 +305,7 @@ class _Free(_Anything):
 
     title = "map to anything"
 
-    def read(self, place: Place) -> Any:  # noqa: ANN401 - see the title
+    def read(self, place: YamlCursor) -> Any:  # noqa: ANN401 - see the title
         if not isinstance(place.node, Mapping):
             place.refuse(f"expected a mapping, found {describe(place.node)}")
             return self.zero

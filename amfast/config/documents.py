@@ -11,7 +11,7 @@ from amfast.config.examples import EXAMPLES, PAGES
 from amfast.config.extra import Extra
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
-from amfast.config.schema import JsonSchema, Row, Shape, nullable, shape_of
+from amfast.config.schema import BlockShape, JsonSchema, KeyRow, nullable, shape_of
 from amfast.config.tree import whole_file
 
 _DRAFT: Final = "https://json-schema.org/draft/2020-12/schema"
@@ -152,7 +152,7 @@ def extra_json_schema() -> JsonSchema:
     return schema_of("amfast.yml", shape_of(Extra))
 
 
-def schema_of(title: str, top: Shape) -> JsonSchema:
+def schema_of(title: str, top: BlockShape) -> JsonSchema:
     """A JSON Schema of a file with these keys."""
     below = {shape.name: _mapping(shape) for shape in _all_shapes(top)[1:]}
     return {"$schema": _DRAFT, "title": title, **_mapping(top), "$defs": below}
@@ -166,11 +166,11 @@ def markdown() -> str:
     return "\n".join([_HEAD, *_sections(first), _SECOND_HEAD, *_sections(second)])
 
 
-def _sections(shapes: list[Shape]) -> Iterator[str]:
+def _sections(shapes: list[BlockShape]) -> Iterator[str]:
     return (line for shape in shapes for line in _section(shape))
 
 
-def _all_shapes(top: Shape) -> list[Shape]:
+def _all_shapes(top: BlockShape) -> list[BlockShape]:
     """The top level and all blocks below it, breadth first, each once."""
     found = {top.name: top}
     waiting = [top]
@@ -183,7 +183,7 @@ def _all_shapes(top: Shape) -> list[Shape]:
     return list(found.values())
 
 
-def _mapping(shape: Shape) -> JsonSchema:
+def _mapping(shape: BlockShape) -> JsonSchema:
     rows = [row for row in shape.rows if row.kind is not None]
     rules: list[JsonSchema] = [
         {"not": {"required": [row.name, other]}} for row in rows for other in row.excludes
@@ -199,14 +199,14 @@ def _mapping(shape: Shape) -> JsonSchema:
     }
 
 
-def _property(row: Row) -> JsonSchema:
+def _property(row: KeyRow) -> JsonSchema:
     if row.kind is None:
         return {"enum": [None, []], "description": "Not supported by this version of amfast."}
     schema = row.kind.json_schema()
     return {**(schema if row.required else nullable(schema)), "description": _purpose(row)}
 
 
-def _purpose(row: Row) -> str:
+def _purpose(row: KeyRow) -> str:
     """What a key is for. For a list of integrations, what one of them does."""
     if row.about or row.kind is None:
         return row.about
@@ -214,7 +214,7 @@ def _purpose(row: Row) -> str:
     return f"{about.partition('. ')[0].removesuffix('.')}."
 
 
-def _section(shape: Shape) -> Iterator[str]:
+def _section(shape: BlockShape) -> Iterator[str]:
     yield f"## {shape.name}\n"
     yield f"{shape.about}\n"
     if shape.name in EXAMPLES:
@@ -239,7 +239,7 @@ def _page(name: str) -> str:
     return PAGES.get(name, f"receivers/{kind}.md" if kind in (*BUILT, *ROBOTS) else "")
 
 
-def _about(row: Row) -> str:
+def _about(row: KeyRow) -> str:
     beside = ", ".join(f"`{name}`" for name in row.excludes)
     return " ".join(
         filter(
@@ -248,7 +248,7 @@ def _about(row: Row) -> str:
     ).replace("|", "\\|")
 
 
-def _default(row: Row) -> str:
+def _default(row: KeyRow) -> str:
     if row.kind is None or row.default is None or row.kind.empty(row.default):
         return ""
     shown: Tree = row.kind.show(row.default)

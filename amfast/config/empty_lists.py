@@ -9,7 +9,7 @@ from collections.abc import Container, Iterator
 from dataclasses import replace
 from typing import Any, Final
 
-from amfast.config.types import Config, Route
+from amfast.config.types import Config, RouteConfig
 from amfast.model.interval import TimeInterval
 
 _PARTS: Final = "times", "weekdays", "days_of_month", "months", "years"
@@ -46,14 +46,14 @@ def with_empty_lists(config: Config, paths: Container[str]) -> Config:
     return replace(config, route=_emptied_route(config.route, "route", paths), intervals=named)
 
 
-def _in_routes(route: Route, path: str) -> Iterator[str]:
+def _in_routes(route: RouteConfig, path: str) -> Iterator[str]:
     if route.group_by == ():
         yield f"{path}.group_by"
     for index, child in enumerate(route.routes):
         yield from _in_routes(child, f"{path}.{index}")
 
 
-def _emptied_route(route: Route, path: str, paths: Container[str]) -> Route:
+def _emptied_route(route: RouteConfig, path: str, paths: Container[str]) -> RouteConfig:
     children = [_emptied_route(child, f"{path}.{index}", paths) for index, child in enumerate(route.routes)]
     group_by = () if f"{path}.group_by" in paths else route.group_by
     return replace(route, routes=tuple(children), group_by=group_by)

@@ -29,7 +29,7 @@ from amfast.config.kinds import BOOL, DURATION, TEXT, Text
 from amfast.config.pace import PACE
 from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.matching.matcher import Matcher, valid_label_name
 from amfast.model.notification import WITH_ONE_INCIDENT
 from amfast.model.own_alerts import EXPECT_LABEL
@@ -42,7 +42,7 @@ NOTIFIED: Final = "receivers that keys of amfast.yml notify"
 _FALLBACK_AFTER_NS: Final = 120 * 10**9
 
 
-def _is_known(place: Place, name: str) -> bool:
+def _is_known(place: YamlCursor, name: str) -> bool:
     """Whether the first file has this receiver.
 
     If it has not, that is only a warning. The two files are often changed one after the other, and by different people.
@@ -56,7 +56,7 @@ def _is_known(place: Place, name: str) -> bool:
     return False
 
 
-def _kept_for_a_group(place: Place) -> str:
+def _kept_for_a_group(place: YamlCursor) -> str:
     """Say which integration of a receiver keeps one incident or one message for a group; empty if none does."""
     receiver = place.walk.found.get(KNOWN, {}).get(place.key)
     for integration in () if receiver is None else receiver.integrations:
@@ -72,7 +72,7 @@ class _ReceiverName(Text):
 
     is_text = False
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         name = super().read(place)
         if not name or not _is_known(place, name):
             return ""
@@ -86,7 +86,7 @@ RECEIVER_NAME: Final = _ReceiverName("name of a receiver")
 class _SmtpOAuth2(BlockOf[OAuth2]):
     """The settings for the token of a receiver's mails."""
 
-    def read(self, place: Place) -> OAuth2:
+    def read(self, place: YamlCursor) -> OAuth2:
         oauth2 = super().read(place)
         for name in oauth2.references():
             place.cannot(f"{name} names something in a secret manager, and there is none")
@@ -148,7 +148,7 @@ class ReceiverExtra(Block):
         lost="the mail server gets auth_password instead of a token, or no mail",
     )
 
-    def checked(self, place: Place) -> ReceiverExtra:
+    def checked(self, place: YamlCursor) -> ReceiverExtra:
         if self.fallback and self.fallback == place.key:
             place.refuse("must name another receiver", "fallback")
         if "fallback_after" in place.values and "fallback" not in place.values:
@@ -172,7 +172,7 @@ class ReceiverExtra(Block):
 class _ByReceiver(MapOf[ReceiverExtra]):
     """A map from the names of receivers. The entry of an unknown name is checked, and then left out."""
 
-    def read(self, place: Place) -> tuple[tuple[str, ReceiverExtra], ...]:
+    def read(self, place: YamlCursor) -> tuple[tuple[str, ReceiverExtra], ...]:
         read = [(at, self._item.value(at)) for at in entries(place)]
         known = place.walk.found.get(KNOWN, {})
         with_robots = {at.key for at, value in read if value.robots}
@@ -210,7 +210,7 @@ class SilenceRules(Block):
         lost="silences of any breadth are taken",
     )
 
-    def checked(self, place: Place) -> SilenceRules:
+    def checked(self, place: YamlCursor) -> SilenceRules:
         for name in self.must_name_one_of:
             if not valid_label_name(name, place.walk.mode):
                 place.refuse(f"invalid label name {name!r}", "must_name_one_of")
@@ -228,7 +228,7 @@ class Expectation(Block):
     )
     labels: Pairs = key(TEXT_MAP, (), "More labels of `HeartbeatMissing`, by which it can be routed.")
 
-    def checked(self, place: Place) -> Expectation:
+    def checked(self, place: YamlCursor) -> Expectation:
         if self.matchers and all(one.matches("") for one in self.matchers):
             place.refuse("must ask for a label, or any alert would count as the heartbeat", "matchers")
         for name, _ in self.labels:
@@ -242,7 +242,7 @@ class Expectation(Block):
 class _Expectations(ListOf[Expectation]):
     """A list of heartbeats with different names."""
 
-    def read(self, place: Place) -> tuple[Expectation, ...]:
+    def read(self, place: YamlCursor) -> tuple[Expectation, ...]:
         found: dict[str, Expectation] = {}
         for at, one in items(place, self._item):
             if one is not None and found.setdefault(one.name, one) is not one and one.name:
@@ -273,7 +273,7 @@ class Extra(Block):
         lost="whoever passes --web.config.file may do everything, and tokens are not known",
     )
 
-    def checked(self, place: Place) -> Extra:
+    def checked(self, place: YamlCursor) -> Extra:
         if self.access is None and "access" in place.values:
             place.refuse("needs rules; leave the key out to allow everything", "access")
         return self

@@ -16,7 +16,7 @@ from amfast.config.globals import inherit_global
 from amfast.config.lines import document, lines_of
 from amfast.config.places import Advice, PlacedTemplate
 from amfast.config.receivers.email import with_oauth2
-from amfast.config.schema import Block, Place, Rows, Walk, read_block, rows_of
+from amfast.config.schema import Block, ConfigWalk, Rows, YamlCursor, read_block, rows_of
 from amfast.config.tree import ReceiverKind, rows
 from amfast.config.types import Config, Receiver
 from amfast.model.errors import ConfigError
@@ -45,10 +45,10 @@ class ExtraFile:
     templates: tuple[PlacedTemplate, ...]
 
 
-def read_extra(data: bytes, name: str, walk: Walk, first: Config | None) -> ExtraFile:
+def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -> ExtraFile:
     """Read and check the file. Without ``first``, names and inherited values are not checked. Raises ConfigError."""
     root = document(data, name)
-    place = Place(walk, root).based()
+    place = YamlCursor(walk, root).based()
     if first is not None:
         walk.found[KNOWN] = {receiver.name: receiver for receiver in first.receivers}
         inherit_global(place, first.global_)

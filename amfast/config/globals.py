@@ -20,7 +20,7 @@ from amfast.config.kinds import (
     Secret,
     may_equal,
 )
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.tls import TlsConfig
 from amfast.config.url import Url
 
@@ -118,7 +118,7 @@ class Global(Block):
     )
     mattermost_webhook_url_file: str = key(PATH, "", "File with Mattermost's incoming webhook.")
 
-    def checked(self, place: Place) -> Global:
+    def checked(self, place: YamlCursor) -> Global:
         place.walk.found[_GLOBAL] = self
         hook = self.slack_api_url or self.slack_api_url_file
         app = self.slack_app_token or self.slack_app_token_file
@@ -136,7 +136,7 @@ _GLOBAL: Final = "global"
 _SLASHED: Final = "global URLs that receivers gave a slash"
 
 
-def global_of(place: Place) -> Global:
+def global_of(place: YamlCursor) -> Global:
     """The global block of the file. It is read before everything else."""
     found: Global = place.walk.found.get(_GLOBAL, _NO_GLOBAL)
     return found
@@ -145,12 +145,12 @@ def global_of(place: Place) -> Global:
 _NO_GLOBAL: Final = Global()
 
 
-def inherit_global(place: Place, global_: Global) -> None:
+def inherit_global(place: YamlCursor, global_: Global) -> None:
     """Make the global block of another file that of the file which is being read."""
     place.walk.found[_GLOBAL] = global_
 
 
-def slashed(place: Place, own: Url | None, name: str) -> Url | None:
+def slashed(place: YamlCursor, own: Url | None, name: str) -> Url | None:
     """The receiver's own URL, or the global one of this name, with a slash at its end.
 
     Reports an error if there is none. As in Alertmanager, the global URL is then printed with the slash, too.
@@ -165,6 +165,6 @@ def slashed(place: Place, own: Url | None, name: str) -> Url | None:
     return url.with_slash()
 
 
-def as_used(place: Place) -> Global:
+def as_used(place: YamlCursor) -> Global:
     """The global block as it is printed, after all receivers were read."""
     return replace(global_of(place), **place.walk.found.get(_SLASHED, {}))

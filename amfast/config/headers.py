@@ -9,7 +9,7 @@ from typing import Final
 from amfast.config.containers import TEXTS, ListOf, MapOf, ValueBlockOf
 from amfast.config.emit import Tree
 from amfast.config.kinds import FILE, SECRET, Secret
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+\-.^_`|~]+")
 RESERVED: Final = frozenset(
@@ -45,7 +45,7 @@ Headers = tuple[tuple[str, Header], ...]
 class _Headers(MapOf[Header]):
     """A map from header names to values. An empty one differs from a missing one."""
 
-    def read(self, place: Place) -> Headers:
+    def read(self, place: YamlCursor) -> Headers:
         found = super().read(place)
         for name, _ in found:
             if canonical(name) in RESERVED:

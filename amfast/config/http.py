@@ -10,7 +10,7 @@ from amfast.config.addresses import PROXY_URL
 from amfast.config.containers import FREE_MAP, TEXTS, BlockOf, ListOf, MapOf, ValueBlockOf
 from amfast.config.headers import HEADERS, Headers
 from amfast.config.kinds import BOOL, FILE, PATH, SECRET, TEXT, Secret
-from amfast.config.schema import Block, Place, key, rows_of
+from amfast.config.schema import Block, YamlCursor, key, rows_of
 from amfast.config.tls import TlsConfig
 from amfast.config.token_parameters import TOKEN_PARAMETERS, TokenParameters
 from amfast.config.url import Url
@@ -45,7 +45,7 @@ class Authorization(Block):
     credentials_file: str = key(FILE, "", "File with the rest of the header.", excludes=("credentials_ref",))
     credentials_ref: str = key(TEXT, "", "Refused, as it needs a secret manager.")
 
-    def checked(self, place: Place) -> Authorization:
+    def checked(self, place: YamlCursor) -> Authorization:
         kind = self.type.strip()
         if kind.lower() == "basic":
             place.refuse("use basic_auth for a name and a password", "type")
@@ -97,7 +97,7 @@ class OAuth2(Block):
         """See :meth:`HttpConfig.references`."""
         yield from (f"oauth2.{name}" for name in self._secrets() if name.endswith("_ref"))
 
-    def checked(self, place: Place) -> OAuth2:
+    def checked(self, place: YamlCursor) -> OAuth2:
         check_proxy(self, place)
         given = self._secrets()
         for name in given[1:]:
@@ -158,7 +158,7 @@ class HttpConfig(Block):
         if self.oauth2 is not None:
             yield from self.oauth2.references()
 
-    def checked(self, place: Place) -> HttpConfig:
+    def checked(self, place: YamlCursor) -> HttpConfig:
         check_proxy(self, place)
         if not (self.bearer_token or self.bearer_token_file):
             return self
@@ -166,7 +166,7 @@ class HttpConfig(Block):
         return replace(self, authorization=bearer, bearer_token=None, bearer_token_file="")
 
 
-def check_proxy(block: OAuth2 | HttpConfig, place: Place) -> None:
+def check_proxy(block: OAuth2 | HttpConfig, place: YamlCursor) -> None:
     """Report proxy settings that contradict each other."""
     proxy = block.proxy_url is not None and block.proxy_url.reveal() != ""
     if block.proxy_connect_header and not (proxy or block.proxy_from_environment):

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from amfast.config.containers import MATCHERS, REGEXP_MAP, TEXT_MAP, TEXTS, Pairs
 from amfast.config.kinds import TEXT
 from amfast.config.matching import check_match, united
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.types import InhibitRule
 from amfast.matching.matcher import Matcher, valid_label_name
 
@@ -31,7 +31,7 @@ class InhibitRuleBlock(Block):
         TEXTS, (), "Labels whose values must agree; a missing label has the empty value."
     )
 
-    def checked(self, place: Place) -> InhibitRuleBlock:
+    def checked(self, place: YamlCursor) -> InhibitRuleBlock:
         check_match(place, "source_", self.source_match, self.source_match_re)
         check_match(place, "target_", self.target_match, self.target_match_re)
         for name in self.equal:

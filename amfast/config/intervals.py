@@ -10,7 +10,7 @@ from typing import Final, TypeVar
 from amfast.config.containers import BlockOf, ListOf
 from amfast.config.emit import Flow, FlowText, Tree
 from amfast.config.kinds import TEXT, text_of
-from amfast.config.schema import Block, JsonSchema, Kind, Place, Shape, key
+from amfast.config.schema import Block, BlockShape, JsonSchema, Kind, YamlCursor, key
 from amfast.model.interval import Location, Range, TimeInterval, ZoneError, find_location
 
 T = TypeVar("T")
@@ -55,7 +55,7 @@ class _RangeKind(Kind[Range]):
         self._numbers = numbers
         self._printed = {number: name for name, number in names.items()} if prints_names else {}
 
-    def read(self, place: Place) -> Range:
+    def read(self, place: YamlCursor) -> Range:
         text = text_of(place)
         if text is None:
             return self.zero
@@ -100,7 +100,7 @@ def _within_the_week(ranges: Iterable[Range]) -> Iterator[Range]:
 
 
 class _MonthRange(_RangeKind):
-    def read(self, place: Place) -> Range:
+    def read(self, place: YamlCursor) -> Range:
         """A month that does not exist is only a warning, so that a file for Alertmanager 0.34 still starts a node."""
         found = super().read(place)
         if found is not self.zero and not (found.first >= 1 and found.last <= len(_MONTHS)):
@@ -130,7 +130,7 @@ class _ListOrUnset(Kind["tuple[T, ...] | None"]):
         self._list = ListOf(item)
         self._flow = flow
 
-    def read(self, place: Place) -> tuple[T, ...]:
+    def read(self, place: YamlCursor) -> tuple[T, ...]:
         return self._list.read(place)
 
     def show(self, value: tuple[T, ...] | None) -> Tree:
@@ -143,14 +143,14 @@ class _ListOrUnset(Kind["tuple[T, ...] | None"]):
     def json_schema(self) -> JsonSchema:
         return self._list.json_schema()
 
-    def shapes(self) -> Iterable[Shape]:
+    def shapes(self) -> Iterable[BlockShape]:
         return self._list.shapes()
 
 
 class _Location(Kind["Location | None"]):
     title = "time zone"
 
-    def read(self, place: Place) -> Location | None:
+    def read(self, place: YamlCursor) -> Location | None:
         text = text_of(place)
         if text is None:
             return None
@@ -174,7 +174,7 @@ class ClockTimes(Block):
     start_time: str = key(TEXT, "", "Begin, `00:00` to `23:59`.", required=True, shown=True)
     end_time: str = key(TEXT, "", "End, up to `24:00`.", required=True, shown=True)
 
-    def checked(self, place: Place) -> ClockTimes:
+    def checked(self, place: YamlCursor) -> ClockTimes:
         for name in ("start_time", "end_time"):
             if not _TIME.fullmatch(getattr(self, name)):
                 place.refuse("expected a time of day like 09:00, from 00:00 to 24:00", name)
@@ -257,7 +257,7 @@ DEFINED_INTERVALS: Final = "defined time intervals"
 class _Named(BlockOf[NamedIntervals]):
     """Keeps the name of the interval for the routes, even if the interval has errors."""
 
-    def read(self, place: Place) -> NamedIntervals:
+    def read(self, place: YamlCursor) -> NamedIntervals:
         found = BlockOf.read(self, place)
         names: set[str] = place.walk.found.setdefault(DEFINED_INTERVALS, set())
         if found.name in names:

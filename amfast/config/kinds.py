@@ -10,7 +10,7 @@ from typing import Any, ClassVar, Final, TypeVar
 from amfast.config.emit import Tree
 from amfast.config.nodes import Scalar
 from amfast.config.scalars import resolve
-from amfast.config.schema import JsonSchema, Kind, Place, describe
+from amfast.config.schema import JsonSchema, Kind, YamlCursor, describe
 from amfast.config.variables import expanded, is_variable, unreplaced
 from amfast.model.duration import (
     DurationError,
@@ -47,7 +47,7 @@ class Secret:
         return SECRET_TEXT
 
 
-def text_of(place: Place) -> str | None:
+def text_of(place: YamlCursor) -> str | None:
     """The text of a scalar, whatever it looks like; None after an error."""
     if isinstance(place.node, Scalar):
         return place.node.text
@@ -55,7 +55,7 @@ def text_of(place: Place) -> str | None:
     return None
 
 
-def secret_of(place: Place, *, may_be_template: bool) -> Secret | None:
+def secret_of(place: YamlCursor, *, may_be_template: bool) -> Secret | None:
     """A scalar as a secret, with the values of the variables that it refers to; None after an error."""
     text = text_of(place)
     if text is None:
@@ -69,14 +69,14 @@ def secret_of(place: Place, *, may_be_template: bool) -> Secret | None:
     return None if found is None else Secret(*found, written=text if "${" in text else "")
 
 
-def may_equal(place: Place, secret: Secret | None, text: str) -> bool:
+def may_equal(place: YamlCursor, secret: Secret | None, text: str) -> bool:
     """Whether a secret is this text, or has a variable whose value is not known."""
     return secret is not None and (
         secret.reveal() == text or (place.walk.keeps_variables and bool(secret.parts))
     )
 
 
-def plain_value(place: Place) -> Any:  # noqa: ANN401 - it is whatever the file says
+def plain_value(place: YamlCursor) -> Any:  # noqa: ANN401 - it is whatever the file says
     """What an unquoted scalar means, or the text of a quoted one; None if the node is no scalar."""
     node = place.node
     if not isinstance(node, Scalar):
@@ -93,7 +93,7 @@ class Text(Kind[str]):
         super().__init__(zero)
         self.title = title
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         return text_of(place) or ""
 
     def show(self, value: str) -> Tree:
@@ -108,11 +108,11 @@ class _File(Text):
 
     is_text = False
 
-    def __init__(self, folder: Callable[[Place], str]) -> None:
+    def __init__(self, folder: Callable[[YamlCursor], str]) -> None:
         super().__init__("file name")
         self._folder = folder
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         return join(self._folder(place), text_of(place) or "")
 
 
@@ -141,7 +141,7 @@ class Word(Text):
         self.words = tuple(words)
         super().__init__(" or ".join(f"`{word}`" for word in self.words if word), zero)
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         text = text_of(place)
         if text is not None and text not in self.words:
             place.refuse(f"expected one of {', '.join(filter(None, self.words))}, found {text[:40]!r}")
@@ -162,7 +162,7 @@ class _Secret(Kind["Secret | None"]):
         self._may_be_template = may_be_template
         self._empty_is_unset = empty_is_unset
 
-    def read(self, place: Place) -> Secret | None:
+    def read(self, place: YamlCursor) -> Secret | None:
         secret = secret_of(place, may_be_template=self._may_be_template)
         if secret is None or (not secret.reveal() and self._empty_is_unset):
             return None
@@ -185,7 +185,7 @@ class _Secret(Kind["Secret | None"]):
 class _Bool(Kind[B]):
     title = "true or false"
 
-    def read(self, place: Place) -> B:
+    def read(self, place: YamlCursor) -> B:
         value = plain_value(place)
         if isinstance(value, bool):
             return value
@@ -211,7 +211,7 @@ class _Whole(Kind[int]):
         self._first = first
         self._end = end
 
-    def read(self, place: Place) -> int:
+    def read(self, place: YamlCursor) -> int:
         value = _number(place)
         if value is not None and self._first <= value < self._end:
             return int(value)
@@ -228,7 +228,7 @@ class _Whole(Kind[int]):
 class _Float(Kind[float]):
     title = "number"
 
-    def read(self, place: Place) -> float:
+    def read(self, place: YamlCursor) -> float:
         value = _number(place)
         if value is not None:
             return float(value)
@@ -242,14 +242,14 @@ class _Float(Kind[float]):
         return {"type": "number"}
 
 
-def _unquoted(place: Place) -> str:
+def _unquoted(place: YamlCursor) -> str:
     """The advice to add to “expected a number” if the value is a number in quotes."""
     node = place.node
     is_number = isinstance(node, Scalar) and isinstance(resolve(node.text), int | float)
     return ", without quotes" if is_number else ""
 
 
-def _number(place: Place) -> float | None:
+def _number(place: YamlCursor) -> float | None:
     value = plain_value(place)
     return value if isinstance(value, int | float) and not isinstance(value, bool) else None
 
@@ -259,7 +259,7 @@ class _Duration(Kind[D]):
 
     title = "duration"
 
-    def read(self, place: Place) -> D:
+    def read(self, place: YamlCursor) -> D:
         text = text_of(place)
         if text is None:
             return self.zero
@@ -289,7 +289,7 @@ class _GoDuration(Kind[int]):
         super().__init__(0)
         self._bare_numbers = bare_numbers
 
-    def read(self, place: Place) -> int:
+    def read(self, place: YamlCursor) -> int:
         text = text_of(place)
         if text is None:
             return self.zero

@@ -18,7 +18,7 @@ from amfast.config.extra_file import IN_EXTRA, IN_FIRST, joined, read_extra
 from amfast.config.files import read_bytes
 from amfast.config.lines import document, lines_of
 from amfast.config.places import TemplateProblem, any_template
-from amfast.config.schema import Place, Walk
+from amfast.config.schema import ConfigWalk, YamlCursor
 from amfast.config.tree import File, read_file
 from amfast.config.types import Config
 from amfast.matching.matcher import MatcherMode
@@ -78,7 +78,7 @@ def loads(
     data = _bytes(text)
     no_variables: dict[str, str] | None = {} if keeps_variables else None
     environment = os.environ if expand_env else no_variables
-    walk = Walk(
+    walk = ConfigWalk(
         mode,
         _folder(name),
         template_problem,
@@ -90,7 +90,7 @@ def loads(
         if extra is None:
             return _loads(data, name, walk)[0]
         extra_data = _bytes(extra)
-        extra_walk = Walk(
+        extra_walk = ConfigWalk(
             mode,
             _folder(extra_name),
             template_problem,
@@ -144,9 +144,9 @@ def _collector_paused() -> Iterator[None]:
             gc.enable()
 
 
-def _loads(data: bytes, name: str, walk: Walk) -> tuple[Config, File]:
+def _loads(data: bytes, name: str, walk: ConfigWalk) -> tuple[Config, File]:
     root = document(data, name)
-    file = read_file(Place(walk, root))
+    file = read_file(YamlCursor(walk, root))
     walk.found.clear()  # breaks a circle of references around the whole tree
     if walk.problems or file.route is None:
         raise ConfigError("\n".join(lines_of(name, walk.problems)))

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 
 from amfast.config.containers import Pairs
-from amfast.config.schema import Place
+from amfast.config.schema import YamlCursor
 from amfast.matching.matcher import Matcher, MatchType, matcher_order
 
 _CLASSIC_NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 
 
-def check_match(place: Place, side: str, match: Pairs, match_re: Pairs) -> None:
+def check_match(place: YamlCursor, side: str, match: Pairs, match_re: Pairs) -> None:
     """Check the names in ``match`` and ``match_re``, whose keys begin with ``side``.
 
     The classic rules hold in every mode.

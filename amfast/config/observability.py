@@ -12,7 +12,7 @@ from amfast.config.containers import TEXTS, BlockOf, ListOf
 from amfast.config.headers import HEADERS, Headers
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import BOOL, DURATION, FILE, FLOAT, INT, SECRET_TEXT, TEXT, Secret, Text, Word
-from amfast.config.schema import Block, Place, key, rows_of
+from amfast.config.schema import Block, YamlCursor, key, rows_of
 from amfast.config.tls import TlsConfig
 
 _CLIENT: Final = Word(("grpc", "http"))
@@ -41,7 +41,7 @@ class Tracing(Block):
 class _OutputName(Text):
     is_text = False
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         name = super().read(place)
         if not re.fullmatch(r"[A-Za-z0-9_.-]{0,128}", name):
             place.refuse("expected at most 128 letters, digits, hyphens, underscores and periods")
@@ -94,7 +94,7 @@ class WebhookOutput(Output):
         DURATION, 0, "How long to wait for more events; if unset, 100ms.", name="batch_flush_interval"
     )
 
-    def checked(self, place: Place) -> WebhookOutput:
+    def checked(self, place: YamlCursor) -> WebhookOutput:
         if self.url is not None and self.url.reveal() == SECRET_TEXT:
             place.refuse("is the mask of a URL, not the URL", "url")
         for name, value in zip(
@@ -124,7 +124,7 @@ class KafkaOutput(Output):
         BlockOf(lambda: TlsConfig, based=True), None, "TLS towards the brokers."
     )
 
-    def checked(self, place: Place) -> KafkaOutput:
+    def checked(self, place: YamlCursor) -> KafkaOutput:
         if "" in self.brokers:
             place.refuse("a broker must not be empty", "brokers")
         return self
@@ -141,7 +141,7 @@ class EventRecorder(Block):
         ListOf(BlockOf(lambda: StdoutOutput)), (), "Standard output."
     )
 
-    def checked(self, place: Place) -> EventRecorder:
+    def checked(self, place: YamlCursor) -> EventRecorder:
         for row in rows_of(EventRecorder):
             for name, count in Counter(one.name for one in getattr(self, row.field)).items():
                 if name and count > 1:

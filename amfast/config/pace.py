@@ -7,7 +7,7 @@ from typing import Final
 
 from amfast.config.emit import Tree
 from amfast.config.kinds import text_of
-from amfast.config.schema import JsonSchema, Kind, Place
+from amfast.config.schema import JsonSchema, Kind, YamlCursor
 from amfast.model.duration import DurationError, format_duration, parse_duration
 from amfast.model.pace import UNPACED, Pace, Rate
 from amfast.model.timestamp import NS
@@ -26,7 +26,7 @@ class _PaceKind(Kind[Pace | None]):
 
     title = "`off`, or a rate such as `300/5m`"
 
-    def read(self, place: Place) -> Pace | None:
+    def read(self, place: YamlCursor) -> Pace | None:
         text = text_of(place)
         if text is None:
             return None

@@ -39,7 +39,7 @@ class PlacedTemplate:
 
 
 @dataclass(slots=True)
-class Walk:
+class ConfigWalk:
     """One reading of one file: its settings, and what was found."""
 
     mode: MatcherMode
@@ -64,12 +64,12 @@ class Walk:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Place:
+class YamlCursor:
     """A node with its path. For a block, also the nodes of its values by key."""
 
-    walk: Walk
+    walk: ConfigWalk
     node: Node
-    parent: Place | None = None
+    parent: YamlCursor | None = None
     key: str = ""
     """The last part of the path; empty for an item of a list."""
     index: int = 0
@@ -108,19 +108,21 @@ class Place:
         node = self.node if key is None else self.values.get(key, self.node)
         self.walk.unsupported.append((node, f"{path}: {text}"))
 
-    def at_key(self, name: str, node: Node) -> Place:
-        return Place(self.walk, node, self, name, 0, self.base)
+    def at_key(self, name: str, node: Node) -> YamlCursor:
+        return YamlCursor(self.walk, node, self, name, 0, self.base)
 
-    def at_index(self, index: int, node: Node) -> Place:
-        return Place(self.walk, node, self, "", index, self.base)
+    def at_index(self, index: int, node: Node) -> YamlCursor:
+        return YamlCursor(self.walk, node, self, "", index, self.base)
 
-    def based(self) -> Place:
+    def based(self) -> YamlCursor:
         """Copy this place, so that relative file names below it start from the folder of the file."""
-        return Place(self.walk, self.node, self.parent, self.key, self.index, self.walk.directory)
+        return YamlCursor(self.walk, self.node, self.parent, self.key, self.index, self.walk.directory)
 
-    def with_values(self, values: dict[str, Node], invalid_keys: Collection[str]) -> Place:
+    def with_values(self, values: dict[str, Node], invalid_keys: Collection[str]) -> YamlCursor:
         """Copy this place, with the nodes of its values and the keys whose values have errors."""
-        return Place(self.walk, self.node, self.parent, self.key, self.index, self.base, values, invalid_keys)
+        return YamlCursor(
+            self.walk, self.node, self.parent, self.key, self.index, self.base, values, invalid_keys
+        )
 
 
 def join_path(path: str, name: str) -> str:
@@ -133,7 +135,7 @@ def is_null(node: Node) -> bool:
     return isinstance(node, Scalar) and node.plain and node.text in NULLS
 
 
-def pairs(place: Place, *, once_with_merges: bool) -> Iterable[tuple[Scalar, Node]]:
+def pairs(place: YamlCursor, *, once_with_merges: bool) -> Iterable[tuple[Scalar, Node]]:
     """The entries of a mapping in the order of the file, with those of merge keys in their place.
 
     If a merge brings a key again, the last one counts as in yaml.v2, unless ``once_with_merges``.
@@ -158,7 +160,7 @@ def _is_simple(mapping: Mapping) -> bool:
 
 
 def _pairs(
-    place: Place, mapping: Mapping, seen: set[str], *, once_with_merges: bool
+    place: YamlCursor, mapping: Mapping, seen: set[str], *, once_with_merges: bool
 ) -> Iterator[tuple[Scalar, Node]]:
     for name, node in mapping.entries:
         if not isinstance(name, Scalar):
@@ -174,7 +176,7 @@ def _pairs(
             yield name, node
 
 
-def _merged(place: Place, node: Node) -> list[Mapping]:
+def _merged(place: YamlCursor, node: Node) -> list[Mapping]:
     """The mappings behind a merge key. The ones that win come last."""
     found = []
     for one in reversed(node.items) if isinstance(node, Sequence) else (node,):

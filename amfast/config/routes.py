@@ -18,8 +18,8 @@ from amfast.config.containers import (
 )
 from amfast.config.kinds import BOOL, DURATION_OR_UNSET, TEMPLATE, TEXT
 from amfast.config.matching import check_match, united
-from amfast.config.schema import Block, Place, key
-from amfast.config.types import Route
+from amfast.config.schema import Block, YamlCursor, key
+from amfast.config.types import RouteConfig
 from amfast.matching.matcher import Matcher, valid_label_name
 
 USES: Final = "uses of receivers"
@@ -78,7 +78,7 @@ class RouteBlock(Block):
     )
     labels: Pairs = key(MapOf(TEMPLATE), (), "Labels of the route, for templates; added to those inherited.")
 
-    def checked(self, place: Place) -> RouteBlock:
+    def checked(self, place: YamlCursor) -> RouteBlock:
         if self.group_by:
             self._check_group_by(place, self.group_by)
         check_match(place, "", self.match, self.match_re)
@@ -95,7 +95,7 @@ class RouteBlock(Block):
             place.walk.found.setdefault(INTERVAL_USES, []).append((self, place))
         return self
 
-    def _check_group_by(self, place: Place, group_by: tuple[str, ...]) -> None:
+    def _check_group_by(self, place: YamlCursor, group_by: tuple[str, ...]) -> None:
         names = [name for name in group_by if name != _ALL]
         if names and _ALL in group_by:
             place.refuse(f"{_ALL} groups by all labels: name no others beside it", "group_by")
@@ -105,7 +105,7 @@ class RouteBlock(Block):
             if name in names[:index]:
                 place.refuse(f"label {name!r} is there twice", "group_by")
 
-    def check_root(self, place: Place) -> None:
+    def check_root(self, place: YamlCursor) -> None:
         """Report what the root lacks, and what only its children may have."""
         if not self.receiver:
             place.refuse("the root route must name a receiver")
@@ -116,10 +116,10 @@ class RouteBlock(Block):
         if self.mute_time_intervals or self.active_time_intervals:
             place.refuse("the root route is the last resort: it must not have time intervals")
 
-    def route(self) -> Route:
+    def route(self) -> RouteConfig:
         """The route as the rest of the program uses it."""
         group_by_all = self.group_by is not None and _ALL in self.group_by
-        return Route(
+        return RouteConfig(
             receiver=self.receiver,
             group_by=None if group_by_all else self.group_by,
             group_by_all=group_by_all,

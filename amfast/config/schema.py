@@ -15,16 +15,16 @@ from typing import Any, ClassVar, Final, Generic, Self, TypeVar
 from amfast.config import unknown_keys
 from amfast.config.emit import Tree
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
-from amfast.config.places import Place, Walk, describe, is_null, join_path, pairs
+from amfast.config.places import ConfigWalk, YamlCursor, describe, is_null, join_path, pairs
 from amfast.config.variables import has_variable, is_variable, unreplaced
 
 __all__ = [
     "Block",
+    "ConfigWalk",
+    "KeyRow",
     "Kind",
-    "Place",
-    "Row",
     "Rows",
-    "Walk",
+    "YamlCursor",
     "describe",
     "is_null",
     "key",
@@ -60,7 +60,7 @@ class Kind(Generic[T]):
     def __init__(self, zero: T) -> None:
         self.zero = zero
 
-    def read(self, place: Place) -> T:
+    def read(self, place: YamlCursor) -> T:
         """Read the value at a place that is not null. After an error, return ``zero``."""
         raise NotImplementedError
 
@@ -76,7 +76,7 @@ class Kind(Generic[T]):
         """The name of this kind in the documentation."""
         return self.title
 
-    def shapes(self) -> Iterable[Shape]:
+    def shapes(self) -> Iterable[BlockShape]:
         """The blocks that a value of this kind can contain directly."""
         return ()
 
@@ -84,13 +84,13 @@ class Kind(Generic[T]):
         """Whether the value is left out when printed."""
         return not value
 
-    def value(self, place: Place) -> T:
+    def value(self, place: YamlCursor) -> T:
         """The value at a place."""
         return self.zero if is_null(place.node) else self.read(place)
 
 
 @dataclass(frozen=True, slots=True)
-class Shape:
+class BlockShape:
     """A mapping with known keys, for the documentation."""
 
     name: str
@@ -100,7 +100,7 @@ class Shape:
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class KeyRow:
     """One key of a block. ``kind`` is None for a key that only Alertmanager has."""
 
     name: str
@@ -132,7 +132,9 @@ def key(
     lost: str = "",
 ) -> Any:  # noqa: ANN401 - as field()
     """Declare a field that is a key of the configuration. ``name`` is the key if Python needs another name."""
-    row = Row(name, "", kind, about, shown, required=required, excludes=excludes, default=default, lost=lost)
+    row = KeyRow(
+        name, "", kind, about, shown, required=required, excludes=excludes, default=default, lost=lost
+    )
     return field(default=default, metadata={_ROW: row})
 
 
@@ -152,7 +154,7 @@ class Block:
     These values are then zero, and what it reports about their keys is left out.
     """
 
-    def checked(self, place: Place) -> Self:  # noqa: ARG002 - for those that override it
+    def checked(self, place: YamlCursor) -> Self:  # noqa: ARG002 - for those that override it
         """Check the values together, report errors at ``place``, and give the block that is used."""
         return self
 
@@ -167,16 +169,16 @@ def nullable(schema: JsonSchema) -> JsonSchema:
     return {"anyOf": [schema, {"type": "null"}]} if schema else {}
 
 
-class Rows(tuple[Row, ...]):  # noqa: SLOT001 - a tuple with attributes cannot have slots
+class Rows(tuple[KeyRow, ...]):  # noqa: SLOT001 - a tuple with attributes cannot have slots
     """The keys of a mapping in the order of printing, with everything that reading needs often."""
 
-    by_name: dict[str, Row]
+    by_name: dict[str, KeyRow]
     built: frozenset[str]
     """The names of the keys that this version has."""
-    rules: tuple[Row, ...]
+    rules: tuple[KeyRow, ...]
     """The keys that are required, or that exclude others."""
 
-    def __new__(cls, found: Iterable[Row]) -> Self:
+    def __new__(cls, found: Iterable[KeyRow]) -> Self:
         made = super().__new__(cls, found)
         made.by_name = {row.name: row for row in made}
         made.built = frozenset(row.name for row in made if row.built)
@@ -198,7 +200,7 @@ def _collect_rows(block: type[Block]) -> Rows:
     rows = []
     for one in fields(block):  # type: ignore[arg-type] # every block is a dataclass
         if _ROW in one.metadata:
-            row: Row = one.metadata[_ROW]
+            row: KeyRow = one.metadata[_ROW]
             rows.append(replace(row, name=row.name or one.name, field=one.name))
     return Rows((*rows, *not_built(block.NOT_BUILT)))
 
@@ -208,17 +210,17 @@ def name_of(block: type[Block]) -> str:
     return block.__name__.removesuffix("Block")
 
 
-def shape_of(block: type[Block]) -> Shape:
+def shape_of(block: type[Block]) -> BlockShape:
     """A block for the documentation."""
-    return Shape(name_of(block), inspect.cleandoc(block.__doc__ or ""), rows_of(block), block.ONE_OF)
+    return BlockShape(name_of(block), inspect.cleandoc(block.__doc__ or ""), rows_of(block), block.ONE_OF)
 
 
-def not_built(names: tuple[str, ...]) -> tuple[Row, ...]:
+def not_built(names: tuple[str, ...]) -> tuple[KeyRow, ...]:
     """Rows for keys that this version does not have."""
-    return tuple(Row(name, "", None, built=False) for name in names)
+    return tuple(KeyRow(name, "", None, built=False) for name in names)
 
 
-def read_rows(place: Place, rows: Rows, *, in_order: bool = False) -> tuple[dict[str, Any], Place]:
+def read_rows(place: YamlCursor, rows: Rows, *, in_order: bool = False) -> tuple[dict[str, Any], YamlCursor]:
     """Read the keys of a mapping. Gives the values by field name, and the place with their nodes.
 
     With ``in_order``, values are read in the order of the rows, because later ones need earlier ones.
@@ -249,7 +251,7 @@ def read_rows(place: Place, rows: Rows, *, in_order: bool = False) -> tuple[dict
     return values, place.with_values(nodes, invalid_keys)
 
 
-def _nodes_by_key(place: Place, rows: Rows) -> dict[str, Node]:
+def _nodes_by_key(place: YamlCursor, rows: Rows) -> dict[str, Node]:
     """The nodes of the known keys. All others are reported."""
     if type(place.node) is Mapping:
         found = {name.text: node for name, node in place.node.entries if type(name) is Scalar}
@@ -274,7 +276,7 @@ def is_set(value: object) -> bool:
     return value is not None and value not in ("", 0, ())
 
 
-def read_block(block: type[B], place: Place) -> B:
+def read_block(block: type[B], place: YamlCursor) -> B:
     """Read a mapping as a block. If a value has an error, errors that may only follow from it are not reported."""
     before = len(place.walk.problems)
     values, place = read_rows(place, rows_of(block))
@@ -287,7 +289,7 @@ def read_block(block: type[B], place: Place) -> B:
 
 
 def check_rows(
-    place: Place,
+    place: YamlCursor,
     rows: Rows,
     values: dict[str, Any],
     one_of: tuple[tuple[str, ...], ...] = (),
@@ -310,7 +312,7 @@ def check_rows(
             place.refuse(f"set one of {' and '.join(filter(None, (', '.join(names[:-1]), names[-1])))}")
 
 
-def show_rows(rows: Rows, value: Callable[[Row], Any]) -> dict[str, Tree]:
+def show_rows(rows: Rows, value: Callable[[KeyRow], Any]) -> dict[str, Tree]:
     """The printed form of a block, with the values that ``value`` gives. Empty values are left out."""
     shown: dict[str, Tree] = {}
     for row in rows:

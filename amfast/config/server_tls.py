@@ -13,7 +13,7 @@ from typing import Final
 from amfast.config.containers import TEXTS_OR_UNSET, ListOf
 from amfast.config.files import shown_name
 from amfast.config.kinds import BOOL, TEXT, Secret
-from amfast.config.schema import Block, Kind, Place, key
+from amfast.config.schema import Block, Kind, YamlCursor, key
 from amfast.model.errors import ConfigError
 
 PEM_BYTES_MAX: Final = 1 << 20
@@ -64,7 +64,7 @@ class _Pem(Kind["Pem | None"]):
         super().__init__(None)
         self._in_file = in_file
 
-    def read(self, place: Place) -> Pem | None:
+    def read(self, place: YamlCursor) -> Pem | None:
         text = TEXT.read(place)
         if not text:
             return None
@@ -87,7 +87,7 @@ class _Word(Kind[str]):
         self._what = what
         self._words = words if isinstance(words, Mapping) else {word: word for word in words}
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         text = TEXT.read(place)
         if text not in self._words:
             place.refuse(f"unknown {self._what} {text[:40]!r}, known are {', '.join(self._words)}")
@@ -97,7 +97,7 @@ class _Word(Kind[str]):
 class _ClientAuth(_Word):
     """What clients must send. An empty text counts as a missing key."""
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         return super().read(place) if TEXT.read(place) else ""
 
 
@@ -161,7 +161,7 @@ class ServerTls(Block):
     max_version: str = key(VERSION, "")
     prefer_server_cipher_suites: bool = key(BOOL, True)
 
-    def checked(self, place: Place) -> ServerTls:
+    def checked(self, place: YamlCursor) -> ServerTls:
         if not (self.cert or self.cert_file):
             place.refuse("needs a certificate: cert_file or cert")
         if not (self.key_text or self.key_file):
@@ -206,7 +206,7 @@ def pair_of(cert: Pem | None, private_key: Pem | None) -> Pair | None:
     return (cert, private_key) if cert and private_key else None
 
 
-def check_versions(lowest: str, highest: str, place: Place) -> None:
+def check_versions(lowest: str, highest: str, place: YamlCursor) -> None:
     """Report a highest version that is below the lowest. An empty version means any."""
     if highest and highest < lowest:
         place.refuse(f"is below min_version, which is {lowest}", "max_version")

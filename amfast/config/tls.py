@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from amfast.config.kinds import BOOL, FILE, SECRET, TEXT, Secret, Word
-from amfast.config.schema import Block, Place
+from amfast.config.schema import Block, YamlCursor
 from amfast.config.schema import key as _key
 
 _VERSION: Final = Word(("TLS10", "TLS11", "TLS12", "TLS13"))
@@ -31,7 +31,7 @@ class TlsConfig(Block):
     min_version: str = _key(_VERSION, "", "Oldest version to speak.")
     max_version: str = _key(_VERSION, "", "Newest version to speak.")
 
-    def checked(self, place: Place) -> TlsConfig:
+    def checked(self, place: YamlCursor) -> TlsConfig:
         certificate = self.cert or self.cert_file or self.cert_ref
         private_key = self.key or self.key_file or self.key_ref
         if certificate and not private_key:

@@ -8,7 +8,7 @@ from typing import Final
 from amfast.config.containers import MapOf
 from amfast.config.emit import Tree
 from amfast.config.kinds import SECRET, SECRET_TEXT, TEXT, Secret
-from amfast.config.schema import JsonSchema, Kind, Place
+from amfast.config.schema import JsonSchema, Kind, YamlCursor
 from amfast.config.variables import is_variable, names_in, unreplaced
 
 TokenParameters = tuple[tuple[str, "str | Secret"], ...]
@@ -38,7 +38,7 @@ def _is_secret(name: str, text: str) -> bool:
 class _Parameter(Kind["str | Secret"]):
     title = "text"
 
-    def read(self, place: Place) -> str | Secret:
+    def read(self, place: YamlCursor) -> str | Secret:
         text = TEXT.read(place)
         if not text or not _is_secret(place.key, text):
             return text

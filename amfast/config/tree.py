@@ -19,7 +19,17 @@ from amfast.config.observability import EventRecorder, Tracing
 from amfast.config.receivers import BLOCKS, BUILT, PRINTED
 from amfast.config.receivers.inspection import inspect_global, inspect_integrations
 from amfast.config.routes import INTERVAL_USES, USES, RouteBlock
-from amfast.config.schema import JsonSchema, Kind, Place, Row, Rows, Shape, is_null, read_rows, show_rows
+from amfast.config.schema import (
+    BlockShape,
+    JsonSchema,
+    KeyRow,
+    Kind,
+    Rows,
+    YamlCursor,
+    is_null,
+    read_rows,
+    show_rows,
+)
 from amfast.config.types import IntegrationConfig, Intervals, Receiver
 
 _DEFINED: Final = "defined receivers"
@@ -35,12 +45,12 @@ class ReceiverKind(Kind[Receiver]):
 
     ROWS: Final = Rows(
         (
-            Row("name", "name", TEXT, "Name by which routes refer to it.", shown=True, required=True),
-            Row(
+            KeyRow("name", "name", TEXT, "Name by which routes refer to it.", shown=True, required=True),
+            KeyRow(
                 "labels", "labels", TEXT_MAP, "Labels for API filters; `name` is always the receiver's name."
             ),
             *(
-                Row(f"{kind}_configs", kind, ListOf(BlockOf(partial(BLOCKS.__getitem__, kind))))
+                KeyRow(f"{kind}_configs", kind, ListOf(BlockOf(partial(BLOCKS.__getitem__, kind))))
                 for kind in PRINTED
             ),
         )
@@ -52,10 +62,10 @@ class ReceiverKind(Kind[Receiver]):
     def json_schema(self) -> JsonSchema:
         return {"$ref": "#/$defs/Receiver"}
 
-    def shapes(self) -> Iterable[Shape]:
-        return (Shape("Receiver", self.ABOUT, self.ROWS),)
+    def shapes(self) -> Iterable[BlockShape]:
+        return (BlockShape("Receiver", self.ABOUT, self.ROWS),)
 
-    def read(self, place: Place) -> Receiver:
+    def read(self, place: YamlCursor) -> Receiver:
         known = len(place.walk.unsupported)
         values, place = read_rows(place, self.ROWS)
         name: str = values.get("name", "")
@@ -109,21 +119,21 @@ def rows() -> Rows:
     """The keys of the top level, in the order of printing and of reading."""
     return Rows(
         (
-            Row("global", "global", BlockOf(lambda: Global), "What receivers fall back to."),
-            Row(
+            KeyRow("global", "global", BlockOf(lambda: Global), "What receivers fall back to."),
+            KeyRow(
                 "route",
                 "route",
                 BlockOf(lambda: RouteBlock),
                 "The root of the routing tree. Every file must have it.",
             ),
-            Row(
+            KeyRow(
                 "inhibit_rules",
                 "inhibit_rules",
                 ListOf(ValueBlockOf(lambda: InhibitRuleBlock)),
                 "Which alerts hold back which others.",
             ),
-            Row("receivers", "receivers", ListOf(ReceiverKind()), "The receivers."),
-            Row(
+            KeyRow("receivers", "receivers", ListOf(ReceiverKind()), "The receivers."),
+            KeyRow(
                 "templates",
                 "templates",
                 ListOf(FILE_BESIDE),
@@ -131,20 +141,22 @@ def rows() -> Rows:
                 shown=True,
                 default=(),
             ),
-            Row("mute_time_intervals", "mutes", INTERVALS, "Deprecated: as `time_intervals`."),
-            Row("time_intervals", "intervals", INTERVALS, "Names for times, for routes to refer to."),
-            Row("tracing", "tracing", BlockOf(lambda: Tracing), "Where traces are sent."),
-            Row("event_recorder", "recorder", BlockOf(lambda: EventRecorder), "Where events are recorded."),
+            KeyRow("mute_time_intervals", "mutes", INTERVALS, "Deprecated: as `time_intervals`."),
+            KeyRow("time_intervals", "intervals", INTERVALS, "Names for times, for routes to refer to."),
+            KeyRow("tracing", "tracing", BlockOf(lambda: Tracing), "Where traces are sent."),
+            KeyRow(
+                "event_recorder", "recorder", BlockOf(lambda: EventRecorder), "Where events are recorded."
+            ),
         )
     )
 
 
-def whole_file() -> Shape:
+def whole_file() -> BlockShape:
     """The top level, for the documentation."""
-    return Shape("File", "The top level of a configuration file.", rows())
+    return BlockShape("File", "The top level of a configuration file.", rows())
 
 
-def read_file(place: Place) -> File:
+def read_file(place: YamlCursor) -> File:
     """Read the whole document. Global settings come first, because integrations inherit from them."""
     keys = rows()
     values, place = read_rows(place, keys, in_order=True)
@@ -179,9 +191,9 @@ def read_file(place: Place) -> File:
     )
 
 
-def _check_receiver_uses(place: Place) -> None:
+def _check_receiver_uses(place: YamlCursor) -> None:
     defined = place.walk.found.get(_DEFINED, {})
-    uses: list[tuple[str, Place]] = place.walk.found.get(USES, [])
+    uses: list[tuple[str, YamlCursor]] = place.walk.found.get(USES, [])
     receivers = place.values.get("receivers")
     if uses and receivers is not None and is_null(receivers):
         place.refuse("there is nothing below it, but routes need receivers", "receivers")
@@ -195,7 +207,7 @@ def _check_receiver_uses(place: Place) -> None:
         place.walk.unsupported.extend(unsupported.pop(name, ()))
 
 
-def _filled_in(place: Place, receivers: tuple[Receiver, ...]) -> Iterator[Receiver]:
+def _filled_in(place: YamlCursor, receivers: tuple[Receiver, ...]) -> Iterator[Receiver]:
     """The receivers with the values that Alertmanager fills in, and prints, for those that a route uses."""
     used = {name for name, _ in place.walk.found.get(USES, ())}
     for receiver in receivers:
@@ -209,9 +221,9 @@ def _filled_in(place: Place, receivers: tuple[Receiver, ...]) -> Iterator[Receiv
         )
 
 
-def _check_interval_uses(place: Place) -> None:
+def _check_interval_uses(place: YamlCursor) -> None:
     defined = place.walk.found.get(DEFINED_INTERVALS, ())
-    uses: list[tuple[RouteBlock, Place]] = place.walk.found.get(INTERVAL_USES, [])
+    uses: list[tuple[RouteBlock, YamlCursor]] = place.walk.found.get(INTERVAL_USES, [])
     for route, at in uses:
         for key_name in ("mute_time_intervals", "active_time_intervals"):
             for name in getattr(route, key_name):

@@ -25,7 +25,7 @@ Intervals = tuple[tuple[str, tuple[TimeInterval, ...]], ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Route:
+class RouteConfig:
     """A route. Values that are None are inherited (docs/alertmanager/notify.md, Routing).
 
     ``matchers`` are those of ``match``, ``match_re`` and ``matchers``, sorted.
@@ -39,7 +39,7 @@ class Route:
     repeat_interval_ns: int | None = None
     matchers: tuple[Matcher, ...] = ()
     continue_: bool = False
-    routes: tuple[Route, ...] = ()
+    routes: tuple[RouteConfig, ...] = ()
     mute_time_intervals: tuple[str, ...] = ()
     active_time_intervals: tuple[str, ...] = ()
     labels: Pairs = ()
@@ -95,7 +95,7 @@ class Config:
     """A whole configuration without errors."""
 
     global_: Global
-    route: Route
+    route: RouteConfig
     receivers: tuple[Receiver, ...]
     inhibit_rules: tuple[InhibitRule, ...]
     printed: Printed = field(repr=False, compare=False)

@@ -12,7 +12,7 @@ from difflib import get_close_matches
 from typing import Final
 
 from amfast.config.nodes import Scalar
-from amfast.config.places import UNNAMED, Place
+from amfast.config.places import UNNAMED, YamlCursor
 from amfast.config.syntax_errors import NO_VALUE
 
 _NAME_MAX: Final = 64
@@ -74,14 +74,14 @@ _INSTEAD: Final[dict[str, dict[str, str]]] = {
 _IN_HTTP_CONFIG: Final = ("authorization", "basic_auth", "bearer_token", "oauth2", "proxy_url", "tls_config")
 
 
-def refuse(place: Place, name: Scalar, known: Collection[str]) -> None:
+def refuse(place: YamlCursor, name: Scalar, known: Collection[str]) -> None:
     """Report an unknown key. One that does not look like a key is not quoted, as it may have its value in it."""
     hint = f" {NO_VALUE}" if name.may_be_secret else meant(place, name.text, known)
     shown = name.text if re.fullmatch(r"[\w.-]*", name.text) else UNNAMED
     place.at_key(shown, name).refuse(f"unknown key{hint}")
 
 
-def meant(place: Place, name: str, known: Collection[str]) -> str:
+def meant(place: YamlCursor, name: str, known: Collection[str]) -> str:
     """What to add to an error about an unknown key: advice, the key that is probably meant, or nothing."""
     if len(place.walk.problems) >= _PROBLEMS_MAX:
         return ""
@@ -99,7 +99,7 @@ def meant(place: Place, name: str, known: Collection[str]) -> str:
     return f', did you mean "{near[0]}"?' if near else ""
 
 
-def meant_name(place: Place, name: str, known: Iterable[str]) -> str:
+def meant_name(place: YamlCursor, name: str, known: Iterable[str]) -> str:
     """What to add to an error about an unknown name: the one that is probably meant, or nothing."""
     if len(place.walk.problems) >= _PROBLEMS_MAX:
         return ""

@@ -6,7 +6,7 @@ import re
 from collections.abc import Container
 from typing import Final
 
-from amfast.config.places import Place, Walk
+from amfast.config.places import ConfigWalk, YamlCursor
 from amfast.config.template_marks import TEMPLATE_MARK
 
 THE_FLAG: Final = "--config.expand-env replaces ${NAME} in the secrets of alertmanager.yml and amfast.yml"
@@ -40,7 +40,7 @@ def names_in(text: str) -> list[str]:
     return [name for name in re.findall(_REFERENCE, text) if name]
 
 
-def unreplaced(walk: Walk, key: str, known: Container[str]) -> str:
+def unreplaced(walk: ConfigWalk, key: str, known: Container[str]) -> str:
     """The warning about a variable that is the value of a key."""
     or_file = f", or use {key}_file" if f"{key}_file" in known else ""
     advice = THE_FLAG if walk.environment is None else "only ${NAME} in a secret stands for a variable"
@@ -52,7 +52,7 @@ def with_example_values(url: str) -> str:
     return "https://example.org" if url.startswith("${") else re.sub(rf"\$\{{{_NAME}\}}", "1", url)
 
 
-def expanded(place: Place, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]] | None:
+def expanded(place: YamlCursor, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]] | None:
     """A secret with its references replaced, and the values that were put in; None after an error.
 
     A value never becomes a part of a template, because errors of templates quote their text.
@@ -70,7 +70,7 @@ def expanded(place: Place, text: str, *, may_be_template: bool) -> tuple[str, tu
         return None
 
 
-def _expanded(walk: Walk, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]]:
+def _expanded(walk: ConfigWalk, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]]:
     values = list[str]()
     if may_be_template and TEMPLATE_MARK in text:
         if "${" not in re.sub(_ACTION, "", text):
@@ -93,7 +93,7 @@ def _expanded(walk: Walk, text: str, *, may_be_template: bool) -> tuple[str, tup
     return text, tuple(values)
 
 
-def _value(walk: Walk, name: str | None) -> str:
+def _value(walk: ConfigWalk, name: str | None) -> str:
     """An empty value is an error, because the key would count as unset and inherit somebody else's secret."""
     if name is None:
         raise _ExpansionError(

@@ -10,7 +10,7 @@ from typing import Final
 from amfast.config.containers import TEXT_MAP, BlockOf, MapOf, Pairs
 from amfast.config.kinds import BOOL_OR_UNSET, GO_DURATION, INT, TEXT, Secret
 from amfast.config.lines import document, lines_of
-from amfast.config.schema import Block, Kind, Place, Walk, is_null, key, read_block
+from amfast.config.schema import Block, ConfigWalk, Kind, YamlCursor, is_null, key, read_block
 from amfast.config.server_tls import FILE, ServerTls
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import ConfigError
@@ -34,7 +34,7 @@ _HASH_LENGTH_MIN: Final = 59
 class WebTls(ServerTls):
     """TLS settings of the web server. Without a certificate it serves plain HTTP."""
 
-    def checked(self, place: Place) -> WebTls:
+    def checked(self, place: YamlCursor) -> WebTls:
         names = ("cert", "cert_file", "key", "key_file", "client_ca", "client_ca_file", "client_auth_type")
         given = (place.values.get(name) for name in names)
         if any(node is not None and not is_null(node) and getattr(node, "text", "") for node in given):
@@ -48,7 +48,7 @@ class _Hash(Kind[Secret]):
     def __init__(self) -> None:
         super().__init__(Secret(""))
 
-    def value(self, place: Place) -> Secret:
+    def value(self, place: YamlCursor) -> Secret:
         text = "" if is_null(place.node) else TEXT.read(place)
         if not _has_cost(text):
             place.refuse("expected the hash of a password by bcrypt, such as `htpasswd -nB` makes")
@@ -71,7 +71,7 @@ class HttpServer(Block):
     http2: bool | None = key(BOOL_OR_UNSET, None)
     headers: Pairs = key(TEXT_MAP, ())
 
-    def checked(self, place: Place) -> HttpServer:
+    def checked(self, place: YamlCursor) -> HttpServer:
         for name, value in self.headers:
             if name not in HEADERS:
                 place.refuse(f"{name} cannot be set, possible are {', '.join(HEADERS)}", "headers")
@@ -98,7 +98,7 @@ class WebConfig(Block):
     users: tuple[tuple[str, Secret], ...] = key(MapOf(_Hash()), (), name="basic_auth_users")
     """Names, and the bcrypt hashes of their passwords."""
 
-    def checked(self, place: Place) -> WebConfig:
+    def checked(self, place: YamlCursor) -> WebConfig:
         if self.tls.pair and self.http.http2:
             at = place.at_key("http_server_config", place.values["http_server_config"])
             at.at_key("http2", at.node).warn("this server speaks HTTP/1.1 only")
@@ -112,9 +112,9 @@ class WebConfig(Block):
 
 def parse_web_config(data: bytes, path: Path) -> tuple[WebConfig, list[str]]:
     """The contents of the file, and warnings. Raises ConfigError with one line for each problem."""
-    walk = Walk(MatcherMode.FALLBACK)
+    walk = ConfigWalk(MatcherMode.FALLBACK)
     walk.found[FILE] = path
-    config = read_block(WebConfig, Place(walk, document(data, str(path))))
+    config = read_block(WebConfig, YamlCursor(walk, document(data, str(path))))
     walk.found.clear()
     if walk.problems:
         raise ConfigError("\n".join(lines_of(str(path), walk.problems)))

@@ -17,7 +17,17 @@ from amfast.config.kinds import BOOL, DURATION, DURATION_OR_UNSET, FILE_BESIDE, 
 from amfast.config.lines import document, lines_of
 from amfast.config.load import load
 from amfast.config.nodes import Scalar
-from amfast.config.schema import Block, JsonSchema, Kind, Place, Shape, Walk, key, read_block, shape_of
+from amfast.config.schema import (
+    Block,
+    BlockShape,
+    ConfigWalk,
+    JsonSchema,
+    Kind,
+    YamlCursor,
+    key,
+    read_block,
+    shape_of,
+)
 from amfast.config.types import Config
 from amfast.matching.matcher import Matcher, MatcherMode, format_matchers
 from amfast.model.alert import NEVER_NS
@@ -52,7 +62,7 @@ def _as_rfc3339(found: re.Match[str]) -> str:
 class _Start(Text):
     is_text = False
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         text = _LOOSE_TIME.sub(_as_rfc3339, super().read(place))
         try:
             if parse_rfc3339(text).ns not in _STARTS_NS:
@@ -72,7 +82,7 @@ class _Receiver(Text):
 
     is_text = False
 
-    def read(self, place: Place) -> str:
+    def read(self, place: YamlCursor) -> str:
         if name := super().read(place):
             place.walk.found.setdefault(_TO_CHECK, []).append((place, name))
         return name
@@ -81,7 +91,7 @@ class _Receiver(Text):
 class _Texts(Kind[tuple[str, ...]]):
     """One text, or a list of them."""
 
-    def read(self, place: Place) -> tuple[str, ...]:
+    def read(self, place: YamlCursor) -> tuple[str, ...]:
         texts = (TEXT.read(place),) if isinstance(place.node, Scalar) else TEXTS.read(place)
         if not all(texts):
             place.refuse("an empty text is in every message")
@@ -92,7 +102,7 @@ class _Texts(Kind[tuple[str, ...]]):
 
 
 class _Count(Kind["int | None"]):
-    def read(self, place: Place) -> int:
+    def read(self, place: YamlCursor) -> int:
         return UINT.read(place)
 
     def json_schema(self) -> JsonSchema:
@@ -111,7 +121,7 @@ class _Placed(Block):
         """The times that the block names, in the order that they must have."""
         return ()
 
-    def checked(self, place: Place) -> Self:
+    def checked(self, place: YamlCursor) -> Self:
         if max(filter(None, self.times_ns()), default=0) > DURATION_MAX_NS:
             place.refuse(f"a test lasts at most {format_duration(DURATION_MAX_NS)}")
         return replace(self, line=place.node.line)
@@ -128,14 +138,14 @@ class _Span(_Placed):
     def holds(self, at_ns: int) -> bool:
         return self.from_ns <= at_ns and (self.to_ns is None or at_ns < self.to_ns)
 
-    def checked(self, place: Place) -> Self:
+    def checked(self, place: YamlCursor) -> Self:
         if self.to_ns is not None and self.to_ns <= self.from_ns:
             place.refuse("must be later than from, as both count from the start of the test", "to")
         return _Placed.checked(self, place)
 
 
 @dataclass(frozen=True, slots=True)
-class Alert(_Span):
+class AlertBlock(_Span):
     """An alert that fires for some time. With `fires` and `every` it flaps for that time."""
 
     labels: Pairs = key(TEXT_MAP, (), "Its labels.", required=True)
@@ -174,7 +184,7 @@ class Alert(_Span):
         episodes_begun = (after_ns - self.from_ns) // self.every_ns + 1
         return self.from_ns + episodes_begun * self.every_ns + self.fires_ns
 
-    def checked(self, place: Place) -> Alert:
+    def checked(self, place: YamlCursor) -> AlertBlock:
         labels = tuple(sorted(pair for pair in self.labels if pair[1]))
         if not labels:
             place.refuse("needs a label with a value", "labels")
@@ -188,13 +198,13 @@ class Alert(_Span):
 
 
 @dataclass(frozen=True, slots=True)
-class Silence(_Span):
+class SilenceBlock(_Span):
     """A silence, or with `repeat` a series of maintenance windows that is made at `from`."""
 
     matchers: tuple[Matcher, ...] = key(MATCHERS, (), "What it mutes.", required=True)
     repeat: str = key(TEXT, "", "The windows, such as `tue 02:00-04:00 Europe/Berlin`.", excludes=("to",))
 
-    def checked(self, place: Place) -> Silence:
+    def checked(self, place: YamlCursor) -> SilenceBlock:
         if all(one.matches_labels({}) for one in self.matchers):
             place.refuse("one matcher must not match the empty text, as the API demands", "matchers")
         try:
@@ -219,7 +229,7 @@ class Acknowledgement(_Placed):
     def times_ns(self) -> tuple[int | None, ...]:
         return self.at_ns, self.undone_at_ns
 
-    def checked(self, place: Place) -> Acknowledgement:
+    def checked(self, place: YamlCursor) -> Acknowledgement:
         if not 0 < self.at_most_ns <= DURATION_MAX_NS:
             place.refuse(f"must be more than 0s, and at most {format_duration(DURATION_MAX_NS)}", "at_most")
         if self.undone_at_ns is not None and self.undone_at_ns <= self.at_ns:
@@ -228,7 +238,7 @@ class Acknowledgement(_Placed):
 
 
 @dataclass(frozen=True, slots=True)
-class Failure(_Span):
+class FailureBlock(_Span):
     """A receiver that cannot be notified for some time."""
 
     receiver: str = key(_RECEIVER, "", _WHOM, required=True)
@@ -236,7 +246,7 @@ class Failure(_Span):
 
 
 @dataclass(frozen=True, slots=True)
-class Expectation(_Placed):
+class ExpectationBlock(_Placed):
     """A notification that must come. None of its kind may come earlier, unless another entry expects that one."""
 
     receiver: str = key(_RECEIVER, "", _WHOM, required=True)
@@ -250,25 +260,25 @@ class Expectation(_Placed):
     def times_ns(self) -> tuple[int | None, ...]:
         return self.after_ns, self.by_ns
 
-    def checked(self, place: Place) -> Expectation:
+    def checked(self, place: YamlCursor) -> ExpectationBlock:
         if self.by_ns is not None and self.by_ns < self.after_ns:
             place.refuse("must not be earlier than after, as both count from the start of the test", "by")
-        place.walk.found.setdefault(Expectation.__name__, []).append(place)
+        place.walk.found.setdefault(ExpectationBlock.__name__, []).append(place)
         return _Placed.checked(self, place)
 
 
 class _Expectations(Kind["list[Expectation] | None"]):
     """The value is a list, because an empty tuple would count as a missing key."""
 
-    _ITEM: Final = BlockOf(lambda: Expectation)
+    _ITEM: Final = BlockOf(lambda: ExpectationBlock)
 
-    def read(self, place: Place) -> list[Expectation]:
+    def read(self, place: YamlCursor) -> list[ExpectationBlock]:
         return [one for _, one in items(place, self._ITEM)]
 
     def json_schema(self) -> JsonSchema:
         return ListOf(self._ITEM).json_schema()
 
-    def shapes(self) -> tuple[Shape, ...]:
+    def shapes(self) -> tuple[BlockShape, ...]:
         return tuple(self._ITEM.shapes())
 
 
@@ -285,14 +295,16 @@ class Test(_Placed):
         "that still flaps, and then as long as an alert can wait.",
         name="duration",
     )
-    alerts: tuple[Alert, ...] = key(ListOf(BlockOf(lambda: Alert)), (), "What fires.")
-    silences: tuple[Silence, ...] = key(ListOf(BlockOf(lambda: Silence)), (), "What is silenced.")
+    alerts: tuple[AlertBlock, ...] = key(ListOf(BlockOf(lambda: AlertBlock)), (), "What fires.")
+    silences: tuple[SilenceBlock, ...] = key(ListOf(BlockOf(lambda: SilenceBlock)), (), "What is silenced.")
     acknowledgements: tuple[Acknowledgement, ...] = key(
         ListOf(BlockOf(lambda: Acknowledgement)), (), "What is acknowledged."
     )
-    failing: tuple[Failure, ...] = key(ListOf(BlockOf(lambda: Failure)), (), "Which receivers fail.")
+    failing: tuple[FailureBlock, ...] = key(
+        ListOf(BlockOf(lambda: FailureBlock)), (), "Which receivers fail."
+    )
     restarts_ns: tuple[int, ...] = key(ListOf(DURATION), (), "When the node is restarted.", name="restarts")
-    notified: list[Expectation] | None = key(
+    notified: list[ExpectationBlock] | None = key(
         _Expectations(None), None, "Who is notified, and nobody else; `[]` for nobody.", required=True
     )
 
@@ -318,13 +330,13 @@ class Test(_Placed):
     def times_ns(self) -> tuple[int | None, ...]:
         return self.duration_ns, *self.restarts_ns
 
-    def checked(self, place: Place) -> Test:
+    def checked(self, place: YamlCursor) -> Test:
         if self.duration_ns is not None and self.duration_ns < max(self.last_ns, 1):
             place.refuse(
                 f"must be more than 0s, and not end before {format_duration(self.last_ns)}",
                 "duration",
             )
-        last: dict[Pairs, Alert] = {}
+        last: dict[Pairs, AlertBlock] = {}
         for one in sorted(self.alerts, key=lambda alert: alert.from_ns):
             if (other := last.get(one.labels)) is not None and other.holds(one.from_ns):
                 place.refuse(f"the alert of line {one.line} fires already, by line {other.line}", "alerts")
@@ -349,8 +361,8 @@ def json_schema() -> JsonSchema:
 
 def read_tests(path: str, mode: MatcherMode = MatcherMode.FALLBACK) -> tuple[Config, tuple[Test, ...]]:
     """Read a file of tests and its configuration. Raises ConfigError with one line for each problem."""
-    walk = Walk(mode, posixpath.dirname(path) or ".")
-    file = read_block(Tests, Place(walk, document(read_bytes(path, "the file of tests"), path)))
+    walk = ConfigWalk(mode, posixpath.dirname(path) or ".")
+    file = read_block(Tests, YamlCursor(walk, document(read_bytes(path, "the file of tests"), path)))
     if not walk.problems:
         config = _read_config(file, mode)
         _check_against(config, file, walk)
@@ -373,7 +385,7 @@ def _read_config(file: Tests, mode: MatcherMode) -> Config:
     return config
 
 
-def _check_against(config: Config, file: Tests, walk: Walk) -> None:
+def _check_against(config: Config, file: Tests, walk: ConfigWalk) -> None:
     """Refuse unknown receivers, and tests that no configuration could fail."""
     known = {one.name: bool(one.integrations) for one in config.receivers}
     known |= {whom: True for one in config.receivers for whom, _, _ in named(one)}
@@ -382,7 +394,7 @@ def _check_against(config: Config, file: Tests, walk: Walk) -> None:
             place.refuse(f"the configuration has no {name!r}{unknown_keys.meant_name(place, name, known)}")
         elif not known[name]:
             place.refuse(f"{name!r} has no integrations, so it is never notified and never fails")
-    places_of_expectations = iter(walk.found.get(Expectation.__name__, ()))
+    places_of_expectations = iter(walk.found.get(ExpectationBlock.__name__, ()))
     for place, test in zip(walk.found[Test.__name__], file.tests, strict=True):
         for expectation in test.notified or ():
             entry = next(places_of_expectations)
@@ -392,7 +404,7 @@ def _check_against(config: Config, file: Tests, walk: Walk) -> None:
             place.refuse("the test says nothing: it has no alerts, and expects no notification")
 
 
-def _why_never_met(expectation: Expectation, test: Test, config: Config) -> str:
+def _why_never_met(expectation: ExpectationBlock, test: Test, config: Config) -> str:
     """Why no routing could give such a notification; empty if one could. With ``count: 0`` it would pass for ever."""
     if _may_mean_own_alert(expectation.matchers, test, config):
         return ""

@@ -54,7 +54,7 @@ class Messages:
         """Raises AmfastError if a file of templates is wrong, or settings of TLS with which no node starts."""
         _check_tls_of_all(config)
         self._now_ns = 0
-        self.templates = load_templates(config.templates, lambda: gotime.Time(self._now_ns, zones.LOCAL))
+        self.templates = load_templates(config.templates, lambda: gotime.GoTime(self._now_ns, zones.LOCAL))
         self._integrations: dict[str, Integration] = {}
         self._texts: list[str] = []
         self._config: IntegrationConfig | None = None

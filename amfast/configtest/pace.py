@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from math import ceil
 
 from amfast.config.types import IntegrationConfig, Receiver
-from amfast.configtest.verdict import Sent
+from amfast.configtest.verdict import SentNotification
 from amfast.model.duration import format_duration
 from amfast.model.pace import UNPACED, Destination, DestinationOf, Pace, Rate
 from amfast.model.timestamp import NS
@@ -66,7 +66,7 @@ class Paces:
         paces = self._by_integration.items()
         return {whom: rates for whom, pace in paces if (rates := (*pace.rates, *pace.of_service))}
 
-    def exceeded(self, sent: Sequence[Sent]) -> dict[str, Rate]:
+    def exceeded(self, sent: Sequence[SentNotification]) -> dict[str, Rate]:
         """By integration, the rate for after a refusal, if the messages of all that have this rate exceed it."""
         paces = self._by_integration.items()
         rates = {whom: pace.after_refusal for whom, pace in paces if pace.after_refusal}
@@ -78,7 +78,7 @@ class Paces:
                     exceeded[later.whom] = rate
         return exceeded
 
-    def backlog_ns(self, sent: Sequence[Sent], unpaced: Sequence[Sent]) -> int:
+    def backlog_ns(self, sent: Sequence[SentNotification], unpaced: Sequence[SentNotification]) -> int:
         """How long it takes at most to send the messages that only a play without rates has sent."""
         missing = Counter(message.whom for message in unpaced) - Counter(message.whom for message in sent)
         return sum(

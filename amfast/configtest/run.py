@@ -9,13 +9,13 @@ from itertools import islice
 from operator import attrgetter, itemgetter
 from typing import Any, Final, NamedTuple
 
-from amfast.config.types import Config, IntegrationConfig, Route
+from amfast.config.types import Config, IntegrationConfig, RouteConfig
 from amfast.configtest import file, pace
 from amfast.configtest.messages import Messages
 from amfast.configtest.verdict import (
     SLACK_NS,
     Problem,
-    Sent,
+    SentNotification,
     after,
     counted_times_ns,
     held_back,
@@ -33,8 +33,8 @@ from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRef
 from amfast.model.timestamp import NS
 from amfast.oncall.acknowledgements import AT_MOST_NS
 from amfast.receivers.fallback_texts import FAILED
-from amfast.replay.node import Node, longest_wait_ns
-from amfast.replay.past import Change, Past, with_repeats
+from amfast.replay.node import DryNode, longest_wait_ns
+from amfast.replay.past import AlertChange, Past, with_repeats
 from amfast.web.ports import AlertFilter
 
 EXPLAINED_MAX: Final = 10
@@ -54,23 +54,23 @@ class Explained(NamedTuple):
 
 
 @dataclass(slots=True)
-class Result:
+class ConfigTestResult:
     """The result of a test, which has passed if there are no problems."""
 
     test: file.Test
     problems: list[Problem] = field(default_factory=list)
-    sent: list[Sent] = field(default_factory=list)
+    sent: list[SentNotification] = field(default_factory=list)
     warnings: dict[str, None] = field(default_factory=dict)
     explained: list[Explained] = field(default_factory=list)
     """What explain says of each alert up to the time of the first problem, in order."""
 
 
-def run_test(test: file.Test, config: Config, messages: Messages) -> Result:
+def run_test(test: file.Test, config: Config, messages: Messages) -> ConfigTestResult:
     """Run one test. Raises AmfastError only for a defect of amfast."""
     config = _narrowed(config, test)
     end_ns = test.duration_ns or _default_duration_ns(test, config)
     played = partial(_played, test, config, messages)
-    play, unpaced = played(end_ns), list[Sent]()
+    play, unpaced = played(end_ns), list[SentNotification]()
     if play.paces.kept() and not play.result.problems:
         unpaced = played(end_ns, pace.without_rates).result.sent
         if not test.duration_ns and (backlog_ns := play.paces.backlog_ns(play.result.sent, unpaced)):
@@ -152,7 +152,7 @@ def _end_of_waits_ns(test: file.Test, config: Config) -> int:
     )
 
 
-def _open_ended(test: file.Test) -> list[file.Expectation]:
+def _open_ended(test: file.Test) -> list[file.ExpectationBlock]:
     """The entries whose ``count`` holds until the end of the test."""
     return [one for one in test.notified or () if one.count is not None and one.by_ns is None]
 
@@ -179,7 +179,7 @@ def _played(
     return play
 
 
-def _verdict(play: _Play, unpaced: Sequence[Sent], end_ns: int) -> list[Problem]:
+def _verdict(play: _Play, unpaced: Sequence[SentNotification], end_ns: int) -> list[Problem]:
     """What is not as expected. Where a pace is the cause, that is said in place of the plain problem."""
     test, sent = play.result.test, play.result.sent
     by_pace = [
@@ -206,7 +206,7 @@ def _narrowed(config: Config, test: file.Test) -> Config:
     Every test would otherwise have to send all heartbeats, and building the routes would take most of its time.
     """
 
-    def narrowed(route: Route, alerts: Sequence[Labels]) -> Route:
+    def narrowed(route: RouteConfig, alerts: Sequence[Labels]) -> RouteConfig:
         children = (
             narrowed(child, taken)
             for child in route.routes
@@ -236,7 +236,7 @@ class _Play:
         *,
         skips: bool = True,
     ) -> None:
-        self.result = Result(test)
+        self.result = ConfigTestResult(test)
         self.paces = pace.Paces(messages.templates, pacing)
         self._broken: set[str] = set()
         """The integrations that could not be notified by a fault of their configuration."""
@@ -250,7 +250,7 @@ class _Play:
             (change for alert in alerts for change in self._changes_of(alert)), key=attrgetter("at_ns")
         )
         self._reports = with_repeats(self._changes)
-        self.node = Node(
+        self.node = DryNode(
             config,
             self._begin_ns,
             deliver=self._deliver,
@@ -299,14 +299,14 @@ class _Play:
         self._play_alerts(at_ns + 1, end_ns, repeats)
         self.node.run_until(self._begin_ns + at_ns)
 
-    def _play_alerts(self, from_ns: int, end_ns: int, repeats: Sequence[Change] = ()) -> None:
+    def _play_alerts(self, from_ns: int, end_ns: int, repeats: Sequence[AlertChange] = ()) -> None:
         """Have the changes of alerts arrive at their times, from a time until the next restart."""
         begin_ns = self._begin_ns
         until_ns = min((at_ns for at_ns in self._test.restarts_ns if at_ns >= from_ns), default=end_ns)
         changes = [change for change in self._reports if from_ns <= change.at_ns - begin_ns <= until_ns]
         self.node.play(Past(begin_ns, begin_ns + end_ns, [*repeats, *changes]))
 
-    def _changes_of(self, alert: file.Alert) -> Iterator[Change]:
+    def _changes_of(self, alert: file.AlertBlock) -> Iterator[AlertChange]:
         spans_ns = list(islice(alert.spans_ns(self._end_ns), FLAPS_MAX + 1))
         if len(spans_ns) > FLAPS_MAX:
             text = f"the alert fires more than {FLAPS_MAX} times: make the test shorter, or every longer"
@@ -314,20 +314,20 @@ class _Play:
             return
         for from_ns, to_ns in spans_ns:
             starts_ns = self._begin_ns + from_ns
-            fires = Change(starts_ns, dict(alert.labels), starts_ns, None, dict(alert.annotations))
+            fires = AlertChange(starts_ns, dict(alert.labels), starts_ns, None, dict(alert.annotations))
             yield fires
             if to_ns is not None:
                 ends_ns = self._begin_ns + to_ns
                 yield replace(fires, at_ns=ends_ns, ends_ns=ends_ns, is_resolution=True)
 
-    def _refusing(self, step: file.Silence | file.Acknowledgement, at_ns: int, work: Any) -> None:  # noqa: ANN401
+    def _refusing(self, step: file.SilenceBlock | file.Acknowledgement, at_ns: int, work: Any) -> None:  # noqa: ANN401
         """Do what a person does. The test fails if the node refuses it."""
         try:
             self.node.call(work)
         except SilenceRefused as error:
             self.result.problems.append(Problem(step.line, f"the node refuses this: {error}", at_ns))
 
-    async def _silence(self, wish: file.Silence) -> None:
+    async def _silence(self, wish: file.SilenceBlock) -> None:
         starts_ns = self._begin_ns + wish.from_ns
         # A silence without an end outlasts the test, by so much that no reminder of its end comes.
         ends_ns = self._begin_ns + (wish.to_ns or self._end_ns + self._remind_before_ns + 2 * SLACK_NS)
@@ -391,11 +391,11 @@ class _Play:
         result.warnings |= dict.fromkeys(_flaws(whom, notification, message))
         return message
 
-    def sent(self) -> Iterator[Sent]:
+    def sent(self) -> Iterator[SentNotification]:
         record = self.node.record
         for one in record.notifications:
             firing, resolved = ([record.labels[it] for it in hashes] for hashes in (one.firing, one.resolved))
-            yield Sent(one.at_ns - self._begin_ns, one.whom, firing, resolved, one.message)
+            yield SentNotification(one.at_ns - self._begin_ns, one.whom, firing, resolved, one.message)
 
     def explain_until(self, problem_ns: int) -> list[Explained]:
         """Play the test, and explain the alerts at the time of a problem.

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
-from amfast.configtest.file import Expectation, Test
+from amfast.configtest.file import ExpectationBlock, Test
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels
@@ -17,7 +17,7 @@ SLACK_NS: Final = NS // 4
 _MESSAGE_CHARS: Final = 1000
 
 
-class Sent(NamedTuple):
+class SentNotification(NamedTuple):
     """A notification of one integration. The time counts from the start of the test."""
 
     at_ns: int
@@ -40,7 +40,7 @@ class Problem(NamedTuple):
     details: Sequence[str] = ()
 
 
-def problems(test: Test, sent: Sequence[Sent], end_ns: int) -> list[Problem]:
+def problems(test: Test, sent: Sequence[SentNotification], end_ns: int) -> list[Problem]:
     """What is wrong with these notifications, which are in order. The test has run until ``end_ns``."""
     expected = test.notified or ()
     found = [problem for one in expected for problem in _unmet(one, expected, sent, end_ns)]
@@ -54,7 +54,7 @@ def problems(test: Test, sent: Sequence[Sent], end_ns: int) -> list[Problem]:
 
 
 def held_back(
-    test: Test, whom: str, sent: Sequence[Sent], unpaced: Sequence[Sent], end_ns: int
+    test: Test, whom: str, sent: Sequence[SentNotification], unpaced: Sequence[SentNotification], end_ns: int
 ) -> Iterator[Problem]:
     """The expectations that an integration would meet by itself, as ``unpaced`` shows, but for its pace.
 
@@ -68,12 +68,12 @@ def held_back(
                 yield from _unmet(own, expected, sent, end_ns)
 
 
-def counted_times_ns(wanted: Expectation, sent: Sequence[Sent]) -> list[int]:
+def counted_times_ns(wanted: ExpectationBlock, sent: Sequence[SentNotification]) -> list[int]:
     """The times of the notifications that an expectation would count, whatever its ``after`` and ``by``."""
     return [one.at_ns for one in sent if _fits(wanted, one) and _has_texts(wanted, one)]
 
 
-def loose_entries(test: Test, sent: Sequence[Sent]) -> Iterator[str]:
+def loose_entries(test: Test, sent: Sequence[SentNotification]) -> Iterator[str]:
     """Warn of each ``after`` that is lifted only by entries which may have been meant for other alerts."""
     expected = test.notified or ()
     for wanted in expected:
@@ -94,7 +94,10 @@ def after(at_ns: int) -> str:
 
 
 def _unmet(
-    wanted: Expectation, expected: Sequence[Expectation], sent: Sequence[Sent], end_ns: int
+    wanted: ExpectationBlock,
+    expected: Sequence[ExpectationBlock],
+    sent: Sequence[SentNotification],
+    end_ns: int,
 ) -> Iterator[Problem]:
     fitting = [one for one in sent if _fits(wanted, one) and _has_texts(wanted, one)]
     on_time = [one for one in fitting if _is_on_time(wanted, one)]
@@ -121,11 +124,11 @@ def _unmet(
         yield Problem(wanted.line, text, on_time[-1].at_ns if count > wanted.count else last_ns)
 
 
-def _fits(wanted: Expectation, one: Sent) -> bool:
+def _fits(wanted: ExpectationBlock, one: SentNotification) -> bool:
     return wanted.receiver in (one.receiver, one.whom) and bool(_meant(wanted, one))
 
 
-def _meant(wanted: Expectation, one: Sent) -> set[int]:
+def _meant(wanted: ExpectationBlock, one: SentNotification) -> set[int]:
     """The positions of the alerts that an entry means, among those that a notification has in the entry's state."""
     alerts = one.firing if wanted.status == "firing" else one.resolved
     return {
@@ -135,15 +138,15 @@ def _meant(wanted: Expectation, one: Sent) -> set[int]:
     }
 
 
-def _has_texts(wanted: Expectation, one: Sent) -> bool:
+def _has_texts(wanted: ExpectationBlock, one: SentNotification) -> bool:
     return all(text in one.message for text in wanted.contains)
 
 
-def _is_on_time(wanted: Expectation, one: Sent) -> bool:
+def _is_on_time(wanted: ExpectationBlock, one: SentNotification) -> bool:
     return wanted.after_ns <= one.at_ns and (wanted.by_ns is None or one.at_ns <= wanted.by_ns + SLACK_NS)
 
 
-def _expecting(one: Sent, expected: Sequence[Expectation]) -> list[Expectation]:
+def _expecting(one: SentNotification, expected: Sequence[ExpectationBlock]) -> list[ExpectationBlock]:
     return [
         it
         for it in expected
@@ -151,7 +154,9 @@ def _expecting(one: Sent, expected: Sequence[Expectation]) -> list[Expectation]:
     ]
 
 
-def _allowing(wanted: Expectation, first: Sent, expected: Sequence[Expectation]) -> list[Expectation]:
+def _allowing(
+    wanted: ExpectationBlock, first: SentNotification, expected: Sequence[ExpectationBlock]
+) -> list[ExpectationBlock]:
     """The entries that expect the first notification of an entry's alerts, and for one of those very alerts.
 
     A message that is expected for a dead host must not excuse the warning in it that should have been inhibited.
@@ -163,25 +168,25 @@ def _allowing(wanted: Expectation, first: Sent, expected: Sequence[Expectation])
     ]
 
 
-def _count(sent: Sequence[Sent]) -> int:
+def _count(sent: Sequence[SentNotification]) -> int:
     """The notifications of the integration that has most, so that a receiver with two does not count double."""
     whoms = [one.whom for one in sent]
     return max(map(whoms.count, set(whoms)), default=0)
 
 
-def _described(wanted: Expectation) -> str:
+def _described(wanted: ExpectationBlock) -> str:
     what = "a notification" if wanted.status == "firing" else "a resolution"
     about = f" of {format_matchers(wanted.matchers)}" if wanted.matchers else ""
     texts = f" with {' and '.join(map(repr, wanted.contains))}" if wanted.contains else ""
     return f"{what}{about} to {wanted.receiver}{texts}"
 
 
-def _window(wanted: Expectation, end_ns: int) -> str:
+def _window(wanted: ExpectationBlock, end_ns: int) -> str:
     last = f"the end of the test at {after(end_ns)}" if wanted.by_ns is None else after(wanted.by_ns)
     return f"between {after(wanted.after_ns)} and {last}" if wanted.after_ns else f"by {last}"
 
 
-def _nearest(wanted: Expectation, sent: Sequence[Sent]) -> list[str]:
+def _nearest(wanted: ExpectationBlock, sent: Sequence[SentNotification]) -> list[str]:
     """The message that lacks nothing but the text."""
     one = next((one for one in sent if _fits(wanted, one) and _is_on_time(wanted, one)), None)
     if one is None:

@@ -23,7 +23,7 @@ from amfast.runtime.clock import Clock
 from amfast.web.ports import Explain, StatusReader
 
 
-class Answers:
+class AnsweringParts:
     """``peer`` is None if clustering is off, and ``history`` if the history is."""
 
     def __init__(

@@ -32,10 +32,10 @@ from amfast.config.extra import Extra
 from amfast.config.observability import EventRecorder
 from amfast.config.types import Config
 from amfast.daemon import parts
-from amfast.daemon.answers import Answers
+from amfast.daemon.answers import AnsweringParts
 from amfast.daemon.brief_mutes import BriefMutes
 from amfast.daemon.config_file import ConfigFile, matcher_mode
-from amfast.daemon.coordinator import Coordinator, Parts
+from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.daemon.environment import MACHINE, Environment, Http
 from amfast.daemon.external_url import external_url, route_prefix
 from amfast.daemon.installation import Installation
@@ -61,13 +61,13 @@ from amfast.model.timestamp import NS, Time
 from amfast.model.version import API_VERSION
 from amfast.mute.in_force import MutesInForce
 from amfast.mute.inhibition import Inhibitor
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
 from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.hand_over import hand_over
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import MissedNews
 from amfast.notify.stages import Muters, Stage, build_stages
@@ -79,11 +79,11 @@ from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import Slices
 from amfast.runtime.tasks import Tasks
-from amfast.runtime.tracing import Tracing
+from amfast.runtime.tracing import CurrentTracer
 from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import Restored
 from amfast.tracing.manager import TracingManager
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.metrics import MetricsPage
 from amfast.web.ports import BuildInfo, Ports
 from amfast.web.site import Site
@@ -124,8 +124,8 @@ class App:
             clock,
             keys_in_metrics="group-key-in-metrics" in options.features,
         )
-        self._counts = Counts(by_receiver="receiver-name-in-metrics" in options.features)
-        self._tracing = Tracing()
+        self._counts = NotifyCounts(by_receiver="receiver-name-in-metrics" in options.features)
+        self._tracing = CurrentTracer()
         self._traces = TracingManager(self._tracing, parts.tls_contexts("tracing"), parts.logger("tracing"))
         self._dials = DialMetrics()
         self._http: Http = environment.http or NetworkClient(
@@ -145,7 +145,7 @@ class App:
         self._explain_thread = SearchThread(clock)
         self._tasks = Tasks(clock)
         self._web = WebAccess(options, clock, environment.run, self._tasks)
-        self._answers = Answers(self._peer, self._history, self._nflog, self._recording, clock)
+        self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
         self._server = self._web.server(self._answer, self._permission_of, rng)
         self._installation = self._build_installation(environment)
         self._missed = MissedNews(self._nflog)
@@ -307,7 +307,7 @@ class App:
         return restored
 
     async def start_dry(
-        self, config: Config, adapt: Callable[[Parts], Parts], *, has_files: bool = False
+        self, config: Config, adapt: Callable[[LastingParts], LastingParts], *, has_files: bool = False
     ) -> tuple[Coordinator, Watchers]:
         """Start only what decides on notifications, for a replay: no peers, server or periodic work.
 
@@ -364,7 +364,7 @@ class App:
         return self._peer
 
     @property
-    def answers(self) -> Answers:
+    def answers(self) -> AnsweringParts:
         """What the node answers for its cluster."""
         return self._answers
 
@@ -379,7 +379,7 @@ class App:
         """See :class:`amfast.web.ports.Explain`."""
         history = self._answers.history if with_history else None
         started_ns = self._clock.now_ns() - (self._clock.monotonic_us() - self._started_us) * 1000
-        its_parts = explainer.Parts(
+        its_parts = explainer.ExplainerParts(
             clock=self._clock,
             store=self._store,
             routing=self._queries,
@@ -424,7 +424,7 @@ class App:
         variant = "89ab"[int(digits[16], 16) & 3]  # RFC 9562, version 4
         return f"{digits[:8]}-{digits[8:12]}-4{digits[13:16]}-{variant}{digits[17:20]}-{digits[20:]}"
 
-    def _coordinator_parts(self, external_url: str, restored: Restored) -> Parts:
+    def _coordinator_parts(self, external_url: str, restored: Restored) -> LastingParts:
         context = DeliveryContext(
             clock=self._flush_clock,
             random=self._random,
@@ -446,7 +446,7 @@ class App:
             tracing=self._tracing,
             recording=self._recording,
         )
-        return Parts(
+        return LastingParts(
             load_config=self._config_file.load,
             load_templates=self._config_file.load_templates,
             store=self._store,
@@ -498,7 +498,7 @@ class App:
                     self._muted_by[1],
                     may_block=self._environment.may_block,
                 ),
-                NamedIntervals(config.intervals),
+                IntervalsByName(config.intervals),
                 *in_force,
             )
         )
@@ -578,13 +578,13 @@ class App:
             tracing=self._tracing,
         )
 
-    def _answer(self, request: Request) -> Response | Awaitable[Response]:
+    def _answer(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Answer an HTTP request. The server accepts connections only once the site exists."""
         if self._site is None:
             return Response(503)
         return self._site.handle(request)
 
-    def _permission_of(self, request: Request) -> Permission:
+    def _permission_of(self, request: WebRequest) -> Permission:
         return Permission.READ if self._site is None else self._site.permission_of(request)
 
     def metrics(self) -> Iterator[Family]:

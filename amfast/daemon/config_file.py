@@ -60,7 +60,7 @@ class ConfigFile:
     def load_templates(self, config: Config) -> Renderer:
         """Read the files of ``templates``. Raises AmfastError, after it was logged."""
         try:
-            return load_templates(config.templates, lambda: gotime.Time(self._clock.now_ns(), zones.LOCAL))
+            return load_templates(config.templates, lambda: gotime.GoTime(self._clock.now_ns(), zones.LOCAL))
         except AmfastError as error:
             log_lines(_log, "Loading templates failed", error)
             raise

@@ -34,9 +34,9 @@ from amfast.model.notification import WITH_ONE_INCIDENT, Notification
 from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.notify.attempts import Known, carried_over, note_changes
-from amfast.notify.delivery import Delivery, Target
+from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failed_addresses import FailedAddresses
 from amfast.notify.failing import (
@@ -74,7 +74,7 @@ async def _at_once(work: Callable[[], T], /) -> T:
 
 
 @dataclass(frozen=True, slots=True)
-class Parts:
+class LastingParts:
     """The parts that stay when the configuration is reloaded."""
 
     load_config: Callable[[], Config]
@@ -97,7 +97,7 @@ class Parts:
     """The monotonic time of the first flush (``--dispatch.start-delay``)."""
     run: RunInThread = _at_once
     """Runs in a thread what takes long for a large configuration: reading it and indexing its matchers."""
-    stand_ins: Callable[[Receiver], Sequence[Target]] | None = None
+    stand_ins: Callable[[Receiver], Sequence[DeliveryTarget]] | None = None
     """A replay builds the integrations with this."""
     prepare_access: Callable[[Config], Callable[[], None]] = lambda _config: lambda: None
     """See :meth:`amfast.daemon.web_access.WebAccess.prepare`."""
@@ -106,7 +106,7 @@ class Parts:
 
 
 @dataclass(frozen=True, slots=True)
-class Prepared:
+class PreparedConfig:
     """A configuration and what was built from it, before it is in force."""
 
     config: Config
@@ -123,9 +123,9 @@ class Prepared:
 class Coordinator:
     """Keeps the configuration in force. If a reload fails at any step, the old configuration stays in force."""
 
-    def __init__(self, parts: Parts) -> None:
+    def __init__(self, parts: LastingParts) -> None:
         self._parts = parts
-        self._in_force: Prepared | None = None
+        self._in_force: PreparedConfig | None = None
         self.resolve_timeout_ns = 0
         """The ``resolve_timeout`` in force. Every posted alert without an end needs it."""
         self._lock = asyncio.Lock()
@@ -348,7 +348,7 @@ class Coordinator:
 
     def _prepare(
         self, config: Config, root: Route, destinations: Destinations, inhibitor: Inhibitor
-    ) -> Prepared:
+    ) -> PreparedConfig:
         templates = self._parts.load_templates(config)
         stages = self._parts.stages(config, inhibitor)
         before = {} if self._in_force is None else self._in_force.known
@@ -356,11 +356,13 @@ class Coordinator:
             one.name: carried_over(one.integrations, before.get(one.name, ())) for one in config.receivers
         }
         pipelines, integrations = self._pipelines(config, root, stages, templates, known)
-        return Prepared(config, templates, root, destinations, inhibitor, pipelines, integrations, known)
+        return PreparedConfig(
+            config, templates, root, destinations, inhibitor, pipelines, integrations, known
+        )
 
-    async def _put_in_force(self, new: Prepared, timers: Mapping[GroupName, int] | None = None) -> None:
+    async def _put_in_force(self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None) -> None:
         """Give posted alerts to the new groups at once, and then, in slices, the stored ones."""
-        parts, intervals = self._parts, NamedIntervals(new.config.intervals)
+        parts, intervals = self._parts, IntervalsByName(new.config.intervals)
         dispatcher = Dispatcher(
             new.root,
             new.pipelines,
@@ -453,7 +455,7 @@ class Coordinator:
     ) -> tuple[dict[str, Pipeline], int]:
         """Make a pipeline for each receiver that can be notified, and count all their integrations."""
         used = {route.options.receiver for route in root.walk()} | config.notified_without_route
-        targets: dict[str, list[Target]] = {}
+        targets: dict[str, list[DeliveryTarget]] = {}
         sharers: dict[str, list[str]] = {}
         pause = self._parts.context.clock.pause
         pipeline = Pipeline if config.tracing is None else TracedPipeline
@@ -465,7 +467,7 @@ class Coordinator:
             if self._parts.stand_ins is not None:
                 targets[receiver.name] = list(self._parts.stand_ins(receiver))
                 continue
-            target = partial(Target, only_changes=receiver.extra.only_changes)
+            target = partial(DeliveryTarget, only_changes=receiver.extra.only_changes)
             try:
                 integrations = build(receiver, self._parts.http, self._parts.mail, templates, pause)
             except AmfastError as error:
@@ -516,7 +518,7 @@ class Coordinator:
         sharers.setdefault(address.name, []).append(receiver)
         return FailedAddresses(self.nflog, self._parts.clock, address, receiver, sharers[address.name])
 
-    def _warn(self, new: Prepared, findings: Findings) -> None:
+    def _warn(self, new: PreparedConfig, findings: Findings) -> None:
         """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""
         log, broken_texts = self._parts.log, list(typos(new.config, new.templates))
         self.warnings, self.holes = (*new.config.warnings, *broken_texts, *findings.warnings), findings.holes
@@ -537,7 +539,7 @@ class Coordinator:
                 )
                 log.warning(text, extra={"attrs": {"route": route.key}})
 
-    def _warn_of_removed(self, before: Prepared | None, new: Prepared) -> None:
+    def _warn_of_removed(self, before: PreparedConfig | None, new: PreparedConfig) -> None:
         """Log the alerts that have waited for a receiver which the routes no longer name."""
         for (name, kind, index), count in self._parts.context.outbox.renamed_groups.owed().items():
             if before is not None and name in before.pipelines and name not in new.pipelines:
@@ -620,7 +622,7 @@ class Coordinator:
 
 
 def _fallback(
-    receiver: Receiver, targets: Mapping[str, Sequence[Target]], *, has_own_key: bool
+    receiver: Receiver, targets: Mapping[str, Sequence[DeliveryTarget]], *, has_own_key: bool
 ) -> FallbackSettings | None:
     """Only the integrations of the other receiver are taken, so a fallback of the fallback is not followed."""
     name, after_ns = receiver.extra.fallback, receiver.extra.fallback_after_ns

@@ -12,7 +12,7 @@ from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
 from amfast.notify.delivery import LastWord
 from amfast.notify.pipeline import Pipeline
-from amfast.oncall.acknowledgements import NotNotified
+from amfast.oncall.acknowledgements import CancelledNotifications
 from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 
@@ -35,7 +35,7 @@ class HeardAlerts:
         self._incidents = incidents
         self._clock = clock
 
-    async def not_notified(self, alerts: Sequence[Labels]) -> NotNotified:
+    async def not_notified(self, alerts: Sequence[Labels]) -> CancelledNotifications:
         """Find the first notifications that an acknowledgement would cancel, also those of a next outage."""
         by_hash = {alert_hash(labels): labels for labels in alerts}
         heard: dict[str, set[int]] = defaultdict(set)
@@ -52,7 +52,7 @@ class HeardAlerts:
             if pipeline.deliveries and not pipeline.min_age_ns:
                 owed[receiver].update(hashes)
         notified = set[int]().union(*heard.values())
-        return NotNotified(
+        return CancelledNotifications(
             [labels for hashed, labels in by_hash.items() if hashed not in notified],
             sorted(receiver for receiver, hashes in owed.items() if (hashes & notified) - heard[receiver]),
         )

@@ -20,7 +20,7 @@ from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
-from amfast.web.settings import Settings
+from amfast.web.settings import WebSettings
 
 WATCH_INTERVAL_S: Final = 2.0
 """The node checks the clock, its new objects and the files that may change at this interval."""
@@ -50,7 +50,7 @@ class Maintenance:
         self._clock_watch.step_ns()
 
     def begin(
-        self, tasks: Tasks, options: Options, coordinator: Coordinator, settings: Settings | None
+        self, tasks: Tasks, options: Options, coordinator: Coordinator, settings: WebSettings | None
     ) -> None:
         """Begin all periodic work."""
         tasks.every(options.alerts_gc_interval_s, self._collect_alerts)
@@ -100,6 +100,6 @@ class Maintenance:
         if self._config_file.has_changed():
             self.reload_soon()
 
-    async def _watch_web_settings(self, settings: Settings) -> None:
+    async def _watch_web_settings(self, settings: WebSettings) -> None:
         """Check the web configuration on behalf of open connections. New connections check it themselves."""
         settings.look()

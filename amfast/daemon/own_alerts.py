@@ -16,7 +16,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.own_alerts import SILENCE_ENDS_SOON
 from amfast.notify.cold_start import REPEATED_S
 from amfast.notify.heartbeat_log import HeartbeatEntry
-from amfast.oncall.heartbeats import Answers, Heartbeats, Sighting
+from amfast.oncall.heartbeats import HeartbeatAnswers, Heartbeats, HeartbeatSighting
 from amfast.oncall.own_alerts import OwnAlert
 from amfast.oncall.reminders import Reminders
 from amfast.queries.alert_queries import AlertQueries
@@ -108,13 +108,13 @@ class Watchers:
             await wait()
         return await self._queries.counts_by_silence(_NO_REMINDERS)
 
-    async def _answer(self, _request: None) -> Mapping[str, Sighting]:
+    async def _answer(self, _request: None) -> Mapping[str, HeartbeatSighting]:
         return self._heartbeats.sightings()
 
-    async def _ask_all(self) -> Answers:
+    async def _ask_all(self) -> HeartbeatAnswers:
         answers = {} if self._peer is None else await self._peer.questions.ask_all(_SIGHTINGS, None)
         unanswered = {name: answer for name, answer in answers.items() if isinstance(answer, Unanswered)}
-        return Answers(
+        return HeartbeatAnswers(
             [answer for answer in answers.values() if not isinstance(answer, Unanswered)],
             [
                 f"{name} ({answer.reason})" if answer.is_withheld else name
@@ -125,10 +125,10 @@ class Watchers:
         )
 
 
-def decode_sightings(data: bytes) -> dict[str, Sighting]:
+def decode_sightings(data: bytes) -> dict[str, HeartbeatSighting]:
     """Read an answer: by name a JSON array, to which later versions may append. Raises ValueError."""
     try:
-        sightings = {name: Sighting(*row[:3]) for name, row in json.loads(data).items()}
+        sightings = {name: HeartbeatSighting(*row[:3]) for name, row in json.loads(data).items()}
     except (AttributeError, KeyError, TypeError, RecursionError):
         raise ValueError("the answer has another form") from None
     for age_us, is_missing, listened_us in sightings.values():
@@ -143,7 +143,7 @@ def _is_age(value: object) -> bool:
     return type(value) is int and value >= 0
 
 
-_SIGHTINGS: Final[Question[None, Mapping[str, Sighting]]] = Question(
+_SIGHTINGS: Final[Question[None, Mapping[str, HeartbeatSighting]]] = Question(
     KIND,
     3.0,
     NOTHING,

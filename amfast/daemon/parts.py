@@ -13,14 +13,14 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from amfast._ext.messages.changes import Changes
+from amfast._ext.messages.changes import ChangeFinder
 from amfast.alerts.store import AlertStore
 from amfast.cli.flags import Options
 from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.http import NetworkClient
-from amfast.client.tls import Contexts
-from amfast.cluster.options import Options as ClusterOptions
+from amfast.client.tls import ClientTlsContexts
+from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.config import cluster_tls
 from amfast.config.http import HttpConfig
@@ -31,11 +31,11 @@ from amfast.daemon.loop_clock import local_offset_s
 from amfast.events import Recording
 from amfast.history.history import FILE as HISTORY_FILE
 from amfast.history.history import History
-from amfast.history.store import Store as HistoryStore
+from amfast.history.store import HistoryStore
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
-from amfast.mute.silences import Limits, Silences
+from amfast.mute.silences import SilenceLimits, Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import MissedNews
 from amfast.receivers.payload import JSON_HEADERS
@@ -44,10 +44,10 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import Slices
 from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import AlertsFile, Contents
-from amfast.storage.disk import Machine
+from amfast.storage.disk import MachineDisk
 from amfast.storage.folder import DataFolder
 from amfast.storage.snapshot import SnapshotFile
-from amfast.web.settings import Settings
+from amfast.web.settings import WebSettings
 from amfast.web.uri import is_request_uri
 
 LOG_SPACING_S: Final = 0.25
@@ -77,7 +77,7 @@ def silences(
         retention_ns=int(options.data_retention_s * 1e9),
         new_id=new_id,
         log=logger("silences"),
-        limits=Limits(options.silences_max_silences, options.silences_max_silence_size_bytes),
+        limits=SilenceLimits(options.silences_max_silences, options.silences_max_silence_size_bytes),
         recording=recording,
         stopwatch_ns=time.perf_counter_ns,
         slices=slices,
@@ -174,7 +174,7 @@ def data_folder(
 ) -> DataFolder:
     """The data folder. ``contents`` is for its file of alerts."""
     path = Path(options.storage_path)
-    disk = environment.disk or Machine(history_store.reclaim)
+    disk = environment.disk or MachineDisk(history_store.reclaim)
     file = partial(SnapshotFile, path, clock=clock, run=environment.run, disk=disk)
     files = (
         file("nflog", nflog, log=logger("nflog"), spacing_s=LOG_SPACING_S),
@@ -218,7 +218,7 @@ def history(
     return History(
         its_store,
         recording,
-        lambda: Changes(store.places),
+        lambda: ChangeFinder(store.places),
         environment.history,
         retention_ns=int(options.history_retention_s * 1e9),
         clock=clock,
@@ -232,7 +232,7 @@ def event_recorder(
     """The event recorder; None without the feature ``event-recorder``."""
     if "event-recorder" not in options.features:
         return None
-    environment = recorder.Environment(
+    environment = recorder.RecorderEnvironment(
         partial(_post_event, http),
         partial(_check_event_client, http),
         tls_contexts("event_recorder.kafka_outputs"),
@@ -262,7 +262,7 @@ async def _post_event(
 
 def tls_contexts(section: str) -> Callable[[TlsConfig], ssl.SSLContext]:
     """A function that gives the TLS context of a section: the same one until a file changes. It raises AmfastError."""
-    contexts = Contexts()
+    contexts = ClientTlsContexts()
 
     def get(config: TlsConfig) -> ssl.SSLContext:
         try:
@@ -273,13 +273,13 @@ def tls_contexts(section: str) -> Callable[[TlsConfig], ssl.SSLContext]:
     return get
 
 
-def web_settings(options: Options) -> Settings | None:
+def web_settings(options: Options) -> WebSettings | None:
     """The settings of ``--web.config.file``; None without the flag. Raises AmfastError, after it was logged."""
     if not options.web_config_file:
         return None
 
     try:
-        return Settings(options.web_config_file, logger("api"))
+        return WebSettings(options.web_config_file, logger("api"))
     except AmfastError as error:
         what = "The configuration of the web server is not in force"
         log_lines(logger("api"), what, error, file=options.web_config_file)

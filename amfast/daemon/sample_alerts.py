@@ -10,7 +10,7 @@ from operator import itemgetter
 from typing import Final
 
 from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
-from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import Table
 from amfast.dispatch.route import Route
@@ -70,7 +70,7 @@ def alerts_of(body: bytes, now_ns: int) -> Alerts:
     table = Table(_SEED)
     places = Places(table)
     places.begin([])
-    members = Members(places, "test", lambda _members: b"")
+    members = GroupRows(places, "test", lambda _members: b"")
     intake = AlertParser(table, classic_names=False, is_uri=is_request_uri)
     try:
         posted = intake.post(body, now_ns, 0, _FOR_LONG_NS)

@@ -16,7 +16,7 @@ from amfast.runtime.slices import RunInThread
 from amfast.runtime.tasks import Tasks
 from amfast.web.access_control import AccessControl
 from amfast.web.guard import Guard
-from amfast.web.message import Handler, Request
+from amfast.web.message import Handler, WebRequest
 from amfast.web.origins import AllowedOrigins
 from amfast.web.server import Server
 
@@ -35,7 +35,7 @@ class WebAccess:
         self.control = AccessControl(clock, self._log)
 
     def server(
-        self, answer: Handler, permission_of: Callable[[Request], Permission], rng: random.Random
+        self, answer: Handler, permission_of: Callable[[WebRequest], Permission], rng: random.Random
     ) -> Server:
         """Return the web server. ``answer`` gets the requests that are allowed."""
         guard = Guard(

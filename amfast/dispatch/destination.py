@@ -18,7 +18,7 @@ LETTERS_REMEMBERED: Final = 1000
 
 
 @dataclass(frozen=True, slots=True)
-class Destination:
+class RoutedTo:
     """The routes that take an alert, with the names of their receivers in the same order."""
 
     routes: tuple[Route, ...]
@@ -36,12 +36,12 @@ class Destinations:
     def __init__(self, root: Route) -> None:
         self._root = root
         self._asked = _asked(root)
-        self._known: dict[tuple[str | None, ...] | int, Destination] = {}
-        self._by_routes: dict[tuple[Route, ...], Destination] = {}
+        self._known: dict[tuple[str | None, ...] | int, RoutedTo] = {}
+        self._by_routes: dict[tuple[Route, ...], RoutedTo] = {}
         """Where there is a group for each alert, each is asked about, and most go the same way."""
         self.kinds = ValueKinds(root)
 
-    def of(self, labels: Labels, budget: Budget | None = None) -> Destination:
+    def of(self, labels: Labels, budget: Budget | None = None) -> RoutedTo:
         """Where an alert with these labels goes. A thread may call this, without a budget."""
         key = self._cache_key(labels)
         found = self._known.get(key)
@@ -64,7 +64,7 @@ class Destinations:
                 letters += len(name) + len(kept or "")
         return tuple(key) if letters <= LETTERS_REMEMBERED else hash(tuple(key))
 
-    def _find(self, labels: Labels, budget: Budget | None) -> Destination:
+    def _find(self, labels: Labels, budget: Budget | None) -> RoutedTo:
         routes = tuple(self._root.match(labels, budget))
         found = self._by_routes.get(routes)
         if found is None:
@@ -74,9 +74,9 @@ class Destinations:
         return found
 
 
-def _destination(routes: tuple[Route, ...]) -> Destination:
+def _destination(routes: tuple[Route, ...]) -> RoutedTo:
     names = tuple([route.options.receiver for route in routes])  # a generator takes twice as long
-    return Destination(routes, names, receivers_json(names))
+    return RoutedTo(routes, names, receivers_json(names))
 
 
 def _asked(root: Route) -> dict[str, frozenset[str] | None]:

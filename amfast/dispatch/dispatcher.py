@@ -9,16 +9,16 @@ from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, 
 from functools import partial
 from itertools import islice
 
-from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
-from amfast.dispatch.destination import Destination, Destinations
+from amfast.dispatch.destination import Destinations, RoutedTo
 from amfast.dispatch.flush import Flush, FlushPipeline, PagerTimers, RenderLabels
 from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails, recorded_route
 from amfast.dispatch.group_list import GroupList
-from amfast.dispatch.group_timer import Timing
+from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.pagers import Muting, PagerBook
 from amfast.dispatch.route import Route
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
@@ -83,7 +83,7 @@ class Dispatcher:
         self._pagers = PagerBook(self._destinations, pipelines, muting, clock)
         flush_clock = flush_clock or clock
         self._arrivals = arrivals or Arrivals(clock)
-        timing = Timing(
+        timing = GroupTiming(
             flush_clock,
             FlushTimers(flush_clock, MANY),
             FlushTimers(flush_clock, MANY, spacing_us),
@@ -155,7 +155,7 @@ class Dispatcher:
             else:
                 self._put(stored, labels, to)
 
-    def _put(self, stored: StoredAlert, labels: Labels, to: Destination) -> None:
+    def _put(self, stored: StoredAlert, labels: Labels, to: RoutedTo) -> None:
         """Put an alert into its groups, which may have to be made."""
         groups = []
         for route in to.routes:
@@ -229,14 +229,14 @@ class Dispatcher:
                     record(AlertGrouped(make_alert(*stored.fields()), group.info))
                 await self._clock.pause()
 
-    def members_in_order(self) -> Generator[None, None, list[Members]]:
+    def members_in_order(self) -> Generator[None, None, list[GroupRows]]:
         """The members of all groups, sorted in steps by the labels of the group and then by its receiver.
 
         Some of the groups may have ended.
         """
         return self._groups.members_in_order()
 
-    def sorted_members(self) -> list[Members]:
+    def sorted_members(self) -> list[GroupRows]:
         """The members of the groups that have not ended, sorted without a pause."""
         return [members for members in completed(self.members_in_order()) if not members.is_closed]
 
@@ -250,7 +250,7 @@ class Dispatcher:
     def routes_with_groups(self) -> list[Route]:
         return self._groups.routes()
 
-    def members_by_key(self) -> Iterator[tuple[str, Members]]:
+    def members_by_key(self) -> Iterator[tuple[str, GroupRows]]:
         """The key and the members of each present group. A group may end while the caller iterates."""
         for group in self._groups:
             if not group.members.is_closed:

@@ -25,7 +25,7 @@ _RETRY_US: Final = 10_000_000
 _BUSY: Final = -(1 << 62)
 
 
-class Due(Protocol):
+class Ticking(Protocol):
     """Something that is called at a time."""
 
     due_us: int | None
@@ -35,7 +35,7 @@ class Due(Protocol):
         """Do what is due."""
 
 
-Entry = tuple[int, int, Due]
+Entry = tuple[int, int, Ticking]
 """A time, a number that keeps equal times in the order of their arrival, and what is due."""
 
 
@@ -58,7 +58,7 @@ class FlushTimers:
         """What calls :meth:`_call_due` next."""
         self._timer_us = 0
 
-    def put(self, due_us: int, due: Due) -> None:
+    def put(self, due_us: int, due: Ticking) -> None:
         """Have ``due`` called once, at a monotonic time."""
         due.due_us = due_us
         heappush(self._heap, (due_us, next(self._numbers), due))

@@ -18,7 +18,7 @@ from typing import Final
 from weakref import WeakKeyDictionary
 
 from amfast._ext.alerts.fingerprint import alert_hash
-from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
 from amfast.dispatch.blips import NO_BLIPS, EndedGroups
@@ -36,7 +36,7 @@ from amfast.dispatch.flush import (
 )
 from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
-from amfast.dispatch.group_timer import GroupTimer, Timing
+from amfast.dispatch.group_timer import GroupTimer, GroupTiming
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
@@ -108,7 +108,7 @@ class GroupContext:
     """What the groups of one dispatcher share."""
 
     clock: Clock
-    timing: Timing
+    timing: GroupTiming
     deadlines: FlushTimers
     """Cancels fewer flushes together than the timers start, as a cancelled one cannot pause."""
     log: logging.Logger
@@ -201,7 +201,7 @@ class Group:
     ) -> None:
         options = shared.route.options
         self._shared = shared
-        self.members = Members(
+        self.members = GroupRows(
             shared.places, options.receiver, shared.details, values, not options.labels_are_templates
         )
         self.pager = pager

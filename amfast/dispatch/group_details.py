@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Generator
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast.dispatch.flush import DetachedGroup, Flush, FlushPipeline, RenderLabels
 from amfast.dispatch.route import Route
 from amfast.dispatch.snapshots import take_held_snapshot
@@ -55,14 +55,14 @@ class GroupDetails:
         """The name under which the history knows the group with these values."""
         return self._route.name, values
 
-    def __call__(self, members: Members) -> bytes | Generator[None, None, bytes]:
+    def __call__(self, members: GroupRows) -> bytes | Generator[None, None, bytes]:
         """The last part of a group's JSON, or a generator that computes it in steps."""
         labels = self._route.group_labels(members.values)
         if self._route.options.labels_are_templates:
             return self._in_steps(members, labels)
         return self._json(labels, self._route.options.labels)
 
-    def _in_steps(self, members: Members, labels: Labels) -> Generator[None, None, bytes]:
+    def _in_steps(self, members: GroupRows, labels: Labels) -> Generator[None, None, bytes]:
         rendered = yield from self._rendered(members, labels)
         return self._json(labels, rendered)
 
@@ -74,7 +74,7 @@ class GroupDetails:
         }
         return encode(shown)[1:].encode("utf-8", "replace")
 
-    def _rendered(self, members: Members, labels: Labels) -> Generator[None, None, Labels]:
+    def _rendered(self, members: GroupRows, labels: Labels) -> Generator[None, None, Labels]:
         """The route labels, rendered over the alerts of this moment or of shortly before."""
         now_us = self._clock.monotonic_us()
         if now_us - self._shown_since_us >= LABELS_SHOWN_US:

@@ -6,7 +6,7 @@ from array import array
 from collections.abc import Generator, Iterator
 from itertools import chain, islice
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.group import Group
 from amfast.dispatch.group_order import GroupOrder
@@ -73,6 +73,6 @@ class GroupList:
         self._by_route, self._slots, self._free_slots, self._order = {}, [], array("I"), GroupOrder()
         return chain.from_iterable(steps)
 
-    def members_in_order(self) -> Generator[None, None, list[Members]]:
+    def members_in_order(self) -> Generator[None, None, list[GroupRows]]:
         """See :meth:`GroupOrder.members`."""
         return self._order.members()

@@ -9,7 +9,7 @@ from heapq import merge
 from itertools import chain, islice
 from typing import Final
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.containers.large import large_list
 from amfast.dispatch.group import Group
 from amfast.runtime.slices import STEP_ITEMS, batches, emptying, portions
@@ -22,7 +22,7 @@ WEEDED: Final = 4
 _IS_OVER: Final = object()
 _Place = tuple[tuple[object, str], int]
 """A group's sort key, and a number that orders groups with equal keys."""
-_Placed = tuple[_Place, Members]
+_Placed = tuple[_Place, GroupRows]
 
 
 class GroupOrder:
@@ -30,7 +30,7 @@ class GroupOrder:
 
     def __init__(self) -> None:
         self._places: list[_Place] = []
-        self._members: list[Members] = []
+        self._members: list[GroupRows] = []
         """The members in the order of ``_places``. Those of ended groups stay for a while."""
         self._new: deque[Group] = deque()
         self._came = self._sorted = self._gone = 0
@@ -51,7 +51,7 @@ class GroupOrder:
             else:
                 self._new.rotate(-1)
 
-    def members(self) -> Generator[None, None, list[Members]]:
+    def members(self) -> Generator[None, None, list[GroupRows]]:
         """The sorted members of all present groups. Some ended groups and some later ones may be among them."""
         wanted = self._came
         while self._sorted < wanted or self._has_many_gone():
@@ -60,7 +60,7 @@ class GroupOrder:
             else:
                 yield
         members, size = self._members, len(self._members)
-        copy: list[Members] = large_list(())
+        copy: list[GroupRows] = large_list(())
         for some in batches(members):
             if copy:
                 yield
@@ -106,7 +106,7 @@ class GroupOrder:
             runs.append(_taking(sorted(some, reverse=True)))
         runs.append(zip(*leaving, strict=False))  # One of the two may be emptied already.
         places: list[_Place] = large_list(())
-        members: list[Members] = large_list(())
+        members: list[GroupRows] = large_list(())
         for number, (place, its) in enumerate((yield from _merged(runs)), 1):
             if not its.is_closed:
                 places.append(place)

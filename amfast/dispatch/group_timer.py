@@ -20,7 +20,7 @@ _IN_STEP_AFTER_US: Final = 2_000_000
 
 
 @dataclass(frozen=True, slots=True)
-class Timing:
+class GroupTiming:
     """What the timers of all groups of one dispatcher share."""
 
     clock: Clock
@@ -37,7 +37,7 @@ class Timing:
     """No group flushes before this monotonic time."""
 
 
-class Timed(Protocol):
+class TimedGroup(Protocol):
     """The group that a timer belongs to."""
 
     @property
@@ -54,10 +54,10 @@ class GroupTimer:
 
     __slots__ = ("_asked_us", "_group", "_interval_us", "_phase_us", "_timing", "due_us")
 
-    def __init__(self, timing: Timing, interval_us: int) -> None:
+    def __init__(self, timing: GroupTiming, interval_us: int) -> None:
         self._timing = timing
         self._interval_us = interval_us
-        self._group: Timed | None = None
+        self._group: TimedGroup | None = None
         """This is set only while the timer runs."""
         self._phase_us = 0
         self._asked_us: int | None = None
@@ -77,7 +77,7 @@ class GroupTimer:
         self._phase_us = phase_us
         self._put(max(phase_us, self._timing.not_before_us))
 
-    def start(self, group: Timed) -> None:
+    def start(self, group: TimedGroup) -> None:
         """Call the group from now on. The phase has to be set."""
         self._group = group
         self._put(min(time_us for time_us in (self.due_us, self._asked_us) if time_us is not None))

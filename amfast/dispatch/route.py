@@ -7,8 +7,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from amfast.config.template_marks import TEMPLATE_MARK
-from amfast.config.types import DEFAULT_GROUP_INTERVAL_NS, DEFAULT_GROUP_WAIT_NS, DEFAULT_REPEAT_INTERVAL_NS
-from amfast.config.types import Route as RouteConfig
+from amfast.config.types import (
+    DEFAULT_GROUP_INTERVAL_NS,
+    DEFAULT_GROUP_WAIT_NS,
+    DEFAULT_REPEAT_INTERVAL_NS,
+    RouteConfig,
+)
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, format_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any

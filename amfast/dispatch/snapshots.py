@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Generator
 from typing import Final
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
 from amfast.model.alert import make_alert
@@ -18,7 +18,7 @@ _COMPARISONS: Final = 20
 
 
 async def snapshot_between_requests(
-    members: Members, arrivals: Arrivals, clock: Clock, *, with_texts: bool
+    members: GroupRows, arrivals: Arrivals, clock: Clock, *, with_texts: bool
 ) -> Snapshot:
     """Take a snapshot at a moment when no request is half stored, so that none is split over two flushes.
 
@@ -43,7 +43,7 @@ async def snapshot_between_requests(
 
 
 def take_snapshot(
-    members: Members, now_ns: int, *, with_texts: bool = True
+    members: GroupRows, now_ns: int, *, with_texts: bool = True
 ) -> Generator[None, None, Snapshot]:
     """Sort the alerts and copy their state, in steps. Without texts, only their labels can be asked for."""
     while not members.sort(STEP_ITEMS * _COMPARISONS):
@@ -55,7 +55,7 @@ def take_snapshot(
 
 
 def take_held_snapshot(
-    members: Members, now_ns: int
+    members: GroupRows, now_ns: int
 ) -> Generator[None, None, tuple[Snapshot, list[StoredAlert]]]:
     """Take a snapshot outside a flush. It is valid for as long as the caller keeps the list of stored alerts.
 

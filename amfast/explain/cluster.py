@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from amfast.explain.explanation import Attempt
+from amfast.explain.explanation import ExplainedAttempt
 from amfast.explain.sentences import attempt_elsewhere
 from amfast.explain.wording import UNANSWERED, denial_of, doubt_of, moment
 from amfast.matching.matcher import Matcher
@@ -130,7 +130,7 @@ def _attempts(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN
             text and parse_rfc3339(text).ns for text in (attempt["startedAt"], attempt["next"])
         )
         yield attempt_elsewhere(
-            node, its_name, Attempt(began_ns, attempt["underWay"], attempt["error"], next_ns)
+            node, its_name, ExplainedAttempt(began_ns, attempt["underWay"], attempt["error"], next_ns)
         )
 
 

@@ -20,7 +20,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.notify.ages import key_of_readings
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 from amfast.notify.nflog import LogKey, NotificationLog
 from amfast.notify.partial import key_of_partial
 from amfast.notify.pending_resolved import Key
@@ -28,7 +28,7 @@ from amfast.notify.pipeline import Pipeline
 from amfast.notify.relapses import key_of_corrections, key_of_recoveries
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
-from amfast.runtime.tracing import Tracing
+from amfast.runtime.tracing import CurrentTracer
 
 NO_LOG: Final = logging.getLogger("amfast.dry_run")
 NO_LOG.disabled = True
@@ -169,12 +169,12 @@ class DryRun:
             nflog=context.nflog.part(
                 [*keys, key_of_readings(group.key, group.members.receiver)], self._clock
             ),
-            counts=Counts(),
+            counts=NotifyCounts(),
             cluster_wait_s=lambda: 0.0,
             cluster_settled=lambda: None,
             release_ended=None,
             on_stopped=None,
-            tracing=Tracing(),
+            tracing=CurrentTracer(),
             recording=Recording(),
             cold_start=context.cold_start and replace(context.cold_start, clock=self._clock),
         )

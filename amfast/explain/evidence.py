@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from amfast.config.types import InhibitRule
-from amfast.explain.explanation import Past
-from amfast.explain.inhibition_times import AskHistory, Sources
+from amfast.explain.explanation import LastFiring
+from amfast.explain.inhibition_times import AskHistory, SourceCourses
 from amfast.explain.past import Mention, past_of
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
@@ -44,7 +44,7 @@ _ANSWER_NS: Final = 60 * NS
 class Evidence:
     """One page of the history, or why there is none."""
 
-    alerts: dict[str, tuple[Labels, Past]] = field(default_factory=dict)
+    alerts: dict[str, tuple[Labels, LastFiring]] = field(default_factory=dict)
     """The alerts by their fingerprints, the latest first."""
     coverage: Coverage | None = None
     """This is None if the history was not read."""
@@ -112,7 +112,7 @@ class Inquiry:
         self._matchers = matchers
         self._shared: Evidence | None = None
         self._own_pages = 0
-        self._sources = None if ask is None else Sources(ask, rules)
+        self._sources = None if ask is None else SourceCourses(ask, rules)
 
     async def of_all(self) -> Evidence:
         """The page of the alerts that fulfil the matchers."""
@@ -123,7 +123,7 @@ class Inquiry:
     async def of_alert(self, labels: Labels, fingerprint: str, since_ns: int | None) -> Evidence:
         """A page that reaches back to the beginning of an alert's last incident and to ``since_ns``, if one can."""
         shared = await self.of_all()
-        _, past = shared.alerts.get(fingerprint, (labels, Past()))
+        _, past = shared.alerts.get(fingerprint, (labels, LastFiring()))
         needed_ns = min(past.since_ns or 0, since_ns or past.since_ns or 0)
         if past.ends_at_ns is not None and not past.was_notified and past.previous is None:
             needed_ns = 0  # An earlier incident may have been notified.
@@ -158,7 +158,7 @@ class Inquiry:
 def _evidence_in(
     page: Any,  # noqa: ANN401 - JSON
     find_silence: FindSilence,
-    sources: Sources,
+    sources: SourceCourses,
 ) -> Generator[None, None, Evidence]:
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)

@@ -43,7 +43,7 @@ from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
 from amfast.notify.attempts import Attempt
 from amfast.notify.delivery import Delivery
@@ -74,7 +74,7 @@ class Routing(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class Parts:
+class ExplainerParts:
     """The parts of the node that an explanation draws on."""
 
     clock: Clock
@@ -101,7 +101,7 @@ class Parts:
 
 
 async def explain(
-    parts: Parts, matchers: Sequence[Matcher], limit: int, at_ns: int | None = None
+    parts: ExplainerParts, matchers: Sequence[Matcher], limit: int, at_ns: int | None = None
 ) -> tuple[int, list[ex.Explanation]]:
     """Explain the alerts that the matchers select, at most ``limit``. Also gives how many the node has of them.
 
@@ -144,7 +144,7 @@ async def explain(
 
 
 async def answer(
-    parts: Parts, matchers: Sequence[Matcher], limit: int, at_ns: int | None = None
+    parts: ExplainerParts, matchers: Sequence[Matcher], limit: int, at_ns: int | None = None
 ) -> tuple[int, list[dict[str, object]]]:
     """The answer of the API for these matchers."""
     total, found = await explain(parts, matchers, limit, at_ns)
@@ -159,7 +159,7 @@ def _labels(matchers: Iterable[Matcher]) -> Labels | None:
 
 
 async def _find(
-    parts: Parts, matchers: Sequence[Matcher], labels: Labels | None, limit: int
+    parts: ExplainerParts, matchers: Sequence[Matcher], labels: Labels | None, limit: int
 ) -> tuple[int, list[StoredAlert]]:
     """The number of alerts that match, and the first of them, firing ones first.
 
@@ -193,7 +193,7 @@ def _passes(matchers: Iterable[Matcher], labels: Labels, budget: Budget | None) 
 class _Explainer:
     """Explains the alerts of one request."""
 
-    def __init__(self, parts: Parts, inquiry: Inquiry, at_ns: int | None) -> None:
+    def __init__(self, parts: ExplainerParts, inquiry: Inquiry, at_ns: int | None) -> None:
         self._parts = parts
         self._inquiry = inquiry
         self._at_ns = at_ns
@@ -204,7 +204,7 @@ class _Explainer:
         self._forecast_again = 0
         """The sum of the sizes of the groups, for each forecast after a group's first."""
         self._supposed_silences = 0
-        self._intervals = NamedIntervals(parts.intervals)
+        self._intervals = IntervalsByName(parts.intervals)
         self._log: dict[LogKey, _Logged] = {}
         self._expired = ExpiredSilences(parts.silences, parts.thread, parts.clock)
 
@@ -276,7 +276,9 @@ class _Explainer:
             delay=self._parts.delay,
         )
 
-    def _needs_history(self, about: _About, alert: StoredAlert | None, groups: Sequence[ex.Group]) -> bool:
+    def _needs_history(
+        self, about: _About, alert: StoredAlert | None, groups: Sequence[ex.ExplainedGroup]
+    ) -> bool:
         """The notification log mostly suffices for an alert that fires, which spares the history a search.
 
         But the log forgets an alert that expires. If its sender was only cut off, it comes back with its old start.
@@ -365,16 +367,18 @@ class _Explainer:
         peer = self._parts.peer
         if peer is None:
             return None
-        before = tuple(ex.Member(*member) for member in peer.members()[: peer.position()])
+        before = tuple(ex.ExplainedMember(*member) for member in peer.members()[: peer.position()])
         return ex.Turn(peer.name, before, int(self._parts.wait_s * (1 + STAGGER) * 1e9), peer.is_settled)
 
-    def _silences(self, stored: Sequence[Silence]) -> Iterator[ex.Silenced]:
+    def _silences(self, stored: Sequence[Silence]) -> Iterator[ex.ExplainedSilence]:
         now_ns = self._now_ns
         for silence in stored if self._at_ns is None else as_of(stored, self._at_ns, now_ns):
             holds = silence.state(now_ns) == "active"  # the clock may have been ahead when it was written
             times = min(silence.starts_at_ns, now_ns) if holds else silence.starts_at_ns, silence.ends_at_ns
             acknowledged_ns = silence.acknowledged_at_ns if silence.is_acknowledgement else None
-            yield ex.Silenced(silence.id, *times, silence.created_by, silence.comment, acknowledged_ns)
+            yield ex.ExplainedSilence(
+                silence.id, *times, silence.created_by, silence.comment, acknowledged_ns
+            )
 
     def _muted_then(self, route: Route, firing_ns: tuple[int, int] | None) -> tuple[str, ...]:
         if firing_ns is None:
@@ -405,17 +409,19 @@ class _Explainer:
             at_ns=self._at_ns,
         )
 
-    async def _inhibited(self, labels: Labels) -> ex.Inhibited | None:
+    async def _inhibited(self, labels: Labels) -> ex.ExplainedInhibition | None:
         found, _ = await self._parts.inhibitor().search(labels, label_key(labels))
         if found is None:
             return None
         rule, source = found
         fingerprint = f"{source.fingerprint:016x}"
-        return ex.Inhibited(fingerprint, source.labels, rule.name, rule.source, rule.target, rule.equal)
+        return ex.ExplainedInhibition(
+            fingerprint, source.labels, rule.name, rule.source, rule.target, rule.equal
+        )
 
     async def _group(
         self, about: _About, dispatcher: Dispatcher, route: Route, routes: Sequence[Route]
-    ) -> ex.Group:
+    ) -> ex.ExplainedGroup:
         refusals = await self._parts.thread.within_budget_or_apart(
             lambda budget: tuple(_refusals(dispatcher.root, route, about.labels, budget))
         )
@@ -435,7 +441,7 @@ class _Explainer:
             held_until_us = dry_run.held_until_us if about.hash in dry_run.maybe_inhibited else None
         labels, last = route.group_labels(values), partial(self._last_of_fallback, about)
         regular_ns = self._wall_ns(group.timer.due_after(self._parts.clock.monotonic_us()) if group else None)
-        return ex.Group(
+        return ex.ExplainedGroup(
             id=id_of((route.name, values)),
             key=route.group_key(labels),
             labels=labels,
@@ -487,7 +493,7 @@ class _Explainer:
         coming: ex.NextNotification | None,
         *,
         has_alert: bool,
-    ) -> ex.Integration:
+    ) -> ex.ExplainedIntegration:
         integration = delivery.integration
         group_key = route.group_key(route.group_labels(route.group_values(about.labels)))
         key = key_of(group_key, route.options.receiver, integration)
@@ -497,7 +503,7 @@ class _Explainer:
         last = self._last(about, key, integration.send_resolved)
         if last is not None and last.at_ns is not None and last.at_ns < delivery.attempts.changed_ns:
             last = replace(last, is_of_other_settings=True)
-        name, past = _name_of(key), about.past or ex.Past()
+        name, past = _name_of(key), about.past or ex.LastFiring()
         is_unrecorded = (about.is_there or about.past is not None) and name not in past.notified
         doubt = ""
         if is_unrecorded and last is not None and last.at_ns is None and name not in past.notified_earlier:
@@ -525,7 +531,7 @@ class _Explainer:
                 doubt = doubt or UNANSWERED
             if about.is_over and _may_have_moved(name, past, delivery.attempts.changed_ns):
                 doubt = doubt or "this integration was added or moved since"
-        return ex.Integration(
+        return ex.ExplainedIntegration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,
             only_changes=delivery.only_changes,
@@ -565,7 +571,7 @@ class _Explainer:
         return last if about.past is None else self._by_history(about, about.past, key, last)
 
     def _by_history(
-        self, about: _About, past: ex.Past, key: LogKey, last: ex.LastNotification | None
+        self, about: _About, past: ex.LastFiring, key: LogKey, last: ex.LastNotification | None
     ) -> ex.LastNotification | None:
         """Correct the last notification of the log by what the history has of the messages."""
         if last and not last.fires and _name_of(key) not in past.resolved and _would_be_recorded(about, last):
@@ -621,7 +627,7 @@ class _Explainer:
         starts_ns, ends_ns = about.firing_ns or (since_ns, NEVER_NS)
         return is_followed and starts_ns <= since_ns and logged_ns < ends_ns
 
-    def _attempt(self, attempt: Attempt | None, notified_ns: int = 0) -> ex.Attempt | None:
+    def _attempt(self, attempt: Attempt | None, notified_ns: int = 0) -> ex.ExplainedAttempt | None:
         if attempt is None or (began_ns := self._wall_ns(attempt.began_us)) is None:
             return None
         if attempt.is_abandoned(self._parts.clock.monotonic_us()):
@@ -630,7 +636,7 @@ class _Explainer:
             return None  # Another node has delivered what fails or hangs here.
         is_under_way = attempt.next_us is None and attempt.took_us is None
         may_have_arrived = is_under_way or attempt.may_have_arrived
-        return ex.Attempt(
+        return ex.ExplainedAttempt(
             began_ns, is_under_way, attempt.error, self._wall_ns(attempt.next_us), may_have_arrived
         )
 
@@ -648,7 +654,7 @@ class _Logged(NamedTuple):
     """The alerts that a message of changes is known to have listed; None for another message."""
 
     @classmethod
-    def of(cls, parts: Parts, key: LogKey) -> Self:
+    def of(cls, parts: ExplainerParts, key: LogKey) -> Self:
         """Read an entry of the log."""
         entry, omitted = parts.nflog.peek(key), parts.nflog.omitted(key)
         if entry is None:
@@ -681,11 +687,11 @@ class _About(NamedTuple):
     """Its hash in the notification log."""
     is_there: bool
     now_ns: int
-    silences: tuple[ex.Silenced, ...]
+    silences: tuple[ex.ExplainedSilence, ...]
     stored: Sequence[Silence]
     """The silences that match and have not expired."""
     is_over: bool = False
-    past: ex.Past | None = None
+    past: ex.LastFiring | None = None
     firing_ns: tuple[int, int] | None = None
     """The start and the end of an alert that is over, if both are known."""
     since_ns: int | None = None
@@ -695,7 +701,7 @@ class _About(NamedTuple):
     """Why the history may lack a notification of it; empty if it cannot."""
 
 
-def _may_have_moved(name: tuple[str, str], past: ex.Past, changed_ns: int) -> bool:
+def _may_have_moved(name: tuple[str, str], past: ex.LastFiring, changed_ns: int) -> bool:
     """Whether an integration may have been notified under the index of another one of its receiver and kind."""
     return any(
         (receiver, other.partition("[")[0]) == (name[0], name[1].partition("[")[0])
@@ -728,7 +734,7 @@ def _would_be_recorded(about: _About, resolution: ex.LastNotification) -> bool:
     return about.is_over and is_read and coverage is not None and coverage.covers(sent_ns, sent_ns + NS)
 
 
-def _was_only_attempted(past: ex.Past, name: tuple[str, str]) -> bool:
+def _was_only_attempted(past: ex.LastFiring, name: tuple[str, str]) -> bool:
     """Whether a resolution is owed only because an attempt without an answer may have arrived."""
     incidents = list(filter(None, (past, past.previous)))
     was_paged = any(name in incident.notified_first for incident in incidents)
@@ -737,10 +743,12 @@ def _was_only_attempted(past: ex.Past, name: tuple[str, str]) -> bool:
 
 def _last_arrival_ns(about: _About) -> int:
     """When the last firing of an alert that is over began here. After an expiry, its sender names an earlier start."""
-    return max(0 if about.firing_ns is None else about.firing_ns[0], (about.past or ex.Past()).arrived_ns)
+    return max(
+        0 if about.firing_ns is None else about.firing_ns[0], (about.past or ex.LastFiring()).arrived_ns
+    )
 
 
-def _is_resolved_late(alert: StoredAlert, past: ex.Past | None) -> bool:
+def _is_resolved_late(alert: StoredAlert, past: ex.LastFiring | None) -> bool:
     """Whether a resolution was reported after the recorded end. What a peer hands to a returning node is older."""
     _, _, _, _, (reported_ns, _), _, _ = alert.fields()
     return _is_resolved_by_sender(alert) and past is not None and (past.ends_at_ns or NEVER_NS) < reported_ns
@@ -751,14 +759,14 @@ def _is_resolved_by_sender(alert: StoredAlert) -> bool:
     return alert.ends_at_ns <= reported_ns
 
 
-def _may_have_been_late(group: ex.Group, starts_ns: int) -> bool:
+def _may_have_been_late(group: ex.ExplainedGroup, starts_ns: int) -> bool:
     """Whether the last notification of an integration came later than a new group would have sent its first."""
     due_ns = starts_ns + max(group.group_wait_ns, group.min_age_ns)
     notifications = filter(None, (integration.last for integration in group.integrations))
     return any((last.at_ns or 0) > due_ns + ON_TIME_NS for last in notifications)
 
 
-def _end_ns(alert: StoredAlert | None, past: ex.Past | None) -> int | None:
+def _end_ns(alert: StoredAlert | None, past: ex.LastFiring | None) -> int | None:
     """The end of an alert that is over. A node that was away at that time only knows that it has ended since."""
     if alert is None:
         return None
@@ -778,7 +786,7 @@ def _name_of(key: LogKey) -> tuple[str, str]:
     return notified_and_owner(key.receiver)[0], f"{key.integration}[{key.idx}]"
 
 
-def _refusals(root: Route, taker: Route, labels: Labels, budget: Budget | None) -> Iterator[ex.Refusal]:
+def _refusals(root: Route, taker: Route, labels: Labels, budget: Budget | None) -> Iterator[ex.RefusingRoute]:
     """The routes that were asked before one took the labels. A route is asked after those below it."""
     way: Route | None = root
     while way is not None:
@@ -786,7 +794,7 @@ def _refusals(root: Route, taker: Route, labels: Labels, budget: Budget | None) 
         for child in route.children:
             mismatch = next((one for one in child.matchers if not one.matches_labels(labels, budget)), None)
             if mismatch is not None:
-                yield ex.Refusal(child.options.receiver, child.matchers, mismatch)
+                yield ex.RefusingRoute(child.options.receiver, child.matchers, mismatch)
             elif route is not taker and taker in child.walk():
                 way = child
                 break

@@ -21,7 +21,7 @@ EndedBy = Literal["sender", "expiry"]
 
 
 @dataclass(frozen=True, slots=True)
-class Silenced:
+class ExplainedSilence:
     """A silence that matches the alert, and holds now or will hold later."""
 
     id: str
@@ -34,7 +34,7 @@ class Silenced:
 
 
 @dataclass(frozen=True, slots=True)
-class Inhibited:
+class ExplainedInhibition:
     """An alert that inhibits this one for as long as it fires."""
 
     fingerprint: str
@@ -63,7 +63,7 @@ class Interval:
 
 
 @dataclass(frozen=True, slots=True)
-class Refusal:
+class RefusingRoute:
     """A route that does not take the alert although its parent does."""
 
     receiver: str
@@ -113,7 +113,7 @@ class NextNotification:
 
 
 @dataclass(frozen=True, slots=True)
-class Attempt:
+class ExplainedAttempt:
     """A notification that is being sent, or that failed."""
 
     began_at_ns: int
@@ -126,7 +126,7 @@ class Attempt:
 
 
 @dataclass(frozen=True, slots=True)
-class Integration:
+class ExplainedIntegration:
     """One integration of the receiver."""
 
     kind: str
@@ -134,7 +134,7 @@ class Integration:
     send_resolved: bool
     last: LastNotification | None
     next: NextNotification | None
-    attempt: Attempt | None
+    attempt: ExplainedAttempt | None
     is_refusing: bool
     """Whether it has failed for everybody lately, so that attempts wait in line."""
     is_waiting: bool = False
@@ -161,7 +161,7 @@ class Integration:
 
 
 @dataclass(frozen=True, slots=True)
-class Fallback:
+class ExplainedFallback:
     """The receiver that is notified when an integration of the group's own keeps failing."""
 
     receiver: str
@@ -170,11 +170,11 @@ class Fallback:
     """Since when a notification of the group has failed at all nodes; None if none does."""
     due_at_ns: int | None
     """When this node notifies the fallback at the latest, if the failure goes on."""
-    integrations: tuple[Integration, ...]
+    integrations: tuple[ExplainedIntegration, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class ExplainedGroup:
     """The alert's group on one of the routes that take it."""
 
     id: str
@@ -182,7 +182,7 @@ class Group:
     receiver: str
     matchers: tuple[Matcher, ...]
     """The matchers of the route."""
-    refusals: tuple[Refusal, ...]
+    refusals: tuple[RefusingRoute, ...]
     """The routes that were asked before this one, in their order."""
     group_wait_ns: int
     group_interval_ns: int
@@ -204,8 +204,8 @@ class Group:
     due_at_ns: int | None
     intervals: tuple[Interval, ...]
     """The time intervals that mute the group now."""
-    integrations: tuple[Integration, ...]
-    fallback: Fallback | None = None
+    integrations: tuple[ExplainedIntegration, ...]
+    fallback: ExplainedFallback | None = None
     min_age_ns: int = 0
     """The ``min_age`` of the receiver; 0 if it has none."""
     muted_then: tuple[str, ...] = ()
@@ -218,7 +218,7 @@ class Group:
     """An integration without a next notification may have one after this time; None if none can."""
     key: str = ""
     """Its key in the notification log, which the groups of twin routes share."""
-    twins: tuple[Group, ...] = ()
+    twins: tuple[ExplainedGroup, ...] = ()
     """All groups that this one stands for, if it has twins."""
 
 
@@ -257,7 +257,7 @@ class PastMute(NamedTuple):
 
 
 @dataclass(slots=True)
-class Past:
+class LastFiring:
     """What the history has of the last firing of an alert. Integrations are given by receiver and name."""
 
     starts_at_ns: int | None = None
@@ -327,7 +327,7 @@ class Past:
     """Those of these integrations that got no resolution before the last firing began."""
     acknowledged_earlier: list[str] = field(default_factory=list)
     """As ``mutes``, for the acknowledgements during those."""
-    previous: Past | None = None
+    previous: LastFiring | None = None
     """If nobody was notified of this incident, the latest earlier one that was notified, has failed or was muted."""
 
     @property
@@ -335,9 +335,9 @@ class Past:
         """Whether anybody was notified of its incident."""
         return bool(self.notified or self.notified_earlier)
 
-    def before_blip(self) -> Past:
+    def before_blip(self) -> LastFiring:
         """The past of a further firing of the incident, which was too short for the history."""
-        return Past(
+        return LastFiring(
             since_ns=self.since_ns,
             incident_began_ns=self.incident_began_ns,
             previous=self.previous,
@@ -365,7 +365,7 @@ class Unknown:
     """The limit per alertname; 0 if there is none."""
 
 
-class Member(NamedTuple):
+class ExplainedMember(NamedTuple):
     """A node of the cluster."""
 
     name: str
@@ -381,7 +381,7 @@ class Turn:
     """This node's turn to notify in its cluster."""
 
     name: str
-    before: tuple[Member, ...]
+    before: tuple[ExplainedMember, ...]
     """The nodes that notify before this one."""
     wait_ns: int
     """How long after the beginning of a flush this node notifies, if the others have not."""
@@ -398,14 +398,14 @@ class Explanation:
     state: State
     starts_at_ns: int | None
     ends_at_ns: int | None
-    silences: tuple[Silenced, ...]
-    inhibited: Inhibited | None
-    groups: tuple[Group, ...]
+    silences: tuple[ExplainedSilence, ...]
+    inhibited: ExplainedInhibition | None
+    groups: tuple[ExplainedGroup, ...]
     turn: Turn | None
     """This node's turn; None for a node on its own."""
     incident_began_ns: int | None = None
     """When the alert's last incident began; None if the node knows of none."""
-    past: Past | None = None
+    past: LastFiring | None = None
     unknown: Unknown | None = None
     """This is set if the labels are those of the question, and not of an alert."""
     ended_by: EndedBy | None = None
@@ -425,7 +425,7 @@ class Explanation:
     is_other_time: bool = False
     """Whether this is about an alert that would begin to fire at ``now_ns``, which lies ahead."""
 
-    def is_muted(self, group: Group) -> bool:
+    def is_muted(self, group: ExplainedGroup) -> bool:
         """Whether anything mutes the alert now on the route of a group."""
         is_silenced = any(silence.starts_at_ns <= self.now_ns for silence in self.silences)
         return is_silenced or self.inhibited is not None or bool(group.intervals)
@@ -436,7 +436,7 @@ class Explanation:
         return firing_of(self.starts_at_ns, self.ends_at_ns, self.past) if self.state != "firing" else None
 
 
-def firing_of(starts_ns: int | None, ends_ns: int | None, past: Past | None) -> tuple[int, int] | None:
+def firing_of(starts_ns: int | None, ends_ns: int | None, past: LastFiring | None) -> tuple[int, int] | None:
     """The start and the end of an alert. One that was posted with only an end has that as its start too."""
     if past is not None and (starts_ns is None or starts_ns == ends_ns):
         starts_ns, ends_ns = past.starts_at_ns, ends_ns or past.ends_at_ns

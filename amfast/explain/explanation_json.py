@@ -29,7 +29,7 @@ def as_json(about: ex.Explanation) -> dict[str, object]:
     }
 
 
-def _silence(silence: ex.Silenced) -> dict[str, object]:
+def _silence(silence: ex.ExplainedSilence) -> dict[str, object]:
     return {
         "acknowledgedAt": _time(silence.acknowledged_at_ns),
         "comment": silence.comment,
@@ -40,7 +40,7 @@ def _silence(silence: ex.Silenced) -> dict[str, object]:
     }
 
 
-def _inhibited(inhibited: ex.Inhibited) -> dict[str, object]:
+def _inhibited(inhibited: ex.ExplainedInhibition) -> dict[str, object]:
     return {
         "equal": list(inhibited.equal),
         "fingerprint": inhibited.fingerprint,
@@ -60,7 +60,7 @@ def _turn(turn: ex.Turn) -> dict[str, object]:
     }
 
 
-def _group(about: ex.Explanation, group: ex.Group) -> dict[str, object]:
+def _group(about: ex.Explanation, group: ex.ExplainedGroup) -> dict[str, object]:
     return {
         "fallback": group.fallback and _fallback(group.fallback),
         "flushing": group.is_flushing,
@@ -92,7 +92,7 @@ def _group(about: ex.Explanation, group: ex.Group) -> dict[str, object]:
     }
 
 
-def _fallback(fallback: ex.Fallback) -> dict[str, object]:
+def _fallback(fallback: ex.ExplainedFallback) -> dict[str, object]:
     return {
         "after": format_duration(fallback.after_ns),
         "dueAt": _time(fallback.due_at_ns),
@@ -101,7 +101,9 @@ def _fallback(fallback: ex.Fallback) -> dict[str, object]:
     }
 
 
-def _integration(about: ex.Explanation, group: ex.Group, one: ex.Integration) -> dict[str, object]:
+def _integration(
+    about: ex.Explanation, group: ex.ExplainedGroup, one: ex.ExplainedIntegration
+) -> dict[str, object]:
     last, coming, attempt = one.last, one.next, one.attempt
     return {
         "attempt": attempt

@@ -18,8 +18,8 @@ def fallback_of(
     group_key: str,
     regular_flush_ns: int | None,
     last: Callable[[LogKey, bool], ex.LastNotification | None],
-    attempt: Callable[[Attempt | None], ex.Attempt | None],
-) -> ex.Fallback | None:
+    attempt: Callable[[Attempt | None], ex.ExplainedAttempt | None],
+) -> ex.ExplainedFallback | None:
     """The state of a group's fallback; None if its receiver has none. ``last`` looks the alert up in the log."""
     fallback = pipeline.fallback
     if fallback is None:
@@ -36,7 +36,7 @@ def fallback_of(
     ]
     since_ns = min((clock_ns for _, clock_ns in clocks_ns), default=None)
     integrations = tuple(
-        ex.Integration(
+        ex.ExplainedIntegration(
             kind=(its := one.integration).kind,
             index=its.index,
             send_resolved=its.send_resolved,
@@ -53,11 +53,11 @@ def fallback_of(
     if is_lacking and regular_flush_ns and since_ns and due_ns and due_ns <= pipeline.context.clock.now_ns():
         # A fallback that has been due already gets further alerts at the group's interval.
         due_ns = fallback.clock.due_ns(regular_flush_ns, since_ns)
-    return ex.Fallback(settings.receiver, settings.after_ns, since_ns, due_ns, integrations)
+    return ex.ExplainedFallback(settings.receiver, settings.after_ns, since_ns, due_ns, integrations)
 
 
 def failure_of(receiver: str, delivery: Delivery, pipeline: Pipeline) -> tuple[int, str] | None:
-    """See :attr:`amfast.explain.explanation.Integration.failure`."""
+    """See :attr:`amfast.explain.explanation.ExplainedIntegration.failure`."""
     name, context = (receiver, delivery.integration.kind, delivery.integration.index), pipeline.context
     failure = failing(context.nflog, name, delivery.attempts, context.clock)
     return failure and (failure.since_ns, failure.error)

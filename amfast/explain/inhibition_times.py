@@ -46,7 +46,7 @@ class _Kin(NamedTuple):
     """An alert on both sides of a rule is not inhibited by those that are on both sides too."""
 
 
-class Sources:
+class SourceCourses:
     """The courses of the sources that one request has looked up."""
 
     def __init__(self, ask: AskHistory, rules: Sequence[InhibitRule]) -> None:

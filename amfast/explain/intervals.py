@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 from amfast.dispatch.route import Route
 from amfast.explain.explanation import Interval
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 
 
-def muting_intervals(route: Route, intervals: NamedIntervals, now_ns: int) -> Iterator[Interval]:
+def muting_intervals(route: Route, intervals: IntervalsByName, now_ns: int) -> Iterator[Interval]:
     """The intervals that mute a route at a time."""
     active = route.active_time_intervals
     if active and not intervals.holding(active, now_ns):
@@ -19,7 +19,7 @@ def muting_intervals(route: Route, intervals: NamedIntervals, now_ns: int) -> It
         yield Interval(name, is_active=False, until_ns=intervals.next_change_ns((name,), now_ns))
 
 
-def unmuted_ns(route: Route, intervals: NamedIntervals, muted_ns: int, until_ns: int) -> int | None:
+def unmuted_ns(route: Route, intervals: IntervalsByName, muted_ns: int, until_ns: int) -> int | None:
     """When the intervals that mute a route at one time have let it go; None unless that was before another time."""
     at_ns = muted_ns
     while at_ns < until_ns and (muting := list(muting_intervals(route, intervals, at_ns))):

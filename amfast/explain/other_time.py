@@ -23,7 +23,7 @@ from amfast.model.schedule import ScheduleError, schedule_of
 from amfast.model.silence import REPEAT, Silence
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.restored_alerts import NOTHING_RESTORED
 from amfast.notify.stages import Muters, build_stages
@@ -108,7 +108,7 @@ async def first_notification_ns(
     *,
     pager: PagerTimers,
     silences: Sequence[Silence],
-    intervals: NamedIntervals,
+    intervals: IntervalsByName,
     at_ns: int,
 ) -> int | None:
     """The second of the first notification of an alert that begins at ``at_ns``; None if none is found."""

@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any, Final, NamedTuple
 
-from amfast.explain.explanation import LastNotification, Past, PastMute, PastRoute
+from amfast.explain.explanation import LastFiring, LastNotification, PastMute, PastRoute
 from amfast.explain.inhibition_times import Inhibition, SourceChange, inhibition_from
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
@@ -35,7 +35,7 @@ class Mention(NamedTuple):
     silence: Silence | None = None
     """The silence of the entry as it is now, unless the node has forgotten it. Its end may have changed since."""
     source: Sequence[SourceChange] = ()
-    """See :meth:`amfast.explain.inhibition_times.Sources.course_of`."""
+    """See :meth:`amfast.explain.inhibition_times.SourceCourses.course_of`."""
     is_rule_gone: bool = False
     """Whether no present rule would inhibit as the entry says."""
     inhibition: Inhibition = Inhibition()
@@ -54,7 +54,7 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
     return min(max(starts_ns, arrived_ns - _QUIET_NS), arrived_ns)
 
 
-def past_of(mentions: Sequence[Mention]) -> Past:
+def past_of(mentions: Sequence[Mention]) -> LastFiring:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
     past, older = _last_incident(_with_times_of_inhibitions(_without_echoes(_with_own_ends(mentions))))
     for page in filter(_is_page, mentions):
@@ -134,9 +134,9 @@ def _with_times_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
     return found
 
 
-def _last_incident(mentions: Sequence[Mention]) -> tuple[Past, Sequence[Mention]]:
+def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Mention]]:
     """What the mentions have of the last incident, and those of the ones before it."""
-    past = Past()
+    past = LastFiring()
     events = [mention for mention in mentions if mention.kind not in OF_FLUSHES]
     last, *earlier = firings = _firings(events)
     for mention in last:
@@ -222,7 +222,7 @@ def _is_inherited(mention: Mention, later: Mention) -> bool:
     return _is_page(mention) and later.kind == "fired" and _ns(later.alert["startsAt"]) <= mention.at_ns
 
 
-def _note(past: Past, mention: Mention) -> None:
+def _note(past: LastFiring, mention: Mention) -> None:
     """Add an entry of the last firing."""
     entry, alert = mention.entry, mention.alert
     if mention.kind == "fired":
@@ -247,7 +247,7 @@ def _note(past: Past, mention: Mention) -> None:
             past.notified_last[_integration(mention)] = _notification(mention)
 
 
-def _note_resolution(past: Past, mention: Mention) -> None:
+def _note_resolution(past: LastFiring, mention: Mention) -> None:
     if mention.kind == "notified":
         resolution = replace(_notification(mention), node=mention.entry.get("node") or "")
         past.first_resolutions[_integration(mention)] = resolution
@@ -261,7 +261,7 @@ def _note_resolution(past: Past, mention: Mention) -> None:
         past.told_of_end.setdefault(_integration(mention), _notification(mention))
 
 
-def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:
+def _note_earlier(past: LastFiring, firings: Sequence[Sequence[Mention]]) -> None:
     """Add the firings of the incident before the last one, which come the latest first."""
     was_told_of_end, unanswered = set(), set()
     for firing in firings:
@@ -285,7 +285,7 @@ def _note_earlier(past: Past, firings: Sequence[Sequence[Mention]]) -> None:
     past.unanswered |= unanswered - past.notified_earlier.keys()
 
 
-def _note_start(past: Past, fired: Mention) -> None:
+def _note_start(past: LastFiring, fired: Mention) -> None:
     past.first_starts_ns = min(_ns(fired.alert["startsAt"]), fired.at_ns)
     past.since_ns = may_have_fired_ns(_ns(fired.alert["startsAt"]), fired.at_ns)
 
@@ -297,7 +297,7 @@ def _note_notified(notified: dict[tuple[str, str], LastNotification], mention: M
         notified[_integration(mention)] = earlier
 
 
-def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
+def _note_mutes(past: LastFiring, mutes: Sequence[Mention]) -> None:
     """Add the mutes that a flush found while the alert fired, or that held from its start. The earliest is first."""
     if past.since_ns is None:
         return
@@ -340,7 +340,7 @@ def _note_mutes(past: Past, mutes: Sequence[Mention]) -> None:
                 past.acknowledged_earlier = [mute]
 
 
-def add_unrecorded_silences(past: Past, fingerprint: int, silences: Iterable[Silence]) -> None:
+def add_unrecorded_silences(past: LastFiring, fingerprint: int, silences: Iterable[Silence]) -> None:
     """Add the silences that have mattered to the last firing although no flush has recorded them.
 
     A flush records only one cause, and may not have come at all. So a silence counts if it held from the start beside

@@ -8,7 +8,13 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from amfast.explain.evidence import hole_in, period_of
-from amfast.explain.explanation import Explanation, Integration, LastNotification, Past, PastMute
+from amfast.explain.explanation import (
+    ExplainedIntegration,
+    Explanation,
+    LastFiring,
+    LastNotification,
+    PastMute,
+)
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import (
     ARRIVAL_NS,
@@ -41,7 +47,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     """Who was notified while the alert fired, why the others were not, and of whom that is not known."""
     if about.ended_by == "expiry":
         yield _expired(about)
-    past = about.past or Past()
+    past = about.past or LastFiring()
     yield from _earlier_expiry(past)
     yield from _late_arrival(about, past)
     yield from _gap_before_page(about, past)
@@ -84,7 +90,7 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     yield from _later_gap(about, past)
 
 
-def _other_messages(about: Explanation, past: Past) -> Iterator[str]:
+def _other_messages(about: Explanation, past: LastFiring) -> Iterator[str]:
     """The messages that are neither a page nor the resolution of one."""
     for name, error in past.partly_notified.items():
         if name not in past.notified:
@@ -95,7 +101,7 @@ def _other_messages(about: Explanation, past: Past) -> Iterator[str]:
                 yield f"{group.receiver}/{one.name} got it as resolved at {moment(late.at_ns or 0)}."
 
 
-def _later_gap(about: Explanation, past: Past) -> Iterator[str]:
+def _later_gap(about: Explanation, past: LastFiring) -> Iterator[str]:
     """The firing is the last one only as far as there is a record since."""
     if about.coverage is None or past.ends_at_ns is None:
         return
@@ -105,7 +111,7 @@ def _later_gap(about: Explanation, past: Past) -> Iterator[str]:
         yield f"A later firing may be missing: the history has no record {period_of(gap)}."
 
 
-def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:
+def _late_arrival(about: Explanation, past: LastFiring) -> Iterator[str]:
     """That an alert was recorded long after its start, which says something of the alert only within the coverage."""
     if past.starts_at_ns is None or about.coverage is None:
         if past.was_notified and about.doubt:
@@ -120,7 +126,7 @@ def _late_arrival(about: Explanation, past: Past) -> Iterator[str]:
         yield f"It {came} at {moment(past.arrived_ns)}."
 
 
-def _gap_before_page(about: Explanation, past: Past) -> Iterator[str]:
+def _gap_before_page(about: Explanation, past: LastFiring) -> Iterator[str]:
     """A page that seems late may be a repeat of one that a gap has hidden, or be late because no node ran."""
     late_ns = [
         first.at_ns or 0 for name, first in past.notified_first.items() if _was_late(past, name[0], first)
@@ -133,7 +139,7 @@ def _gap_before_page(about: Explanation, past: Past) -> Iterator[str]:
 
 def late_pages(about: Explanation) -> Iterator[str]:
     """What the history adds for an alert that still fires: why its pages were or are late, and where else it went."""
-    past = about.past or Past()
+    past = about.past or LastFiring()
     yield from _earlier_expiry(past)
     yield from _early_resolutions(about, past, past.ends_at_ns or about.now_ns)
     yield from _start_before_record(about, past)
@@ -149,7 +155,7 @@ def late_pages(about: Explanation) -> Iterator[str]:
             yield f"Under another configuration, {'/'.join(name)} was notified{notified_at(page)}."
 
 
-def _start_before_record(about: Explanation, past: Past) -> Iterator[str]:
+def _start_before_record(about: Explanation, past: LastFiring) -> Iterator[str]:
     """A node that has lost its files notifies an old alert anew, which must not read as its first, late page."""
     arrived_ns, starts_ns = past.arrived_ns or about.incident_began_ns, about.starts_at_ns
     if about.coverage is None or not (arrived_ns and starts_ns) or arrived_ns - starts_ns <= ARRIVAL_NS:
@@ -158,7 +164,7 @@ def _start_before_record(about: Explanation, past: Past) -> Iterator[str]:
         yield f"Earlier notifications may be missing here: {hole}."
 
 
-def _delays_so_far(about: Explanation, past: Past) -> Iterator[str]:
+def _delays_so_far(about: Explanation, past: LastFiring) -> Iterator[str]:
     """The mutes that are over and the failures that have passed, while an integration has not been notified."""
     waiting = {
         (group.receiver, one.name): one
@@ -176,7 +182,7 @@ def _delays_so_far(about: Explanation, past: Past) -> Iterator[str]:
             yield f"While it has fired, {failure_of('/'.join(name), past.errors[name])}."
 
 
-def _earlier_expiry(past: Past) -> Iterator[str]:
+def _earlier_expiry(past: LastFiring) -> Iterator[str]:
     if past.expired_ns:
         yield (
             f"It had expired at {moment(past.expired_ns)} because nobody repeated it, "
@@ -184,7 +190,7 @@ def _earlier_expiry(past: Past) -> Iterator[str]:
         )
 
 
-def _early_resolutions(about: Explanation, past: Past, ends_ns: int) -> Iterator[str]:
+def _early_resolutions(about: Explanation, past: LastFiring, ends_ns: int) -> Iterator[str]:
     """Name each resolution that people got while the alert fired on. The history shows no end for it."""
     for name, resolution in past.first_resolutions.items():
         page, resolved_ns = past.notified.get(name), resolution.at_ns or 0
@@ -199,11 +205,11 @@ def _early_resolutions(about: Explanation, past: Past, ends_ns: int) -> Iterator
             )
 
 
-def _began_earlier(past: Past) -> bool:
+def _began_earlier(past: LastFiring) -> bool:
     return past.incident_began_ns is not None and past.incident_began_ns + ARRIVAL_NS < past.arrived_ns
 
 
-def _was_late(past: Past, receiver: str, first: LastNotification) -> bool:
+def _was_late(past: LastFiring, receiver: str, first: LastNotification) -> bool:
     """Whether the first notification of an incident came later than its routes would have sent it in a new group."""
     waits_ns = [
         max(route.group_wait_ns, route.min_age_ns) for route in past.routes if route.receiver == receiver
@@ -212,7 +218,7 @@ def _was_late(past: Past, receiver: str, first: LastNotification) -> bool:
     return (first.at_ns or 0) > began_ns + min(waits_ns, default=0) + ON_TIME_NS
 
 
-def _previous_incident(past: Past) -> str:
+def _previous_incident(past: LastFiring) -> str:
     pages = past.notified_first
     facts = [f"{'/'.join(name)} was notified{notified_at(first)}" for name, first in pages.items()]
     errors = past.errors_earlier | past.errors
@@ -227,7 +233,7 @@ def _previous_incident(past: Past) -> str:
 def _expired(about: Explanation) -> str:
     if about.is_resolved_late:
         return "It expired because nobody repeated it. Its sender has resolved it since."
-    ends_ns = about.ends_at_ns or (about.past or Past()).ends_at_ns or 0
+    ends_ns = about.ends_at_ns or (about.past or LastFiring()).ends_at_ns or 0
     gaps = about.coverage.gaps_within(ends_ns - QUIET_S * NS, ends_ns) if about.coverage else ()
     for gap in gaps:
         if gap.until_ns - gap.since_ns < _RESENT_NS:
@@ -237,7 +243,7 @@ def _expired(about: Explanation) -> str:
     return f"{_EXPIRED} The history would not show a later one." if about.state == "absent" else _EXPIRED
 
 
-def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str]:
+def _page(about: Explanation, past: LastFiring, name: tuple[str, str]) -> Iterator[str]:
     """The notification of an integration, and what else it has got or missed since the alert's start."""
     whom, page = "/".join(name), past.notified[name]
     changes_ns = (integration.changed_ns for integration in _integrations_named(about, name))
@@ -252,11 +258,11 @@ def _page(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str
     yield from _missing_resolution(about, past, name)
 
 
-def _integrations_named(about: Explanation, name: tuple[str, str]) -> list[Integration]:
+def _integrations_named(about: Explanation, name: tuple[str, str]) -> list[ExplainedIntegration]:
     return [one for group in about.groups for one in group.integrations if (group.receiver, one.name) == name]
 
 
-def _missing_resolution(about: Explanation, past: Past, name: tuple[str, str]) -> Iterator[str]:
+def _missing_resolution(about: Explanation, past: LastFiring, name: tuple[str, str]) -> Iterator[str]:
     """That an integration which was paged has got no resolution, and that none is to come."""
     whom, integrations = "/".join(name), _integrations_named(about, name)
     is_forgotten = not any(integration.last or integration.next for integration in integrations)
@@ -269,12 +275,12 @@ def _missing_resolution(about: Explanation, past: Past, name: tuple[str, str]) -
             yield f"No resolution to {whom} is recorded."
 
 
-def _awaits_resolution(integration: Integration) -> bool:
+def _awaits_resolution(integration: ExplainedIntegration) -> bool:
     return integration.send_resolved and (integration.last is None or integration.last.fires)
 
 
 def _earlier_page(
-    about: Explanation, past: Past, name: tuple[str, str], lack: _Unrecorded | None, *, is_open: bool
+    about: Explanation, past: LastFiring, name: tuple[str, str], lack: _Unrecorded | None, *, is_open: bool
 ) -> Iterator[str]:
     """The notification of an integration that has got only earlier firings of the incident."""
     whom, page = "/".join(name), past.notified_earlier[name]
@@ -294,14 +300,14 @@ def _earlier_page(
         yield from _missing_resolution(about, past, name)
 
 
-def _error_of_delay(past: Past, name: tuple[str, str]) -> str:
+def _error_of_delay(past: LastFiring, name: tuple[str, str]) -> str:
     """The error that :func:`_first_page` names; empty if it names none."""
     first = past.notified_first.get(name)
     return past.errors_before_page.get(name, "") if first and _was_late(past, name[0], first) else ""
 
 
 def _first_page(
-    about: Explanation, past: Past, name: tuple[str, str], named: LastNotification
+    about: Explanation, past: LastFiring, name: tuple[str, str], named: LastNotification
 ) -> Iterator[str]:
     """The first notification of the incident unless it is named already, and what may have made it late."""
     whom, first = "/".join(name), past.notified_first.get(name, named)
@@ -316,7 +322,9 @@ def _first_page(
         yield f"Between these notifications of {whom}, {listed(mutes[:LISTED_MAX])}."
 
 
-def _delays(about: Explanation, past: Past, name: tuple[str, str], first: LastNotification) -> list[str]:
+def _delays(
+    about: Explanation, past: LastFiring, name: tuple[str, str], first: LastNotification
+) -> list[str]:
     """The mutes before the first notification of an incident, its lack of a route, its wait and its failure."""
     delays = _mutes_found(past, name[0], 0, (first.at_ns or 0) - NS)
     routed_then = {route.receiver for route in past.routes if route.has_integrations}
@@ -331,7 +339,7 @@ def _delays(about: Explanation, past: Past, name: tuple[str, str], first: LastNo
     return delays
 
 
-def _mutes_found(past: Past, receiver: str, since_ns: int, until_ns: int) -> list[str]:
+def _mutes_found(past: LastFiring, receiver: str, since_ns: int, until_ns: int) -> list[str]:
     """What flushes have first found to mute the alert for a receiver between two times."""
     mutes = [
         f"it was {mute}{_period(times)}"
@@ -355,7 +363,7 @@ def _period(mute: PastMute) -> str:
     return f"{since} until {moment(mute.ends_ns or 0)}" if mute.is_end_known else since
 
 
-def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:
+def _failed_fallbacks(about: Explanation, past: LastFiring) -> Iterator[str]:
     fallbacks = {group.fallback.receiver for group in about.groups if group.fallback}
     fallbacks -= {group.receiver for group in about.groups}
     for (receiver, name), error in (past.errors_earlier | past.errors).items():
@@ -363,7 +371,7 @@ def _failed_fallbacks(about: Explanation, past: Past) -> Iterator[str]:
             yield f"The fallback {receiver}/{name} failed as well ({error})."
 
 
-def _former_receivers(about: Explanation, past: Past) -> Iterator[str]:
+def _former_receivers(about: Explanation, past: LastFiring) -> Iterator[str]:
     """Why the receivers were not notified that took the alert then, and would not now."""
     named = {group.receiver for group in about.groups if group.integrations}
     named.update(receiver for receiver, _ in (*past.notified, *past.notified_earlier))
@@ -395,7 +403,7 @@ def may_others_know(about: Explanation) -> bool:
     fallbacks = [one for group in about.groups if group.fallback for one in group.fallback.integrations]
     # The log has only the last word, and a resolution may have followed a firing.
     has_fallen_back = any(one.last and (one.last.fires or about.past is None) for one in fallbacks)
-    past = about.past or Past()
+    past = about.past or LastFiring()
     routed = {(group.receiver, one.name) for group in about.groups for one in group.integrations}
     return has_fallen_back or bool(past.notified or past.partly_notified) or not past.unanswered <= routed
 

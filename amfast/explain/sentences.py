@@ -10,16 +10,16 @@ from dataclasses import replace
 from typing import Final
 
 from amfast.explain.explanation import (
-    Attempt,
+    ExplainedAttempt,
+    ExplainedFallback,
+    ExplainedGroup,
+    ExplainedInhibition,
+    ExplainedIntegration,
     Explanation,
-    Fallback,
-    Group,
-    Inhibited,
-    Integration,
     Interval,
+    LastFiring,
     LastNotification,
     NextNotification,
-    Past,
     Turn,
     Unknown,
 )
@@ -100,7 +100,7 @@ def _groups(about: Explanation) -> Iterator[str]:
     for group in about.groups:
         if group.is_restored:
             yield "This node has not received it since it started."
-            if about.state == "firing" and (ends_ns := (about.past or Past()).ends_at_ns) is not None:
+            if about.state == "firing" and (ends_ns := (about.past or LastFiring()).ends_at_ns) is not None:
                 yield f"The history has its end at {moment(ends_ns)}, which the node had not saved before it stopped."
         if about.state == "absent":
             yield _where_to(about, group)
@@ -130,13 +130,13 @@ def _failures(about: Explanation) -> Iterator[str]:
                 yield from () if integration.attempt else _failure(group.fallback.receiver, integration)
 
 
-def _failure(receiver: str, integration: Integration) -> Iterator[str]:
+def _failure(receiver: str, integration: ExplainedIntegration) -> Iterator[str]:
     if integration.failure is not None and not integration.is_refusing:
         since_ns, error = integration.failure
         yield f"{receiver}/{integration.name} has been failing since {moment(since_ns)}: {error}."
 
 
-def sentence(about: Explanation, group: Group, one: Integration) -> str:
+def sentence(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration) -> str:
     """One integration's last and next notification of the alert."""
     name = f"{group.receiver}/{one.name}"
     if about.is_other_time:
@@ -145,7 +145,7 @@ def sentence(about: Explanation, group: Group, one: Integration) -> str:
         return _firing(about, group, one, name)
     if about.state == "resolved":
         if not (one.last or one.next):  # The log drops a resolution with the group's next message.
-            one = replace(one, last=(about.past or Past()).resolved.get((group.receiver, one.name)))
+            one = replace(one, last=(about.past or LastFiring()).resolved.get((group.receiver, one.name)))
         then = "" if one.has_missed and not (one.next or one.last) else f"; {_resolution(one, name)}"
         return f"{_end(about)}{then}."
     if one.last is None:
@@ -249,7 +249,7 @@ def _mutes(about: Explanation) -> Iterator[str]:
         )
 
 
-def _rule(inhibited: Inhibited) -> str:
+def _rule(inhibited: ExplainedInhibition) -> str:
     if inhibited.rule:
         return f"by the rule {inhibited.rule}"
     return f"as {format_matchers(inhibited.source)} inhibits {format_matchers(inhibited.target)}"
@@ -271,7 +271,7 @@ def _until(interval: Interval) -> str:
 # What the receivers know
 
 
-def _firing(about: Explanation, group: Group, one: Integration, name: str) -> str:
+def _firing(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration, name: str) -> str:
     last = one.last if one.last is not None and one.last.fires else None
     coming = one.next
     if last is not None and one.doubt:
@@ -305,7 +305,11 @@ def _of_which_firing(about: Explanation, last: LastNotification) -> str:
 
 
 def _since(
-    about: Explanation, one: Integration, last: LastNotification, coming: NextNotification, trouble: str
+    about: Explanation,
+    one: ExplainedIntegration,
+    last: LastNotification,
+    coming: NextNotification,
+    trouble: str,
 ) -> str:
     """What follows the last notification of an alert that fires."""
     is_of_earlier_firing = bool(_of_which_firing(about, last))
@@ -320,7 +324,11 @@ def _since(
 
 
 def _not_yet(
-    about: Explanation, group: Group, one: Integration, coming: NextNotification, trouble: str
+    about: Explanation,
+    group: ExplainedGroup,
+    one: ExplainedIntegration,
+    coming: NextNotification,
+    trouble: str,
 ) -> str:
     """No notification of an alert that fires is recorded."""
     name = f"{group.receiver}/{one.name}"
@@ -342,10 +350,10 @@ def _not_yet(
     return f"Nobody has been notified {'of this firing ' if has_fired_before else ''}yet: {why}."
 
 
-def _not_to_be_denied(about: Explanation, group: Group, one: Integration, why: str) -> str:
+def _not_to_be_denied(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration, why: str) -> str:
     """What to say if the integration was or may have been notified all the same; empty if it was not."""
     name = f"{group.receiver}/{one.name}"
-    earlier = (about.past or Past()).notified_earlier.get((group.receiver, one.name))
+    earlier = (about.past or LastFiring()).notified_earlier.get((group.receiver, one.name))
     if earlier is not None and (earlier.at_ns or 0) >= (about.starts_at_ns or 0):
         return f"{name} was notified{notified_at(earlier)}, before the alert ended and came back; now {why}."
     if _trouble(about, group, one) and one.attempt is not None and one.attempt.may_have_arrived:
@@ -374,7 +382,7 @@ def _again(coming: NextNotification) -> str:
     return f"{again}, with the resolution of another alert" if coming.reason == SOME_RESOLVED else again
 
 
-def _waits(about: Explanation, group: Group, coming: NextNotification) -> str:
+def _waits(about: Explanation, group: ExplainedGroup, coming: NextNotification) -> str:
     """Why an alert that an integration has not been notified of has to wait."""
     at = _when(coming)
     if group.held_until_ns is not None:
@@ -388,7 +396,7 @@ def _waits(about: Explanation, group: Group, coming: NextNotification) -> str:
     return f"changes of the group are sent every {format_duration(group.group_interval_ns)}, next at {at}"
 
 
-def _resolution(one: Integration, name: str) -> str:
+def _resolution(one: ExplainedIntegration, name: str) -> str:
     """When an integration is notified of an alert's resolution."""
     coming, last = one.next, one.last
     if last is not None and not last.fires:
@@ -402,7 +410,7 @@ def _resolution(one: Integration, name: str) -> str:
     return f"{name} has no notification to come"
 
 
-def _coming_resolution(one: Integration, coming: NextNotification, name: str) -> str:
+def _coming_resolution(one: ExplainedIntegration, coming: NextNotification, name: str) -> str:
     if one.attempt is not None:
         knows = "may not know" if one.attempt.may_have_arrived else "does not know"
         return f"{name} {_attempt(one.attempt)}, so it {knows} yet{' that the alert fired' if coming.fires else ''}"
@@ -411,7 +419,7 @@ def _coming_resolution(one: Integration, coming: NextNotification, name: str) ->
     return f"{name} is notified at {_when(coming)}"
 
 
-def _trouble(about: Explanation, group: Group, one: Integration) -> str:
+def _trouble(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration) -> str:
     """Why the present or the last flush has not reached an integration; empty if it has."""
     if _is_for_others(about, group, one):
         return ""
@@ -427,7 +435,7 @@ def _trouble(about: Explanation, group: Group, one: Integration) -> str:
     return ""
 
 
-def _line(one: Integration) -> str:
+def _line(one: ExplainedIntegration) -> str:
     """Why a notification waits without an attempt; empty if it does not."""
     if one.paused_until_ns is not None:
         return f"its destination has asked for a pause until {moment(one.paused_until_ns)}"
@@ -436,7 +444,9 @@ def _line(one: Integration) -> str:
     return "its latest attempts have all failed, so this one waits in line" if one.is_refusing else ""
 
 
-def _fallback(about: Explanation, group: Group, fallback: Fallback, one: Integration) -> str:
+def _fallback(
+    about: Explanation, group: ExplainedGroup, fallback: ExplainedFallback, one: ExplainedIntegration
+) -> str:
     """What an integration of the fallback has got of the alert, or when it will."""
     name = f"fallback {fallback.receiver}/{one.name}"
     if one.attempt is not None:
@@ -453,12 +463,12 @@ def _fallback(about: Explanation, group: Group, fallback: Fallback, one: Integra
     return f"If {group.receiver} keeps failing, the {name} is notified {when}."
 
 
-def _is_for_others(about: Explanation, group: Group, one: Integration) -> bool:
+def _is_for_others(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration) -> bool:
     """Whether a flush is under way that does not mention this alert."""
     return group.is_flushing and one.next is not None and one.next.at_ns > about.now_ns
 
 
-def _attempt(attempt: Attempt) -> str:
+def _attempt(attempt: ExplainedAttempt) -> str:
     if attempt.is_under_way:
         before = f" and failed before ({attempt.error})" if attempt.error else ""
         return f"has not answered since {moment(attempt.began_at_ns)}{before}"
@@ -466,12 +476,12 @@ def _attempt(attempt: Attempt) -> str:
     return f"fails ({attempt.error}){then}"
 
 
-def attempt_elsewhere(node: str, name: str, attempt: Attempt) -> str:
+def attempt_elsewhere(node: str, name: str, attempt: ExplainedAttempt) -> str:
     """Another node's attempt to notify an integration."""
     return f"At {node}, {name} {_attempt(attempt)}."
 
 
-def _where_to(about: Explanation, group: Group) -> str:
+def _where_to(about: Explanation, group: ExplainedGroup) -> str:
     if not group.integrations:
         return f"One would go to {group.receiver}, which has no integrations and notifies nobody."
     if _would_relapse(about, group):
@@ -489,7 +499,7 @@ def _where_to(about: Explanation, group: Group) -> str:
     return f"One would be sent to {group.receiver} {format_duration(group.group_wait_ns)} after it arrives."
 
 
-def _with_its_group(about: Explanation, group: Group, due_ns: int) -> str:
+def _with_its_group(about: Explanation, group: ExplainedGroup, due_ns: int) -> str:
     """When an alert would be notified that joins a group which has others."""
     if any(silence.starts_at_ns <= due_ns < silence.ends_at_ns for silence in about.silences):
         return f"One would be sent to {group.receiver} when nothing mutes it any more."
@@ -510,7 +520,7 @@ def _with_its_group(about: Explanation, group: Group, due_ns: int) -> str:
     )
 
 
-def _would_relapse(about: Explanation, group: Group) -> bool:
+def _would_relapse(about: Explanation, group: ExplainedGroup) -> bool:
     """Whether only acknowledgements mute an alert that an integration has last got as resolved."""
     holding = [silence for silence in about.silences if silence.starts_at_ns <= about.now_ns]
     if not holding or about.inhibited is not None or group.intervals:

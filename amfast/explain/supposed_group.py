@@ -11,7 +11,7 @@ from amfast.dispatch.flush import Flush, PagerTimers
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
 from amfast.dispatch.group_details import GroupDetails
-from amfast.dispatch.group_timer import Timing
+from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.route import Route
 from amfast.events import Recording
 from amfast.explain.dry_run import NO_LOG, ShiftedClock
@@ -66,7 +66,7 @@ def supposed_group(
 def _group_route(
     route: Route, pipeline: Pipeline, store: AlertStore, timers: FlushTimers, clock: Clock
 ) -> GroupRoute:
-    timing = Timing(
+    timing = GroupTiming(
         clock,
         timers,
         timers,

@@ -6,19 +6,19 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
 
-from amfast.explain.explanation import Group, Integration
+from amfast.explain.explanation import ExplainedGroup, ExplainedIntegration
 from amfast.model.alert import NEVER_NS
 
 
-def with_twins_joined(groups: Sequence[Group]) -> tuple[Group, ...]:
+def with_twins_joined(groups: Sequence[ExplainedGroup]) -> tuple[ExplainedGroup, ...]:
     """Of each set of twins keep the one on duty, with the first coming notification of any."""
-    by_key: dict[tuple[str, str], list[Group]] = defaultdict(list)
+    by_key: dict[tuple[str, str], list[ExplainedGroup]] = defaultdict(list)
     for group in groups:
         by_key[group.key or group.id, group.receiver].append(group)
     return tuple(twins[0] if len(twins) == 1 else _joined(twins) for twins in by_key.values())
 
 
-def _joined(twins: Sequence[Group]) -> Group:
+def _joined(twins: Sequence[ExplainedGroup]) -> ExplainedGroup:
     on_duty, *others = sorted(twins, key=_order_of_duty)
     integrations = zip(on_duty.integrations, *[group.integrations for group in others], strict=True)
     return replace(
@@ -30,11 +30,11 @@ def _joined(twins: Sequence[Group]) -> Group:
     )
 
 
-def _order_of_duty(group: Group) -> tuple[int, int]:
+def _order_of_duty(group: ExplainedGroup) -> tuple[int, int]:
     """The twin comes first that is on duty, or will be next. Of several, it is the one that waits least."""
     muted_until_ns = max((interval.until_ns or NEVER_NS for interval in group.intervals), default=0)
     return muted_until_ns, group.group_wait_ns
 
 
-def _next_ns(integration: Integration) -> int:
+def _next_ns(integration: ExplainedIntegration) -> int:
     return NEVER_NS if integration.next is None else integration.next.at_ns

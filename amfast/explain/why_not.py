@@ -10,7 +10,14 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from amfast.explain.evidence import hole_in
-from amfast.explain.explanation import Explanation, Group, Integration, Past, PastMute, PastRoute
+from amfast.explain.explanation import (
+    ExplainedGroup,
+    ExplainedIntegration,
+    Explanation,
+    LastFiring,
+    PastMute,
+    PastRoute,
+)
 from amfast.explain.wording import (
     ARRIVAL_NS,
     LISTED_MAX,
@@ -27,7 +34,9 @@ from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
 
 
-def why_not(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
+def why_not(
+    about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
+) -> str:
     """What is known to have kept an incident from an integration; empty if nothing is."""
     name, reason = (group.receiver, integration.name), _of_last_firing(about, past, group, integration)
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
@@ -44,7 +53,11 @@ def why_not(about: Explanation, past: Past, group: Group, integration: Integrati
 
 
 def _after_earlier_page(
-    about: Explanation, past: Past, group: Group, integration: Integration, reason: str
+    about: Explanation,
+    past: LastFiring,
+    group: ExplainedGroup,
+    integration: ExplainedIntegration,
+    reason: str,
 ) -> str:
     """Weigh a reason against an earlier page that no resolution has followed, and that the log has forgotten since."""
     name = group.receiver, integration.name
@@ -62,7 +75,9 @@ def _after_earlier_page(
     return reason
 
 
-def _is_only_a_short_firing(past: Past, group: Group, integration: Integration) -> bool:
+def _is_only_a_short_firing(
+    past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
+) -> bool:
     """Whether an alert has joined a group, and nothing but its length can have kept it from the flushes."""
     name = group.receiver, integration.name
     routes = [route for route in past.routes if route.receiver == group.receiver]
@@ -85,7 +100,7 @@ def with_doubt_about_start(about: Explanation) -> Explanation:
     if not (hole := began_ns and hole_in(about.coverage, began_ns - QUIET_S * NS, began_ns)):
         return about
 
-    def doubted(group: Group, integration: Integration) -> Integration:
+    def doubted(group: ExplainedGroup, integration: ExplainedIntegration) -> ExplainedIntegration:
         name = group.receiver, integration.name
         if not integration.has_missed or name in past.notified_earlier:
             return integration
@@ -100,7 +115,9 @@ def with_doubt_about_start(about: Explanation) -> Explanation:
     return replace(about, groups=tuple(groups))
 
 
-def _of_former_integrations(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
+def _of_former_integrations(
+    about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
+) -> str:
     """That an integration came later than the alert, and how those have failed that the receiver had before."""
     present = {one.name for one in group.integrations}
     facts = [
@@ -115,7 +132,7 @@ def _of_former_integrations(about: Explanation, past: Past, group: Group, integr
     return listed(facts[:LISTED_MAX]) if facts else ""
 
 
-def _is_only_a_partial_mute(past: Past, group: Group, name: tuple[str, str]) -> bool:
+def _is_only_a_partial_mute(past: LastFiring, group: ExplainedGroup, name: tuple[str, str]) -> bool:
     """Whether an alert was muted only after or before flushes that could have notified it."""
     due_ns = past.arrived_ns + max(group.group_wait_ns, group.min_age_ns) + group.group_interval_ns
     starts_ns = [mute.began_ns or mute.found_ns for mute in past.mutes.values()]
@@ -124,13 +141,15 @@ def _is_only_a_partial_mute(past: Past, group: Group, name: tuple[str, str]) -> 
     )
 
 
-def _has_outlasted_mutes(past: Past, group: Group) -> bool:
+def _has_outlasted_mutes(past: LastFiring, group: ExplainedGroup) -> bool:
     """Whether an alert is known to have fired through a flush after its last mute."""
     mutes = [*past.mutes_earlier.values(), *past.mutes.values()]
     return bool(mutes) and _time_beside(past, mutes)[1] > group.min_age_ns + group.group_interval_ns
 
 
-def was_no_news(about: Explanation, past: Past, group: Group, integration: Integration) -> bool:
+def was_no_news(
+    about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
+) -> bool:
     """Whether the log shows that an integration without resolutions still has an earlier firing as open."""
     last = integration.last
     if integration.send_resolved or last is None or not last.fires or about.firing_ns is None:
@@ -142,7 +161,9 @@ def was_no_news(about: Explanation, past: Past, group: Group, integration: Integ
     return is_earlier and (group.receiver, integration.name) not in past.notified
 
 
-def _of_last_firing(about: Explanation, past: Past, group: Group, integration: Integration) -> str:
+def _of_last_firing(
+    about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
+) -> str:
     mutes = _mutes_of(past) or (past.acknowledged_earlier if group.min_age_ns else [])
     if error := past.errors.get((group.receiver, integration.name)):
         return _with_mutes(
@@ -165,7 +186,7 @@ def _of_last_firing(about: Explanation, past: Past, group: Group, integration: I
     return ", and ".join(filter(None, (_with_mutes(reason, mutes), rest))) or _lasting_mutes(past)
 
 
-def _lasting_mutes(past: Past) -> str:
+def _lasting_mutes(past: LastFiring) -> str:
     """The mutes of earlier firings that are known to have outlasted the last one, for which no flush may have come."""
     lasting = [
         words
@@ -177,13 +198,13 @@ def _lasting_mutes(past: Past) -> str:
     return f"it was still {listed(lasting[:LISTED_MAX])}" if lasting else ""
 
 
-def _with_old_settings(about: Explanation, integration: Integration) -> str:
+def _with_old_settings(about: Explanation, integration: ExplainedIntegration) -> str:
     """The history names an integration by its index, which another one may have taken since."""
     is_later = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
     return " before it was changed or replaced" if is_later else ""
 
 
-def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) -> str:
+def why_not_former_receiver(about: Explanation, past: LastFiring, route: PastRoute) -> str:
     """What has kept an alert from a receiver that a route gave it to then, and none would now."""
     errors = {name: error for (receiver, name), error in past.errors.items() if receiver == route.receiver}
     if errors:
@@ -202,7 +223,7 @@ def why_not_former_receiver(about: Explanation, past: Past, route: PastRoute) ->
     )
 
 
-def _mutes_of(past: Past) -> list[str]:
+def _mutes_of(past: LastFiring) -> list[str]:
     """The mutes of the last firing. One that has covered only a part of it has its times."""
     mutes = []
     for words, mute in past.mutes.items():
@@ -217,14 +238,14 @@ def _mutes_of(past: Past) -> list[str]:
     return mutes
 
 
-def _time_beside(past: Past, mutes: Collection[PastMute]) -> tuple[int, int]:
+def _time_beside(past: LastFiring, mutes: Collection[PastMute]) -> tuple[int, int]:
     """For how long the last firing is known to have lasted before the first of some mutes, and after the last."""
     before_ns = min(mute.began_ns or 0 for mute in mutes) - past.arrived_ns
     ended_ns = max(mute.known_end_ns for mute in mutes)
     return before_ns if before_ns > NS else 0, max((past.ends_at_ns or 0) - ended_ns, 0)
 
 
-def _beside_mutes(about: Explanation, past: Past, group: Group) -> str:
+def _beside_mutes(about: Explanation, past: LastFiring, group: ExplainedGroup) -> str:
     """What has kept an alert back in the part of its last firing that no mute has covered; empty if there is none."""
     routes = [route for route in past.routes if route.receiver == group.receiver]
     if not (routes and past.mutes and any(_time_beside(past, past.mutes.values()))):
@@ -233,7 +254,7 @@ def _beside_mutes(about: Explanation, past: Past, group: Group) -> str:
     return _of_unmuted_time(past, route, *_time_beside(past, past.mutes.values()))
 
 
-def _of_unmuted_time(past: Past, route: PastRoute, before_ns: int, after_ns: int) -> str:
+def _of_unmuted_time(past: LastFiring, route: PastRoute, before_ns: int, after_ns: int) -> str:
     """Why nothing was sent in the times before and after a mute; empty if they were long enough."""
     # Earlier firings of the incident count for its age too, unless they were muted.
     was_muted = past.mutes_earlier or past.was_muted_otherwise or past.first_muted
@@ -252,7 +273,7 @@ def _of_unmuted_time(past: Past, route: PastRoute, before_ns: int, after_ns: int
     return _unless_reloaded(past, why)
 
 
-def _has_escalated(past: Past, route: PastRoute) -> bool:
+def _has_escalated(past: LastFiring, route: PastRoute) -> bool:
     return any(receiver == route.receiver for receiver, _ in past.notified_earlier)
 
 
@@ -262,7 +283,9 @@ def _with_mutes(reason: str, mutes: Sequence[str]) -> str:
     return ", and ".join(filter(None, (reason, muted)))
 
 
-def _by_recorded_routes(about: Explanation, past: Past, group: Group, *, may_have_been_muted: bool) -> str:
+def _by_recorded_routes(
+    about: Explanation, past: LastFiring, group: ExplainedGroup, *, may_have_been_muted: bool
+) -> str:
     routes = [route for route in past.routes if route.receiver == group.receiver]
     if not routes:
         receivers = list(dict.fromkeys(route.receiver for route in past.routes))
@@ -295,7 +318,7 @@ def _muted_then(about: Explanation) -> dict[str, tuple[str, ...]]:
     }
 
 
-def _quickest(about: Explanation, past: Past, routes: Sequence[PastRoute]) -> PastRoute | None:
+def _quickest(about: Explanation, past: LastFiring, routes: Sequence[PastRoute]) -> PastRoute | None:
     """Of some routes to one receiver, the one that would have notified first; None if all were muted."""
     muted = {*past.muted_groups, *_muted_then(about)}
     return min(
@@ -305,14 +328,16 @@ def _quickest(about: Explanation, past: Past, routes: Sequence[PastRoute]) -> Pa
     )
 
 
-def _unless_reloaded(past: Past, reason: str) -> str:
+def _unless_reloaded(past: LastFiring, reason: str) -> str:
     """The history has only the waiting times with which an alert began."""
     if reason and past.reloaded_ns:
         return f"{reason} (by its route before the reload at {moment(past.reloaded_ns)}, which may have changed that)"
     return reason
 
 
-def _by_present_route(about: Explanation, past: Past, group: Group, *, may_have_been_muted: bool) -> str:
+def _by_present_route(
+    about: Explanation, past: LastFiring, group: ExplainedGroup, *, may_have_been_muted: bool
+) -> str:
     route = PastRoute(
         group.id, group.receiver, group.group_wait_ns, group.group_interval_ns, group.min_age_ns
     )
@@ -336,7 +361,7 @@ def muted_by(intervals: Sequence[str]) -> str:
     return f"the time interval {', '.join(intervals)} muted its route"
 
 
-def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_been_muted: bool) -> str:
+def _too_short(about: Explanation, past: LastFiring, route: PastRoute, *, may_have_been_muted: bool) -> str:
     """The wait that an alert has not outlasted; empty if none is known."""
     if about.firing_ns is None:
         return ""
@@ -359,7 +384,7 @@ def _too_short(about: Explanation, past: Past, route: PastRoute, *, may_have_bee
     return _between_flushes(past, route, length_ns, age_ns, ends_ns, may_have_been_muted=may_have_been_muted)
 
 
-def _group_wait_not_outlasted(past: Past, route: PastRoute, length_ns: int, ends_ns: int) -> str:
+def _group_wait_not_outlasted(past: LastFiring, route: PastRoute, length_ns: int, ends_ns: int) -> str:
     """How a firing has ended before the first flush that could take it; empty if it has not."""
     if route.min_age_ns:
         return ""
@@ -377,7 +402,7 @@ def _group_wait_not_outlasted(past: Past, route: PastRoute, length_ns: int, ends
     return ""
 
 
-def _was_mostly_muted(past: Past, route: PastRoute, ends_ns: int) -> bool:
+def _was_mostly_muted(past: LastFiring, route: PastRoute, ends_ns: int) -> bool:
     """Whether the mutes of earlier firings have left an incident less time than the ``min_age`` of a route."""
     if not route.min_age_ns or _has_escalated(past, route) or past.mutes or past.acknowledged_earlier:
         return False
@@ -390,7 +415,13 @@ def _was_mostly_muted(past: Past, route: PastRoute, ends_ns: int) -> bool:
 
 
 def _between_flushes(
-    past: Past, route: PastRoute, length_ns: int, age_ns: int, ends_ns: int, *, may_have_been_muted: bool
+    past: LastFiring,
+    route: PastRoute,
+    length_ns: int,
+    age_ns: int,
+    ends_ns: int,
+    *,
+    may_have_been_muted: bool,
 ) -> str:
     """How an alert can have been due for less than a ``group_interval``; empty if it cannot."""
     if past.starts_at_ns is None or past.was_muted_otherwise or may_have_been_muted:

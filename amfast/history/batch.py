@@ -8,7 +8,7 @@ from typing import NamedTuple
 from amfast.events import Delivered, GroupInfo
 
 
-class Row(NamedTuple):
+class EventRow(NamedTuple):
     """One event, formatted for the database."""
 
     at_ns: int
@@ -46,5 +46,5 @@ class Changes(NamedTuple):
 Notifications = list[tuple[int, Delivered]]
 """Notifications come with their times, the earliest first. They are too many to have rows of their own."""
 
-Batch = list[Row | Changes | Notifications]
+Batch = list[EventRow | Changes | Notifications]
 """A batch is in chronological order."""

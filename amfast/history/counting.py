@@ -14,7 +14,7 @@ from amfast.history.extent import GAPS_MAX, Extent
 from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import Reader
-from amfast.history.rows import Entry, members_of
+from amfast.history.rows import HistoryEntry, members_of
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time, format_ms
@@ -49,7 +49,7 @@ class Noise(NamedTuple):
     notifications: int
 
 
-class Counts(NamedTuple):
+class HistoryCounts(NamedTuple):
     """What one node has counted. It knows nothing of the time before ``since_ns``."""
 
     since_ns: int
@@ -59,7 +59,7 @@ class Counts(NamedTuple):
     """Each group of the question has here how many of its alerts began to fire in each step."""
 
 
-def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
+def count(reader: Reader, question: Counting, keep_from_ns: int) -> HistoryCounts:
     """Count in this node's database. Raises TooMuch, and what the reader raises."""
     wanted = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
     began_ns = read_extent(reader).since_ns
@@ -84,10 +84,10 @@ def count(reader: Reader, question: Counting, keep_from_ns: int) -> Counts:
         inherited_ns = began_ns - _ARRIVAL_NS if 0 <= entry.at_ns - began_ns < FLUSH_NS else 0
         if news := _begun_since(entry, max(reunions.parted_ns(entry.at_ns), inherited_ns)):
             tally.add(news, wanted)
-    return Counts(since_ns, tally.series, tally.noisiest(), tally.groups)
+    return HistoryCounts(since_ns, tally.series, tally.noisiest(), tally.groups)
 
 
-def _news(entry: Entry, catching_up: Sequence[Span]) -> Entry | None:
+def _news(entry: HistoryEntry, catching_up: Sequence[Span]) -> HistoryEntry | None:
     """Return an entry without what another node has counted before this one came, or None if nothing remains."""
     came_ns = max(
         (span.since_ns for span in catching_up if span.since_ns <= entry.at_ns < span.until_ns), default=0
@@ -99,7 +99,7 @@ def _news(entry: Entry, catching_up: Sequence[Span]) -> Entry | None:
     return _begun_since(entry, came_ns)
 
 
-def _begun_since(fired: Entry, since_ns: int) -> Entry | None:
+def _begun_since(fired: HistoryEntry, since_ns: int) -> HistoryEntry | None:
     """Return an entry without the alerts that have an earlier start, or None if nothing remains."""
     places = [place for place, start_ns in enumerate(fired.others) if not since_ns or start_ns >= since_ns]
     alerts, starts_ns = [fired.alerts[at] for at in places], [fired.others[at] for at in places]
@@ -113,7 +113,7 @@ class _Reunions:
         self._joined_ns: dict[str, int] = {}
         self._partings: list[Span] = []
 
-    def note(self, entry: Entry) -> None:
+    def note(self, entry: HistoryEntry) -> None:
         """Take the entries, the newest first."""
         if entry.kind == "joined":
             self._joined_ns[members_of(entry)["member"]] = entry.at_ns
@@ -194,7 +194,7 @@ class _Tally:
         self._fired: Counter[int] = Counter()
         self._notifications: Counter[str | None] = Counter()
 
-    def add(self, entry: Entry, wanted: set[int] | None) -> None:
+    def add(self, entry: HistoryEntry, wanted: set[int] | None) -> None:
         question, is_notification = self._question, entry.kind in NOTIFICATIONS
         alerts = entry.alerts if wanted is None else wanted.intersection(entry.alerts)
         if wanted is not None and not alerts and (not is_notification or wanted.isdisjoint(entry.others)):
@@ -226,11 +226,11 @@ def _worst(noises: Iterable[Noise]) -> list[Noise]:
     return sorted(noises, key=lambda one: (-one.fired, -one.notifications, one.alertname))[:NOISIEST]
 
 
-def counts_in(question: Counting, reply: bytes) -> Counts:
+def counts_in(question: Counting, reply: bytes) -> HistoryCounts:
     """Read what a node has counted. Raises one of ``NONSENSE`` if it has another shape."""
     since_ns, series, noisiest, groups = json.loads(reply)
     steps, parts = range(question.steps), range(question.steps + len(question.turns_ns))
-    return Counts(
+    return HistoryCounts(
         min(max(int(since_ns), 0), LAST_NS),
         {name: [int(series[name][step]) for step in steps] for name in (*SERIES, *series.keys() & {_SENT})}
         | {
@@ -241,7 +241,7 @@ def counts_in(question: Counting, reply: bytes) -> Counts:
     )
 
 
-def merged(question: Counting, counts: Sequence[Counts], covered_ns: int = 0) -> dict[str, object]:
+def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int = 0) -> dict[str, object]:
     """Return the JSON for a cluster. Only failures are recorded by one node; of all else, the highest number counts.
 
     A record is whole only from ``covered_ns`` on, although it may have older notifications of peers.
@@ -263,7 +263,7 @@ def merged(question: Counting, counts: Sequence[Counts], covered_ns: int = 0) ->
     }
 
 
-def _series(name: str, question: Counting, counts: Sequence[Counts]) -> list[int]:
+def _series(name: str, question: Counting, counts: Sequence[HistoryCounts]) -> list[int]:
     """Merge one series. Nodes that were down in turn each lack another part of a step. Older ones count no parts."""
     by_step = zip(*(its.series[name] for its in counts), strict=True)
     if name == "failed":

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
-from amfast.history.batch import Batch, Changes, Row
+from amfast.history.batch import Batch, Changes, EventRow
 from amfast.history.chosen_alerts import AFTERMATH_NS
 from amfast.history.extent import Extent, Progress
 from amfast.history.extent_table import read_extent, store_extent
@@ -24,7 +24,7 @@ from amfast.history.packing import hash_bytes, numbers
 from amfast.history.pruning import Pruner
 from amfast.history.query import LAST_NS
 from amfast.history.reading import AlertsRow, EntriesRow, Reader, RowName
-from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, ends_by_cause, group_json
+from amfast.history.rows import FULL_BYTES, AlertsBlock, EntryBlock, ends_by_cause, group_json
 from amfast.history.schema import (
     APPLICATION,
     FROM_VERSION_2,
@@ -90,7 +90,7 @@ class Database:
         self._aside_size = self._page_size = self._too_large = 0
         self._database_spare = self._journal_spare = 0
         """The files may grow by at least this many bytes. They are measured only when that is used up."""
-        self._block: Block | None = None
+        self._block: EntryBlock | None = None
         """The last row, to which later entries are added."""
         self._alerts: AlertsBlock | None = None
         self._last_process: LastProcess | None = None
@@ -165,7 +165,7 @@ class Database:
         with translating_errors(self._reader):
             self._use(self._files.room()._replace(is_disk_full=False))
             mutes = known_mutes(
-                self._reader, [one for one in batch if isinstance(one, Row) and one.started_ns]
+                self._reader, [one for one in batch if isinstance(one, EventRow) and one.started_ns]
             )
             with self._at_once():
                 if progress is not None:
@@ -197,7 +197,7 @@ class Database:
                 for start in range(0, len(item), _NOTIFICATIONS_TOGETHER):
                     some = item[start : start + _NOTIFICATIONS_TOGETHER]
                     self._open_block().add_notifications(some)
-            elif isinstance(item, Row):
+            elif isinstance(item, EventRow):
                 self._add(item, mutes)
             elif not item.is_inherited:
                 self._last_process = self._last_process or LastProcess(self._reader, item.at_ns)
@@ -300,7 +300,7 @@ class Database:
         """Make the next entries begin new rows, because the last rows may have been pruned."""
         self._block = self._alerts = None
 
-    def _add(self, row: Row, known: dict[int, set[Cause]]) -> None:
+    def _add(self, row: EventRow, known: dict[int, set[Cause]]) -> None:
         at_ns, kind, group, details, alerts, resolved, started_ns = row
         if started_ns and known and alerts:
             cause = cause_of(kind, details, group_json(group))
@@ -341,13 +341,13 @@ class Database:
             self._alerts = AlertsBlock(entry_number)
         self._alerts.add(entry_number, found.began, found.since, found.details)
 
-    def _open_block(self) -> Block:
+    def _open_block(self) -> EntryBlock:
         """Return the row in which the next entry belongs."""
         if self._block is None:
-            self._block = Block(self._number(_LAST_NUMBER) + 1)
+            self._block = EntryBlock(self._number(_LAST_NUMBER) + 1)
         elif self._block.size >= FULL_BYTES:
             self._store_block()
-            self._block = Block(self._block.last + 1)
+            self._block = EntryBlock(self._block.last + 1)
         return self._block
 
     def _store_block(self) -> None:

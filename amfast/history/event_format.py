@@ -17,7 +17,7 @@ from amfast.events import (
     SilenceChanged,
     Silenced,
 )
-from amfast.history.batch import Row
+from amfast.history.batch import EventRow
 from amfast.matching.matcher_grammar import RESERVED
 from amfast.model.entry_kinds import OVER
 from amfast.model.goquote import quote
@@ -40,7 +40,7 @@ class EventFormatter:
     """Makes a row of each event, but one for all alerts that the same silence or alert has muted."""
 
     def __init__(self) -> None:
-        self._rows: list[Row] = []
+        self._rows: list[EventRow] = []
         self._muted: dict[tuple[str, object], tuple[int, str, array[int]]] = {}
         """The hashes are in arrays, because the cycle collector would walk lists with millions of items in all."""
         self._silenced: dict[tuple[int, bool], tuple[int, Iterable[Silence], array[int]]] = {}
@@ -58,10 +58,10 @@ class EventFormatter:
                 known[2].extend(hashes)
                 yield
 
-    def rows(self) -> Iterator[Row]:
+    def rows(self) -> Iterator[EventRow]:
         """Yield all rows, in no particular order."""
         for (kind, _), (at_ns, details, hashes) in self._muted.items():
-            yield Row(at_ns, kind, None, details, hashes)
+            yield EventRow(at_ns, kind, None, details, hashes)
         yield from self._rows
 
     def add(self, at_ns: int, event: RareEvent, write: Callable[[object], str] = encode) -> None:
@@ -77,7 +77,7 @@ class EventFormatter:
             self._add_muted(at_ns, event)
         elif isinstance(event, NodeChanged):
             details = f",{write(dict(event.members))[1:-1]}" if event.members else ""
-            self._rows.append(Row(at_ns, event.kind, None, details))
+            self._rows.append(EventRow(at_ns, event.kind, None, details))
         else:
             self._add_other(at_ns, event, write)
 
@@ -111,7 +111,7 @@ class EventFormatter:
                 members["partly"] = True
             more_details = event.details.decode(errors="replace")
         details = f",{write(members)[1:-1]}{more_details}"
-        self._rows.append(Row(at_ns, kind, group, details, firing, resolved))
+        self._rows.append(EventRow(at_ns, kind, group, details, firing, resolved))
 
     def _add_muted(self, at_ns: int, event: GroupMuted) -> None:
         resolved = frozenset(event.resolved)
@@ -119,7 +119,7 @@ class EventFormatter:
             alerts = [alert for alert in event.alerts if (alert in resolved) == is_over]
             if alerts or not (event.alerts or is_over):
                 details = _mute_details({"timeIntervals": event.intervals}, is_over=is_over)
-                self._rows.append(Row(at_ns, "muted", event.group, details, alerts))
+                self._rows.append(EventRow(at_ns, "muted", event.group, details, alerts))
 
     def _add_inhibited(self, at_ns: int, event: Inhibited) -> None:
         cause = "inhibited", (event.rule, event.source, event.is_over)

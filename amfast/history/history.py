@@ -12,7 +12,7 @@ from functools import partial
 from operator import itemgetter
 from typing import Final, TypeVar
 
-from amfast._ext.messages.changes import Changes as Finder
+from amfast._ext.messages.changes import ChangeFinder
 from amfast.events import (
     Delivered,
     GroupMuted,
@@ -22,14 +22,14 @@ from amfast.events import (
     SilenceChanged,
 )
 from amfast.history import lookups, sent_annotations
-from amfast.history.batch import Batch, Changes, Notifications, Row
+from amfast.history.batch import Batch, Changes, EventRow, Notifications
 from amfast.history.event_format import EventFormatter, number_of
 from amfast.history.extent import NOT_WRITTEN, Progress
 from amfast.history.files import ASIDE
 from amfast.history.inherited_ends import InheritedEnds
 from amfast.history.muted_groups import MutedGroups
 from amfast.history.query import LAST_NS, Counting, NoHistory
-from amfast.history.store import DamageError, Store, Written
+from amfast.history.store import DamageError, HistoryStore, WriteResult
 from amfast.model.entry_kinds import OF_FLUSHES
 from amfast.model.flush_alerts import Alerts
 from amfast.model.json_text import encode_in_parts
@@ -91,9 +91,9 @@ class History:
 
     def __init__(
         self,
-        store: Store,
+        store: HistoryStore,
         recording: Recording,
-        find: Callable[[], Finder],
+        find: Callable[[], ChangeFinder],
         make_run: Callable[[], RunInThread],
         *,
         retention_ns: int,
@@ -117,7 +117,7 @@ class History:
         self._run: RunInThread | None = None
         self._room_due_us = 0
         self._begun = asyncio.Event()
-        self._finder: Finder | None = None
+        self._finder: ChangeFinder | None = None
         self._looked_ns = clock.now_ns()
         """The last complete scan of the alerts ended at this time."""
         self._may_be_known = False
@@ -248,7 +248,7 @@ class History:
             except OSError as error:
                 self._fail(error, 0)
 
-    def _has_work(self, finder: Finder) -> bool:
+    def _has_work(self, finder: ChangeFinder) -> bool:
         """Return whether there is anything to do. Mostly there is not, and then the alerts are not scanned."""
         return (
             self._is_failing
@@ -346,7 +346,7 @@ class History:
                 while not await self._look(self._run, self._finder, at_once=True):
                     pass
 
-    async def _look(self, run: RunInThread, finder: Finder, *, at_once: bool = False) -> bool:
+    async def _look(self, run: RunInThread, finder: ChangeFinder, *, at_once: bool = False) -> bool:
         """Write what is due, and return False if there is more. Only one caller at a time may do this."""
         found, is_all = await self._changes(finder)
         self._found += found
@@ -361,7 +361,7 @@ class History:
         notified, self._notified, self._sent_bytes = self._notified, [], 0
         notified.sort(key=itemgetter(0))  # Those of peers arrive late.
         found, self._found = self._found, []
-        rare: list[Row | Changes] = [*found, *await self._rows(events, run)]
+        rare: list[EventRow | Changes] = [*found, *await self._rows(events, run)]
         batch = await in_steps(in_order(rare, notified), self._clock.pause)
         self._handed_over += sum([len(one.details) for one in found])
         if not (batch or self._is_failing or self._needs_write()):
@@ -378,7 +378,7 @@ class History:
             await in_steps(emptying(some), self._clock.pause)
         return is_all
 
-    def _note_written(self, written: Written, progress: Progress, finder: Finder) -> None:
+    def _note_written(self, written: WriteResult, progress: Progress, finder: ChangeFinder) -> None:
         self._lost += written.too_large
         self._size = written.size
         if written.revived:
@@ -399,7 +399,7 @@ class History:
             self._log.warning("The history is written again", extra={"attrs": {"lost": self._lost}})
         self._stored_ns, self._lost_before = max(progress.since_ns, progress.until_ns), self._lost
 
-    def _report_trouble(self, written: Written) -> None:
+    def _report_trouble(self, written: WriteResult) -> None:
         """Log that the file was set aside. If it was damaged, answers say so too, for as long as the gap matters."""
         self._set_aside += 1
         path, salvage = self._store.path, written.salvage
@@ -433,7 +433,7 @@ class History:
         finally:
             hangs.cancel()
 
-    async def _changes(self, finder: Finder) -> tuple[list[Changes], bool]:
+    async def _changes(self, finder: ChangeFinder) -> tuple[list[Changes], bool]:
         """Scan for alerts that began to fire or were resolved. Also returns whether the scan is complete."""
         found: list[Changes] = []
         size, is_all = 0, not finder.has_changes(self._now_ns())
@@ -456,12 +456,12 @@ class History:
             self._may_be_known = self._is_first_scan = False
         return found, is_all
 
-    def _begin_anew(self, finder: Finder) -> None:
+    def _begin_anew(self, finder: ChangeFinder) -> None:
         """Have the next scan report all firing alerts again."""
         finder.begin_anew()
         self._may_be_known = True
 
-    async def _rows(self, events: list[tuple[int, RareEvent]], run: RunInThread) -> list[Row]:
+    async def _rows(self, events: list[tuple[int, RareEvent]], run: RunInThread) -> list[EventRow]:
         if not events:
             return []
         event_format = EventFormatter()
@@ -520,14 +520,14 @@ def _lookup_in(request: bytes) -> lookups.Lookup:
         raise NoHistory("the request cannot be read") from None
 
 
-def _ignore_failure(done: asyncio.Future[Written] | asyncio.Future[None]) -> None:
+def _ignore_failure(done: asyncio.Future[WriteResult] | asyncio.Future[None]) -> None:
     if not done.cancelled():
         done.exception()
 
 
-def in_order(rare: list[Row | Changes], notified: Notifications) -> Generator[None, None, Batch]:
+def in_order(rare: list[EventRow | Changes], notified: Notifications) -> Generator[None, None, Batch]:
     """Merge all events into chronological order, in steps."""
-    batch: list[Row | Changes | Notifications] = []
+    batch: list[EventRow | Changes | Notifications] = []
     start = 0
     for number, item in enumerate(sorted(rare, key=itemgetter(0)), 1):
         if start < len(notified) and notified[start][0] < item.at_ns:

@@ -6,7 +6,7 @@ import json
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from amfast.history.batch import Row
+from amfast.history.batch import EventRow
 from amfast.history.packing import hash_bytes, numbers
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
@@ -37,7 +37,7 @@ def cause_of(kind: str, details: str, group: str) -> Cause:
     return Cause(kind, str(by.get("silence") or by.get("fingerprint") or by.get("timeIntervals")), group)
 
 
-def known_mutes(reader: Reader, rows: Sequence[Row]) -> dict[int, set[Cause]]:
+def known_mutes(reader: Reader, rows: Sequence[EventRow]) -> dict[int, set[Cause]]:
     """Return by alert which causes of the rows were recorded before the restart, and since the alert began to fire."""
     known: dict[int, set[Cause]] = {}
     if not rows or next(reader.between(0, (started_ns := rows[0].started_ns) - 1), None) is None:
@@ -65,7 +65,7 @@ def known_mutes(reader: Reader, rows: Sequence[Row]) -> dict[int, set[Cause]]:
     return known
 
 
-def _causes(rows: Sequence[Row]) -> dict[int, set[Cause]]:
+def _causes(rows: Sequence[EventRow]) -> dict[int, set[Cause]]:
     causes: dict[int, set[Cause]] = {}
     left = _PAIRS_MAX
     for row in rows:

@@ -16,12 +16,12 @@ from amfast.history.counting import TURNS_MAX, count
 from amfast.history.descriptions import Describe, describe
 from amfast.history.extent import GAPS_MAX, Progress
 from amfast.history.extent_table import read_extent
-from amfast.history.own_views import Change, Courses, Trace, courses_of, trace
+from amfast.history.own_views import Courses, RecordedChange, Trace, courses_of, trace
 from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
 from amfast.history.reading import Reader
 from amfast.history.reload_errors import without_unsafe_error
 from amfast.history.rows import members_of
-from amfast.history.selection import Selected, Selection, position_of
+from amfast.history.selection import HistorySelection, Selected, position_of
 from amfast.history.sent_annotations import SENT
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
 from amfast.matching.regex import Pattern
@@ -130,7 +130,7 @@ def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
     """Answer a look-up with nothing from before ``keep_from_ns``. Raises TooMuch, and what the reader raises."""
     if isinstance(lookup, Select):
         question = replace(lookup.question, since_ns=max(lookup.question.since_ns, keep_from_ns))
-        return _json(Selection(reader, question, lookup.node, is_compared=lookup.is_compared).latest())
+        return _json(HistorySelection(reader, question, lookup.node, is_compared=lookup.is_compared).latest())
     if isinstance(lookup, Counting):
         return _json(count(reader, lookup, keep_from_ns))
     if isinstance(lookup, Measure):
@@ -194,7 +194,7 @@ def courses_in(reply: bytes) -> Courses:
     """Read the reply to :class:`Trace`."""
     return courses_of(
         [
-            (int(alert), Change(int(at_ns), int(onset_ns), bool(is_start), bool(is_by_sender)))
+            (int(alert), RecordedChange(int(at_ns), int(onset_ns), bool(is_start), bool(is_by_sender)))
             for alert, (at_ns, onset_ns, is_start, is_by_sender) in json.loads(reply) or ()
         ]
     )

@@ -25,7 +25,7 @@ CHANGES_MAX: Final = 100_000
 """A node reports at most this many changes for one page, the latest ones."""
 
 
-class Change(NamedTuple):
+class RecordedChange(NamedTuple):
     """One node's record of an alert's start or end."""
 
     at_ns: int
@@ -35,7 +35,7 @@ class Change(NamedTuple):
     is_by_sender: bool
 
 
-Courses = Mapping[int, Sequence[Change]]
+Courses = Mapping[int, Sequence[RecordedChange]]
 """The changes of each alert at one node, the earliest first."""
 
 
@@ -46,10 +46,10 @@ class Trace(NamedTuple):
     since_ns: list[int]
 
 
-def trace(reader: Reader, asked: Trace, keep_from_ns: int) -> list[tuple[int, Change]]:
+def trace(reader: Reader, asked: Trace, keep_from_ns: int) -> list[tuple[int, RecordedChange]]:
     """Return this node's changes with the hashes of their alerts."""
     since = dict(zip(asked.alerts, asked.since_ns, strict=True))
-    found: list[tuple[int, Change]] = []
+    found: list[tuple[int, RecordedChange]] = []
     for row in reader.between(keep_from_ns, LAST_NS):
         if not since or len(found) >= CHANGES_MAX:
             break
@@ -61,15 +61,15 @@ def trace(reader: Reader, asked: Trace, keep_from_ns: int) -> list[tuple[int, Ch
             is_start, is_by_sender = entry.kind == "fired", members_of(entry).get("endedBy") == "sender"
             for alert, onset_ns in zip(entry.alerts, entry.others, strict=True):
                 if alert in since:
-                    found.append((alert, Change(entry.at_ns, onset_ns, is_start, is_by_sender)))
+                    found.append((alert, RecordedChange(entry.at_ns, onset_ns, is_start, is_by_sender)))
                     if is_start and entry.at_ns < since[alert]:
                         del since[alert]
     return found[:CHANGES_MAX]
 
 
-def courses_of(found: Sequence[tuple[int, Change]]) -> Courses:
+def courses_of(found: Sequence[tuple[int, RecordedChange]]) -> Courses:
     """Sort what :func:`trace` has returned."""
-    courses: dict[int, list[Change]] = defaultdict(list)
+    courses: dict[int, list[RecordedChange]] = defaultdict(list)
     for alert, change in reversed(found):
         courses[alert].append(change)
     return {alert: sorted(course, key=_time) for alert, course in courses.items()}
@@ -78,7 +78,7 @@ def courses_of(found: Sequence[tuple[int, Change]]) -> Courses:
 class _View(NamedTuple):
     """What one node has recorded of one alert, and of which times it has a record at all."""
 
-    course: Sequence[Change]
+    course: Sequence[RecordedChange]
     extent: Extent
 
     def place_before(self, at_ns: int) -> int:
@@ -99,7 +99,7 @@ class _View(NamedTuple):
 
 def own_views(
     courses: Mapping[str, Courses], extents: Mapping[str, Extent], now_ns: int
-) -> Iterator[tuple[str, int, Change]]:
+) -> Iterator[tuple[str, int, RecordedChange]]:
     """Yield each change that the record of another node overrules, with its node and its alert."""
     for alert in set().union(*courses.values()):
         views = {node: _View(its[alert], extents[node]) for node, its in courses.items() if alert in its}
@@ -113,7 +113,7 @@ def own_views(
                 yield node, alert, change
 
 
-def _early(own: _View, others: Sequence[_View], now_ns: int) -> Iterator[Change]:
+def _early(own: _View, others: Sequence[_View], now_ns: int) -> Iterator[RecordedChange]:
     """Yield each expiry that another node has outlasted, and the start with which this one has caught up."""
     for place, end in enumerate(own.course):
         if end.is_start or end.is_by_sender or end.onset_ns + SAME_MOMENT_NS > now_ns:
@@ -125,7 +125,7 @@ def _early(own: _View, others: Sequence[_View], now_ns: int) -> Iterator[Change]
                     yield start
 
 
-def _late(own: _View, others: Sequence[_View]) -> Iterator[Change]:
+def _late(own: _View, others: Sequence[_View]) -> Iterator[RecordedChange]:
     """Yield each end of a firing that another node has ended while this one had no record."""
     for start, end in zip(own.course, own.course[1:], strict=False):
         if end.is_start or not start.is_start:
@@ -145,5 +145,5 @@ def _others(views: Mapping[str, _View], node: str) -> list[_View]:
     return [view for name, view in views.items() if name != node]
 
 
-def _time(change: Change) -> int:
+def _time(change: RecordedChange) -> int:
     return change.at_ns

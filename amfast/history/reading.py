@@ -10,7 +10,7 @@ from typing import Any, Final, NamedTuple
 
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import TooMuch
-from amfast.history.rows import Entry, entries, lines
+from amfast.history.rows import HistoryEntry, entries, lines
 from amfast.history.schema import checksum
 
 RowName = tuple[str, int]
@@ -57,7 +57,7 @@ class EntriesRow(NamedTuple):
     def text(self) -> bytes:
         return _text(self.packed)
 
-    def entries(self, text: bytes | None = None) -> list[Entry]:
+    def entries(self, text: bytes | None = None) -> list[HistoryEntry]:
         try:
             return entries(self.number, self.changes, self.about, text or self.text())
         except (StopIteration, IndexError):
@@ -135,7 +135,7 @@ class Reader:
             self.current = "alerts", row[0]
             yield AlertsRow(*verified(row))
 
-    def entry(self, number: int) -> Entry | None:
+    def entry(self, number: int) -> HistoryEntry | None:
         """Return the entry with a number, if it is still there."""
         row = self._ask("SELECT max(number) FROM entries WHERE number <= ?", (number,)).fetchone()[0]
         found = [] if row is None else self.entries_row(row).entries()

@@ -30,7 +30,7 @@ _DOUBT_NS: Final = NS
 _NEVER_NS: Final = (1 << 63) - 1
 
 
-class Entry(NamedTuple):
+class HistoryEntry(NamedTuple):
     """One event as it is read from the database."""
 
     number: int
@@ -46,7 +46,7 @@ class Entry(NamedTuple):
     """A notification lists its resolved alerts here. A change lists when each alert began or was resolved."""
 
 
-class Block:
+class EntryBlock:
     """Collects the entries of one row, which is stored again when more are added."""
 
     def __init__(self, number: int) -> None:
@@ -73,7 +73,7 @@ class Block:
     def add(
         self, at_ns: int, kind: str, group: str, details: str, alerts: bytes = b"", others: bytes = b""
     ) -> None:
-        """Add an entry with the fields of :class:`Entry`."""
+        """Add an entry with the fields of :class:`HistoryEntry`."""
         count = len(alerts) >> 3
         line = f"{at_ns}\t{kind}\t{count}\t{len(others) >> 3}\t{group}\t{details}\n".encode(
             "utf-8", "replace"
@@ -218,11 +218,11 @@ def changes(packed: bytes) -> list[tuple[bool, array[int], array[int]]]:
     return found
 
 
-def entries(number: int, packed_changes: bytes, packed_about: bytes, details: bytes) -> list[Entry]:
+def entries(number: int, packed_changes: bytes, packed_about: bytes, details: bytes) -> list[HistoryEntry]:
     """Read the entries of a row, whose text is unpacked."""
     of_changes = iter(changes(packed_changes))
     about, at = numbers(unpack(packed_about)), 0
-    found: list[Entry] = []
+    found: list[HistoryEntry] = []
     for line in lines(details):
         time, kind, count, other_count, group, members = line.decode().split("\t", 5)
         if group and not group.startswith("{"):  # This is the index of an earlier entry with the same group.
@@ -232,12 +232,12 @@ def entries(number: int, packed_changes: bytes, packed_about: bytes, details: by
         else:
             middle = at + int(count)
             alerts, others = about[at:middle], about[middle : (at := middle + int(other_count))]
-        found.append(Entry(number, int(time), kind, group, members, alerts, others))
+        found.append(HistoryEntry(number, int(time), kind, group, members, alerts, others))
         number += 1
     return found
 
 
-def members_of(entry: Entry) -> dict[str, Any]:
+def members_of(entry: HistoryEntry) -> dict[str, Any]:
     """Parse the JSON members of an entry. Raises ValueError."""
     text = f'"group":{entry.group}{entry.details}' if entry.group else entry.details[1:]
     members: dict[str, Any] = json.loads(f"{{{text}}}")

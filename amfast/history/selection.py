@@ -14,7 +14,7 @@ from amfast.history.chosen_alerts import ChosenAlerts
 from amfast.history.query import LAST_NS, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.reload_errors import without_unsafe_error
-from amfast.history.rows import Entry, members_of
+from amfast.history.rows import HistoryEntry, members_of
 from amfast.history.sent_annotations import SENT, only_of
 from amfast.model.entry_kinds import (
     AROUND_ALERTS,
@@ -51,7 +51,7 @@ class Selected(NamedTuple):
     weight: int
 
 
-class Selection:
+class HistorySelection:
     """One pass over the database of the node ``node``. Raises TooMuch, and what the reader raises.
 
     With ``is_compared``, entries keep all their alerts where these will be compared with those of other nodes.
@@ -113,7 +113,7 @@ class Selection:
                 if position < self._before and (one := self._with_alerts(entry, members, position)):
                     yield one
 
-    def _is_asked(self, entry: Entry) -> bool:
+    def _is_asked(self, entry: HistoryEntry) -> bool:
         question, chosen = self._question, self._chosen
         is_in_time = self._since_ns <= entry.at_ns < question.until_ns and entry.at_ns <= self._before.at_ns
         if not is_in_time or (question.kinds and entry.kind not in question.kinds):
@@ -130,7 +130,7 @@ class Selection:
             return all(matcher.matches_filter(labels) for matcher in question.matchers)
         return self._has_chosen_alert(entry)
 
-    def _has_chosen_alert(self, entry: Entry) -> bool:
+    def _has_chosen_alert(self, entry: HistoryEntry) -> bool:
         wanted, chosen = self._wanted(entry), self._chosen
         if wanted is not None and entry.kind in MUTED_GROUPS and not entry.alerts:
             return chosen.were_current(entry.at_ns) and json.loads(entry.group)["id"] in chosen.group_ids
@@ -138,7 +138,7 @@ class Selection:
             return True
         return entry.kind not in CHANGES and not wanted.isdisjoint(entry.others)
 
-    def _wanted(self, entry: Entry) -> set[int] | None:
+    def _wanted(self, entry: HistoryEntry) -> set[int] | None:
         """Return the alerts that count in an entry. One of a group has only alerts that were in that group."""
         if _is_test(entry):
             return None
@@ -150,7 +150,9 @@ class Selection:
             self._groups[group] = self._chosen.takes_group(its["id"], its["receiver"]["name"])
         return self._groups[group]
 
-    def _with_alerts(self, entry: Entry, members: dict[str, Any], position: Position) -> Selected | None:
+    def _with_alerts(
+        self, entry: HistoryEntry, members: dict[str, Any], position: Position
+    ) -> Selected | None:
         wanted = self._wanted(entry)
         if entry.kind in CHANGES:
             states = dict(zip(entry.alerts, entry.others, strict=True))
@@ -178,11 +180,11 @@ class Selection:
         )
 
 
-def _is_test(entry: Entry) -> bool:
+def _is_test(entry: HistoryEntry) -> bool:
     return entry.kind == "notified" and _TEST in entry.details
 
 
-def position_of(entry: Entry, members: Mapping[str, Any], node: str) -> Position:
+def position_of(entry: HistoryEntry, members: Mapping[str, Any], node: str) -> Position:
     """Return the position of an entry of a node.
 
     All nodes record a notification, and the change of a silence, with the time of the node that acted. Their records

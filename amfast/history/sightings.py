@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
 from amfast.history.extent import Extent
-from amfast.history.own_views import SAME_MOMENT_NS, Change
+from amfast.history.own_views import SAME_MOMENT_NS, RecordedChange
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
 from amfast.history.rows import members_of
@@ -161,7 +161,7 @@ class Sightings:
                 if abs(apart_ns) > SAME_MOMENT_NS:
                     yield alert
 
-    def overrule(self, node: str, alert: int, change: Change) -> None:
+    def overrule(self, node: str, alert: int, change: RecordedChange) -> None:
         """Leave out a record, so that it is neither shown nor taken for the earlier one of another."""
         topic, record = "fired" if change.is_start else "ended", (change.onset_ns, change.at_ns)
         self._overruled.add((node, topic, alert, record))

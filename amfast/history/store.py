@@ -24,7 +24,7 @@ _BUSY_S: Final = 0.25
 _SWITCHED_OFF: Final = "the history was switched off for all or part of that time"
 
 
-class Written(NamedTuple):
+class WriteResult(NamedTuple):
     """The result of a write."""
 
     size: int
@@ -47,7 +47,7 @@ class DamageError(OSError):
     """A look-up has found damage, which the next write mends."""
 
 
-class Store:
+class HistoryStore:
     """The history on disk. Its methods raise OSError if the disk fails, and the next call reopens the file.
 
     Only the history's thread calls them, except for :meth:`reclaim`.
@@ -72,7 +72,7 @@ class Store:
         if self.path.exists():
             self._files.off_mark.touch()
 
-    def write(self, batch: Batch, keep_from_ns: int, progress: Progress | None = None) -> Written:
+    def write(self, batch: Batch, keep_from_ns: int, progress: Progress | None = None) -> WriteResult:
         """Store a batch, and remove the entries before ``keep_from_ns``."""
         with self._lock:
             if self.keep_to_room().total < ROOM_MIN:
@@ -87,7 +87,7 @@ class Store:
                 self._give_up()
                 raise
 
-    def _write(self, batch: Batch, keep_from_ns: int, progress: Progress | None) -> Written:
+    def _write(self, batch: Batch, keep_from_ns: int, progress: Progress | None) -> WriteResult:
         database = self._opened()
         unwritten_since_ns = 0
         was_off = progress is not None and self._files.off_mark.exists()
@@ -103,13 +103,13 @@ class Store:
         was_removed, self._was_removed = self._was_removed or self._files.removal_mark.exists(), False
         if was_removed:
             self._files.removal_mark.unlink(missing_ok=True)
-        return Written(
+        return WriteResult(
             database.size, "", was_removed, too_large, None, unwritten_since_ns, database.take_revived()
         )
 
     def _begin_anew(
         self, why: Unusable, batch: Batch, keep_from_ns: int, progress: Progress | None
-    ) -> Written:
+    ) -> WriteResult:
         """Set the file aside, and begin a new one with the rows that are whole."""
         self._give_up()
         self._files.set_aside()

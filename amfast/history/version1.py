@@ -9,7 +9,7 @@ from operator import itemgetter
 from typing import Final
 
 from amfast.history.packing import number_bytes
-from amfast.history.rows import FULL_BYTES, AlertsBlock, Block, group_tag
+from amfast.history.rows import FULL_BYTES, AlertsBlock, EntryBlock, group_tag
 from amfast.history.schema import STORE_ALERTS, STORE_ENTRIES
 from amfast.model.entry_kinds import CHANGES
 
@@ -53,7 +53,7 @@ def _move_entries(connection: sqlite3.Connection) -> None:
     groups = dict(connection.execute("SELECT number, said FROM grp"))
     about = groupby(connection.execute(_ABOUT), itemgetter(0))
     mentioned: tuple[int, Iterator[tuple[int, int, int]]] | None = next(about, None)
-    block: Block | None = None
+    block: EntryBlock | None = None
     for number, at_ns, kind, group, details in connection.execute(_EVENTS):
         while mentioned is not None and mentioned[0] < number:
             mentioned = next(about, None)
@@ -61,7 +61,7 @@ def _move_entries(connection: sqlite3.Connection) -> None:
         if block is None or block.size >= FULL_BYTES or number != block.last + 1:
             if block is not None:
                 connection.execute(STORE_ENTRIES, block.values())
-            block = Block(number)
+            block = EntryBlock(number)
         if kind in CHANGES:
             columns = [[one[place] for one in states] for place in (1, 2)]
         else:

@@ -19,7 +19,7 @@ _PAD: Final = memoryview(bytearray(256 * 1024))
 """All connections read into this buffer. What was read is used at once, and the buffer fits into a cache."""
 
 
-class Answer(NamedTuple):
+class LoadAnswer(NamedTuple):
     """The result of a request: a status, or a ``problem`` with the status 0."""
 
     status: int
@@ -30,7 +30,7 @@ class Answer(NamedTuple):
     """What went wrong. If a server refuses, this is the beginning of its text."""
 
 
-class Connection(asyncio.BufferedProtocol):
+class LoadConnection(asyncio.BufferedProtocol):
     """A connection to one target. After an error, the next ``open`` connects again.
 
     Answers can have megabytes, and the reader shares its core with the sender. So no body is copied.
@@ -43,7 +43,7 @@ class Connection(asyncio.BufferedProtocol):
         self._timeout_s = timeout_s
         self._transport: asyncio.Transport | None = None
         self._parser = httptools.HttpResponseParser(self)
-        self._answer: asyncio.Future[Answer] | None = None
+        self._answer: asyncio.Future[LoadAnswer] | None = None
         self._sent_ns = 0
         self._size = 0
         self._beginning = b""
@@ -60,7 +60,7 @@ class Connection(asyncio.BufferedProtocol):
             dialling = loop.create_connection(lambda: self, self.target.host, self.target.port)
             await asyncio.wait_for(dialling, self._timeout_s)
 
-    def ask(self, parts: Sequence[bytes]) -> asyncio.Future[Answer]:
+    def ask(self, parts: Sequence[bytes]) -> asyncio.Future[LoadAnswer]:
         """Send a request, and give its result. It never raises. Call it only if open, and if no request is running."""
         loop = asyncio.get_running_loop()
         self._answer = answer = loop.create_future()
@@ -68,7 +68,7 @@ class Connection(asyncio.BufferedProtocol):
         self._beginning = b""
         self._sent_ns = time.perf_counter_ns()
         if self._transport is None:
-            self._end(Answer(0, 0, 0, "connection lost"))
+            self._end(LoadAnswer(0, 0, 0, "connection lost"))
         else:
             self._transport.writelines(parts)
         return answer
@@ -91,7 +91,7 @@ class Connection(asyncio.BufferedProtocol):
         if self._watch is not None:
             self._watch.cancel()
         reason = type(exc).__name__ if exc is not None else "closed by the server"
-        self._end(Answer(0, self._size, self._elapsed_ns(), f"connection lost: {reason}"))
+        self._end(LoadAnswer(0, self._size, self._elapsed_ns(), f"connection lost: {reason}"))
 
     def get_buffer(self, _sizehint: int) -> memoryview:
         return _PAD
@@ -103,7 +103,7 @@ class Connection(asyncio.BufferedProtocol):
         try:
             self._parser.feed_data(_PAD[:nbytes])
         except httptools.HttpParserError as error:
-            self._end(Answer(0, self._size, self._elapsed_ns(), f"not HTTP: {error}"))
+            self._end(LoadAnswer(0, self._size, self._elapsed_ns(), f"not HTTP: {error}"))
             self.close()
 
     # Called by the parser
@@ -123,12 +123,12 @@ class Connection(asyncio.BufferedProtocol):
             # request.
             self._transport = None
             transport.abort()
-        self._end(Answer(status, self._size, took_ns, problem))
+        self._end(LoadAnswer(status, self._size, took_ns, problem))
 
     def _elapsed_ns(self) -> int:
         return time.perf_counter_ns() - self._sent_ns
 
-    def _end(self, answer: Answer) -> None:
+    def _end(self, answer: LoadAnswer) -> None:
         if self._answer is not None and not self._answer.done():
             self._answer.set_result(answer)
         self._answer = None
@@ -136,6 +136,6 @@ class Connection(asyncio.BufferedProtocol):
     def _check(self) -> None:
         """End a request that takes too long. One timer for each connection costs less than one for each request."""
         if self._answer is not None and self._elapsed_ns() > self._timeout_s * 1e9:
-            self._end(Answer(0, self._size, self._elapsed_ns(), f"no answer in {self._timeout_s:g} s"))
+            self._end(LoadAnswer(0, self._size, self._elapsed_ns(), f"no answer in {self._timeout_s:g} s"))
             self.close()
         self._watch = asyncio.get_running_loop().call_later(_CHECK_S, self._check)

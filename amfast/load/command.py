@@ -8,14 +8,14 @@ from collections.abc import Sequence
 
 from amfast.load import pairs, report
 from amfast.load.console import in_loop, make_folder, on_signals, show
-from amfast.load.flags import Comparison, Settings, parse
-from amfast.load.measure import Measured, measured
+from amfast.load.flags import LoadOptions, ServerComparison, parse
+from amfast.load.measure import MeasuredRun, measured
 from amfast.load.outage import command as outage
 from amfast.load.outage.flags import OutageSettings
 from amfast.load.plan import Plan
 from amfast.load.process import server_pid
-from amfast.load.progress import Progress
-from amfast.load.run import Run
+from amfast.load.progress import ProgressDisplay
+from amfast.load.run import LoadRun
 from amfast.model.errors import AmfastError
 
 
@@ -24,7 +24,7 @@ def run(args: Sequence[str]) -> int:
     asked = parse(args)
     if isinstance(asked, OutageSettings):
         return outage.run(asked)
-    progress = Progress(sys.stderr, quiet=asked.quiet)
+    progress = ProgressDisplay(sys.stderr, quiet=asked.quiet)
     if asked.report is not None:
         make_folder(asked.report)  # fails now, not after an hour
     if asked.versus is not None:
@@ -37,14 +37,14 @@ def run(args: Sequence[str]) -> int:
     return 1 if found.outcome.tally.problems else 0
 
 
-async def _single_run(plan: Plan, progress: Progress) -> Measured:
-    run = Run(plan, progress)
+async def _single_run(plan: Plan, progress: ProgressDisplay) -> MeasuredRun:
+    run = LoadRun(plan, progress)
     on_signals(run.stop)
     pid = server_pid(plan.targets[0]) if len(plan.targets) == 1 else None
     return await measured(run.go, pid, 0.0)
 
 
-def _compare(asked: Settings, versus: Comparison, progress: Progress) -> int:
+def _compare(asked: LoadOptions, versus: ServerComparison, progress: ProgressDisplay) -> int:
     pairs.use_core(versus)
     found = in_loop(_turns(asked.plan, versus, progress))
     progress.end()
@@ -60,11 +60,11 @@ def _compare(asked: Settings, versus: Comparison, progress: Progress) -> int:
     return 1 if any(one.outcome.tally.problems for pair in found for one in (pair.first, pair.against)) else 0
 
 
-async def _turns(plan: Plan, versus: Comparison, progress: Progress) -> list[pairs.Pair]:
-    def make(turn: Plan, label: str) -> Run:
+async def _turns(plan: Plan, versus: ServerComparison, progress: ProgressDisplay) -> list[pairs.RunPair]:
+    def make(turn: Plan, label: str) -> LoadRun:
         progress.begin(label)
-        return Run(turn, progress)
+        return LoadRun(turn, progress)
 
-    turns = pairs.Pairs(plan, versus, make)
+    turns = pairs.PairRunner(plan, versus, make)
     on_signals(turns.stop)
     return await turns.go()

@@ -33,7 +33,7 @@ examples:
 
 
 @dataclass(frozen=True, slots=True)
-class Comparison:
+class ServerComparison:
     """Two servers that get the same load in turns. Each is a command, or the address of a running server."""
 
     server: str
@@ -45,16 +45,16 @@ class Comparison:
 
 
 @dataclass(frozen=True, slots=True)
-class Settings:
+class LoadOptions:
     """The values of the flags."""
 
     plan: Plan
-    versus: Comparison | None
+    versus: ServerComparison | None
     report: Path | None
     quiet: bool
 
 
-def parse(args: Sequence[str]) -> Settings | OutageSettings:
+def parse(args: Sequence[str]) -> LoadOptions | OutageSettings:
     """Read the flags. Raises AmfastError with one line for an error, and SystemExit after ``--help``."""
     if args and args[0] == "outage":
         return parse_outage(args[1:])
@@ -86,7 +86,7 @@ def parse(args: Sequence[str]) -> Settings | OutageSettings:
         timeout_s=chosen.timeout,
     )
     _check(plan)
-    return Settings(plan, _versus(chosen), chosen.report, chosen.quiet)
+    return LoadOptions(plan, _versus(chosen), chosen.report, chosen.quiet)
 
 
 def _check(plan: Plan) -> None:
@@ -108,7 +108,7 @@ def _check(plan: Plan) -> None:
         raise AmfastError("--poll-path must not have spaces: write %20")
 
 
-def _versus(chosen: argparse.Namespace) -> Comparison | None:
+def _versus(chosen: argparse.Namespace) -> ServerComparison | None:
     if chosen.against is None:
         for name in ("server", "cores", "pairs"):
             if getattr(chosen, name) is not None:
@@ -128,7 +128,7 @@ def _versus(chosen: argparse.Namespace) -> Comparison | None:
             if flag == "--target":
                 raise
             raise AmfastError(f"{error}; or a command, with {{port}} where the port goes") from None
-    return Comparison(first, chosen.against, chosen.pairs or 3, chosen.cores, chosen.settle)
+    return ServerComparison(first, chosen.against, chosen.pairs or 3, chosen.cores, chosen.settle)
 
 
 def _parser() -> Parser:

@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
 from amfast.load.process import cpu_ns, rss_bytes
-from amfast.load.run import Outcome
-from amfast.load.tally import Kind, percentile
+from amfast.load.run import LoadOutcome
+from amfast.load.tally import RequestTally, percentile
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,10 +22,10 @@ class Cost:
 
 
 @dataclass(frozen=True, slots=True)
-class Measured:
+class MeasuredRun:
     """A run, with its cost if the process is known."""
 
-    outcome: Outcome
+    outcome: LoadOutcome
     cost: Cost | None
 
     @property
@@ -61,15 +61,15 @@ class Measured:
         return percentile(ordered, percent) / 1000 if ordered else None
 
 
-def is_post(kind: Kind) -> bool:
+def is_post(kind: RequestTally) -> bool:
     """Whether the request had alerts."""
     return kind.posted > 0
 
 
-async def measured(go: Callable[[], Awaitable[Outcome]], pid: int | None, settle_s: float) -> Measured:
+async def measured(go: Callable[[], Awaitable[LoadOutcome]], pid: int | None, settle_s: float) -> MeasuredRun:
     """Run, and look at the process before and after. Memory is read after a pause, when it has settled."""
     if pid is None:
-        return Measured(await go(), None)
+        return MeasuredRun(await go(), None)
     rss_before = rss_bytes(pid)
     before_ns = cpu_ns(pid)
     outcome = await go()
@@ -77,5 +77,5 @@ async def measured(go: Callable[[], Awaitable[Outcome]], pid: int | None, settle
     await asyncio.sleep(settle_s)
     rss_after = rss_bytes(pid)
     if not rss_after:  # the process has ended, so its figures are gone
-        return Measured(outcome, None)
-    return Measured(outcome, Cost(cpu_us, rss_before, rss_after))
+        return MeasuredRun(outcome, None)
+    return MeasuredRun(outcome, Cost(cpu_us, rss_before, rss_after))

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from http import HTTPStatus
 from typing import Final, cast
 
-from amfast.load.client import Answer
+from amfast.load.client import LoadAnswer
 from amfast.load.target import Target
 
 EVENTS: Final = "/api/v2/events"
@@ -28,7 +28,7 @@ _OK: Final = 200
 class Listener(asyncio.Protocol):
     """One stream of events. ``changed`` is set when the page should fetch its data again, and when the stream ends."""
 
-    def __init__(self, target: Target, begun: Callable[[Answer], None]) -> None:
+    def __init__(self, target: Target, begun: Callable[[LoadAnswer], None]) -> None:
         self.target = target
         self.changed = asyncio.Event()
         self.is_open = False
@@ -63,7 +63,7 @@ class Listener(asyncio.Protocol):
             problem = "" if status == _OK else "no stream of events: --pages are for amfast"
             if status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
                 problem = "no stream of events: --pages need a token that may read"
-            self._begun(Answer(status, len(data), time.perf_counter_ns() - self._asked_ns, problem))
+            self._begun(LoadAnswer(status, len(data), time.perf_counter_ns() - self._asked_ns, problem))
             if status != _OK:
                 self.close()
         if _CHANGE.search(data):

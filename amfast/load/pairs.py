@@ -13,17 +13,17 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
-from amfast.load.flags import Comparison
-from amfast.load.measure import Measured, measured
+from amfast.load.flags import ServerComparison
+from amfast.load.measure import MeasuredRun, measured
 from amfast.load.plan import Plan
-from amfast.load.process import Server, server_pid
+from amfast.load.process import ServerProcess, server_pid
 from amfast.load.report import as_json, machine
-from amfast.load.run import Run
+from amfast.load.run import LoadRun
 from amfast.load.target import Target, parse_target
 from amfast.model.errors import AmfastError
 from amfast.svg import Bar, bars
 
-Measure = Callable[[Measured], float | None]
+Measure = Callable[[MeasuredRun], float | None]
 MEASURES: Final[dict[str, Measure]] = {
     "CPU time of the server, µs an alert": lambda one: one.cpu_us_per_alert,
     "POST p50, ms": lambda one: one.post_ms(50.0),
@@ -36,15 +36,15 @@ MEASURES: Final[dict[str, Measure]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Pair:
+class RunPair:
     """Two runs, one right after the other."""
 
-    first: Measured
-    against: Measured
+    first: MeasuredRun
+    against: MeasuredRun
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class PairedFigure:
     """One figure over all pairs. A ratio is ``against`` divided by ``first``: above 1, the first server is cheaper."""
 
     name: str
@@ -56,14 +56,14 @@ class Row:
     ratio_max: float
 
 
-class Pairs:
+class PairRunner:
     """Runs the pairs. After ``stop``, the pair that is running is left out."""
 
-    def __init__(self, plan: Plan, versus: Comparison, run: Callable[[Plan, str], Run]) -> None:
+    def __init__(self, plan: Plan, versus: ServerComparison, run: Callable[[Plan, str], LoadRun]) -> None:
         self._plan = plan
         self._versus = versus
         self._make = run
-        self._running: Run | None = None
+        self._running: LoadRun | None = None
         self._stopped = False
 
     def stop(self) -> None:
@@ -72,12 +72,12 @@ class Pairs:
         if self._running is not None:
             self._running.stop()
 
-    async def go(self) -> list[Pair]:
+    async def go(self) -> list[RunPair]:
         """Run all pairs.
 
         The order changes from pair to pair. Raises AmfastError if a server cannot be reached or started.
         """
-        versus, pairs = self._versus, list[Pair]()
+        versus, pairs = self._versus, list[RunPair]()
         for number in range(versus.pairs):
             order = [versus.server, versus.against]
             if number % 2:
@@ -92,10 +92,10 @@ class Pairs:
                     return pairs
             if number % 2:
                 runs.reverse()
-            pairs.append(Pair(*runs))
+            pairs.append(RunPair(*runs))
         return pairs
 
-    async def _one(self, what: str, label: str) -> Measured:
+    async def _one(self, what: str, label: str) -> MeasuredRun:
         async with _server(what, self._versus.cores) as (target, pid):
             await asyncio.sleep(self._versus.settle_s)
             signed_in = replace(target, token=self._plan.targets[0].token)
@@ -109,14 +109,14 @@ class Pairs:
 async def _server(what: str, cores: tuple[int, int] | None) -> AsyncIterator[tuple[Target, int | None]]:
     """A server that is started here, or a running one."""
     if "{port}" in what:
-        async with Server(what, cores[0] if cores else None) as server:
+        async with ServerProcess(what, cores[0] if cores else None) as server:
             yield server.target, server.pid
     else:
         target = parse_target(what)
         yield target, server_pid(target)
 
 
-def use_core(versus: Comparison) -> None:
+def use_core(versus: ServerComparison) -> None:
     """Send from the core that was chosen. Raises AmfastError if this machine does not have it."""
     if versus.cores is not None:
         if not hasattr(os, "sched_setaffinity"):
@@ -127,7 +127,7 @@ def use_core(versus: Comparison) -> None:
         os.sched_setaffinity(0, {versus.cores[1]})
 
 
-def rows(pairs: Sequence[Pair]) -> list[Row]:
+def rows(pairs: Sequence[RunPair]) -> list[PairedFigure]:
     """One row for each figure that both servers have."""
     found = []
     for name, measure in MEASURES.items():
@@ -136,11 +136,13 @@ def rows(pairs: Sequence[Pair]) -> list[Row]:
         if known:
             ratios = [b / a for a, b in known]
             first, against = (statistics.median(column) for column in zip(*known, strict=True))
-            found.append(Row(name, first, against, statistics.median(ratios), min(ratios), max(ratios)))
+            found.append(
+                PairedFigure(name, first, against, statistics.median(ratios), min(ratios), max(ratios))
+            )
     return found
 
 
-def markdown(pairs: Sequence[Pair], versus: Comparison) -> str:
+def markdown(pairs: Sequence[RunPair], versus: ServerComparison) -> str:
     """The comparison as Markdown."""
     problems = sum(one.outcome.tally.problems for pair in pairs for one in (pair.first, pair.against))
     lines = [
@@ -164,7 +166,7 @@ def markdown(pairs: Sequence[Pair], versus: Comparison) -> str:
     return "\n".join([*lines, ""])
 
 
-def comparison(pairs: Sequence[Pair], versus: Comparison) -> dict[str, Any]:
+def comparison(pairs: Sequence[RunPair], versus: ServerComparison) -> dict[str, Any]:
     """The comparison, ready for ``json.dumps``."""
     return {
         "first": versus.server,
@@ -182,7 +184,7 @@ def comparison(pairs: Sequence[Pair], versus: Comparison) -> dict[str, Any]:
     }
 
 
-def plot(pairs: Sequence[Pair]) -> dict[str, str]:
+def plot(pairs: Sequence[RunPair]) -> dict[str, str]:
     """The ratios as an SVG file."""
     found = [Bar(row.name.partition(",")[0], row.ratio, row.ratio_min, row.ratio_max) for row in rows(pairs)]
     return (

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class SlotChange:
     """In one slot, the alert ``resolved``, which had fired since ``start_ns``, was replaced by ``begun``."""
 
     place: int
@@ -34,7 +34,7 @@ class Population:
         """When the alert in a slot began to fire, in nanoseconds since 1970."""
         return self._starts_ns.get(place, self._first_start_ns)
 
-    def replace(self, count: int, now_ns: int) -> list[Change]:
+    def replace(self, count: int, now_ns: int) -> list[SlotChange]:
         """Resolve the alerts that have fired longest, and let others fire, at most one for each slot."""
         changes = []
         for _ in range(min(count, self.size)):
@@ -42,10 +42,10 @@ class Population:
             resolved, start_ns = self.number(place), self.start_ns(place)
             self._replaced += 1
             self._starts_ns[place] = now_ns
-            changes.append(Change(place, resolved, start_ns, self.number(place)))
+            changes.append(SlotChange(place, resolved, start_ns, self.number(place)))
         return changes
 
-    def churn(self, per_second: float, seconds: float, now_ns: int) -> list[Change]:
+    def churn(self, per_second: float, seconds: float, now_ns: int) -> list[SlotChange]:
         """Replace the alerts that are due after some time. A fraction of an alert is kept for the next call."""
         self._due += per_second * seconds
         count = int(self._due)

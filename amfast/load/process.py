@@ -123,7 +123,7 @@ def on_core(core: int | None) -> Iterator[None]:
         os.sched_setaffinity(0, own)
 
 
-class Server:
+class ServerProcess:
     """A command that runs until the end of the ``async with`` block, in a folder that goes with it."""
 
     def __init__(self, command: str, core: int | None = None) -> None:

@@ -7,7 +7,7 @@ from typing import TextIO
 from amfast.load.tally import Second, Tally
 
 
-class Progress:
+class ProgressDisplay:
     """The progress of a run. It shows only steps if the output is no terminal."""
 
     def __init__(self, out: TextIO, *, quiet: bool = False) -> None:

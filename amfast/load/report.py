@@ -11,13 +11,13 @@ from pathlib import Path
 from typing import Any
 
 from amfast import __version__
-from amfast.load.measure import Measured
+from amfast.load.measure import MeasuredRun
 from amfast.load.plan import Plan
 from amfast.load.tally import PERCENTILES, Second, Tally
-from amfast.svg import Line, chart
+from amfast.svg import Curve, chart
 
 
-def as_json(measured: Measured) -> dict[str, Any]:
+def as_json(measured: MeasuredRun) -> dict[str, Any]:
     """Everything about a run, ready for ``json.dumps``."""
     outcome = measured.outcome
     cost = measured.cost
@@ -76,7 +76,7 @@ def machine() -> dict[str, str]:
     }
 
 
-def markdown(measured: Measured) -> str:
+def markdown(measured: MeasuredRun) -> str:
     """The report for people."""
     outcome = measured.outcome
     lines = ["# Load test", "", *_head(measured), ""]
@@ -97,7 +97,7 @@ def markdown(measured: Measured) -> str:
     return "\n".join([*lines, ""])
 
 
-def _head(measured: Measured) -> list[str]:
+def _head(measured: MeasuredRun) -> list[str]:
     outcome, cost, plan = measured.outcome, measured.cost, measured.outcome.plan
     began = datetime.fromtimestamp(outcome.began_ns / 1e9, UTC)
     end = ", stopped before its end" if outcome.stopped else ""
@@ -140,10 +140,10 @@ def plots(tally: Tally) -> dict[str, str]:
     if len(seconds) < 2:  # noqa: PLR2004
         return {}
     files = {
-        "rate.svg": chart("Alerts taken", "seconds", "alerts a second", [Line("alerts", _rates(seconds))])
+        "rate.svg": chart("Alerts taken", "seconds", "alerts a second", [Curve("alerts", _rates(seconds))])
     }
     lines = [
-        Line(name, points)
+        Curve(name, points)
         for name, points in (
             ("p50", [(second.at_s, second.p50_ms) for second in seconds if second.p50_ms is not None]),
             ("p99", [(second.at_s, second.p99_ms) for second in seconds if second.p99_ms is not None]),
@@ -164,7 +164,7 @@ def _rates(seconds: list[Second]) -> list[tuple[float, float]]:
     return points
 
 
-def write(measured: Measured, folder: Path) -> list[Path]:
+def write(measured: MeasuredRun, folder: Path) -> list[Path]:
     """Write all files. Raises OSError."""
     files = {
         "report.md": markdown(measured) + _links(plots(measured.outcome.tally)),

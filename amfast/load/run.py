@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from math import ceil
 from typing import Final
 
-from amfast.load.client import Answer, Connection
+from amfast.load.client import LoadAnswer, LoadConnection
 from amfast.load.page import AGAIN_BUSY_S, AGAIN_S, BUSY, EVENTS, SCREEN, Listener
 from amfast.load.plan import Plan
 from amfast.load.population import Population
-from amfast.load.sender import Job, Sender, SenderConnection
+from amfast.load.sender import Job, LoadSender, SenderConnection
 from amfast.load.silences import silence
 from amfast.load.tally import Second, Tally
 from amfast.load.target import POST_TAIL, Target
@@ -27,7 +27,7 @@ _DIAL_TRIES_S: Final = 3.0
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class LoadOutcome:
     """The result of a run."""
 
     plan: Plan
@@ -40,7 +40,7 @@ class Outcome:
     """Whether it was stopped before its end."""
 
 
-class Run:
+class LoadRun:
     """One run of a plan. ``stop`` may be called at any time."""
 
     def __init__(
@@ -52,8 +52,8 @@ class Run:
         self._stop = asyncio.Event()
         self._waiting: set[asyncio.Future[None]] = set()
         self._early = False
-        self._senders: list[Sender] = []
-        self._connections: list[Connection] = []
+        self._senders: list[LoadSender] = []
+        self._connections: list[LoadConnection] = []
         self._listeners: list[Listener] = []
 
     def stop(self) -> None:
@@ -70,14 +70,14 @@ class Run:
         for listener in self._listeners:
             listener.changed.set()
 
-    async def go(self) -> Outcome:
+    async def go(self) -> LoadOutcome:
         """Run. Raises AmfastError if a target cannot be reached at the start."""
         plan = self._plan
         began_ns = time.time_ns()
         population = Population(plan.alerts, began_ns)
         await self._reach()
         await silence(plan, plan.targets[0])
-        self._senders = [Sender(i, plan, population) for i in range(plan.senders if plan.alerts else 0)]
+        self._senders = [LoadSender(i, plan, population) for i in range(plan.senders if plan.alerts else 0)]
         for sender in self._senders:
             await sender.prepare()
         began_s = time.monotonic()
@@ -103,12 +103,12 @@ class Run:
         for listener in self._listeners:
             listener.close()
         self._tick(self.tally.tick(seconds), self.tally)
-        return Outcome(plan, began_ns, seconds, self.tally, self._early)
+        return LoadOutcome(plan, began_ns, seconds, self.tally, self._early)
 
     async def _reach(self) -> None:
         """Connect to every target once, before anything is sent."""
         for target in self._plan.targets:
-            connection = Connection(target, min(self._plan.timeout_s, _DIAL_TRIES_S))
+            connection = LoadConnection(target, min(self._plan.timeout_s, _DIAL_TRIES_S))
             try:
                 await connection.open()
             except (OSError, UnicodeError) as error:
@@ -117,8 +117,8 @@ class Run:
                 ) from None
             connection.close()
 
-    def _connect(self, target: Target) -> Connection:
-        connection = Connection(target, self._plan.timeout_s)
+    def _connect(self, target: Target) -> LoadConnection:
+        connection = LoadConnection(target, self._plan.timeout_s)
         self._connections.append(connection)
         return connection
 
@@ -135,10 +135,10 @@ class Run:
             for answer in answers:
                 self._count(job, await answer)
 
-    def _count(self, job: Job, answer: Answer) -> None:
+    def _count(self, job: Job, answer: LoadAnswer) -> None:
         self.tally.add(job.kind, answer, job.alerts)
 
-    async def _open(self, connections: Sequence[Connection]) -> None:
+    async def _open(self, connections: Sequence[LoadConnection]) -> None:
         """Connect where there is no connection, once in a while. If there is none at all, wait.
 
         A request to a target without a connection counts as "connection lost". A target that refuses does not delay the

@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from amfast.load.batch import Batch, stamp
 from amfast.load.plan import RESOLVED_S, Plan
-from amfast.load.population import Change, Population
-from amfast.load.shape import Shape, external_url
+from amfast.load.population import Population, SlotChange
+from amfast.load.shape import AlertShape, external_url
 
 NEW, AGAIN, CHURN, RESOLVED = "new", "re-sent", "churn", "resolved again"
 _BUILT_AT_ONCE = 32
@@ -35,13 +35,13 @@ class _Resolved:
     job: Job
 
 
-class Sender:
+class LoadSender:
     """The bodies of one Prometheus. Its connections take their requests from here."""
 
     def __init__(self, index: int, plan: Plan, population: Population) -> None:
         self._plan = plan
         self._population = population
-        self._shape = Shape(plan.labels, plan.annotations, plan.seed)
+        self._shape = AlertShape(plan.labels, plan.annotations, plan.seed)
         self._url = external_url(index)
         chance = random.Random(f"{plan.seed} {index}")  # noqa: S311 - the same for the same seed
         self._late_ns = chance.randrange(0, _LATE_NS_MAX, 1_000_000)
@@ -65,7 +65,7 @@ class Sender:
             SenderConnection(self, range(i, len(self.batches), count), self._plan, stop) for i in range(count)
         ]
 
-    def changed(self, changes: Sequence[Change], now_ns: int, now_s: float) -> None:
+    def changed(self, changes: Sequence[SlotChange], now_ns: int, now_s: float) -> None:
         """Send new and resolved alerts at once, and rebuild the bodies that contain them."""
         now = stamp(now_ns)
         later = stamp(now_ns + self._plan.validity_ns)
@@ -135,7 +135,7 @@ def _now_s() -> float:
 class SenderConnection:
     """One connection, which sends its share of the batches round after round."""
 
-    def __init__(self, sender: Sender, indexes: Sequence[int], plan: Plan, stop: asyncio.Event) -> None:
+    def __init__(self, sender: LoadSender, indexes: Sequence[int], plan: Plan, stop: asyncio.Event) -> None:
         self._sender = sender
         self._indexes = indexes
         self._plan = plan

@@ -57,7 +57,7 @@ def instance_of(number: int) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Shape:
+class AlertShape:
     """Makes alerts with so many labels and annotations."""
 
     labels: int = 10

@@ -8,7 +8,7 @@ import time
 from typing import Final
 
 from amfast.load.batch import stamp
-from amfast.load.client import Connection
+from amfast.load.client import LoadConnection
 from amfast.load.plan import Plan
 from amfast.load.shape import instance_of
 from amfast.load.target import POST_TAIL, Target
@@ -26,7 +26,7 @@ async def silence(plan: Plan, target: Target) -> None:
 
     Raises AmfastError and OSError.
     """
-    connection = Connection(target, plan.timeout_s)
+    connection = LoadConnection(target, plan.timeout_s)
     head = target.post_head(_PATH)
     until_ns = time.time_ns() + int(((plan.duration_s or _MOST_S) + _SLACK_S) * 1e9)
     try:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from math import ceil
 from typing import Final
 
-from amfast.load.client import Answer
+from amfast.load.client import LoadAnswer
 
 _OK: Final = 200
 _US_MAX: Final = (1 << 32) - 1
@@ -29,7 +29,7 @@ def percentile(ordered: Sequence[float], percent: float) -> float:
 
 
 @dataclass(slots=True)
-class Kind:
+class RequestTally:
     """Requests of one kind."""
 
     latencies_us: array[int] = field(default_factory=lambda: array("I"))
@@ -70,7 +70,7 @@ class Tally:
     """Counts for a whole run."""
 
     def __init__(self) -> None:
-        self.kinds: dict[str, Kind] = {}
+        self.kinds: dict[str, RequestTally] = {}
         self.seconds: list[Second] = []
         self.problems = 0
         """Requests without an answer, or with another status than 200."""
@@ -79,11 +79,11 @@ class Tally:
         self._requests = 0
         self._alerts_before = 0
 
-    def add(self, kind: str, answer: Answer, alerts: int = 0) -> None:
+    def add(self, kind: str, answer: LoadAnswer, alerts: int = 0) -> None:
         """Count a request with so many alerts."""
         counts = self.kinds.get(kind)
         if counts is None:
-            counts = self.kinds[kind] = Kind()
+            counts = self.kinds[kind] = RequestTally()
         counts.statuses[str(answer.status)] += 1
         counts.read_bytes += answer.read_bytes
         counts.posted += alerts

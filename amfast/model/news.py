@@ -46,7 +46,7 @@ class Standing(NamedTuple):
         return int(self.need is Need.RELAPSED), self.urgency, self.need
 
 
-class Listing(NamedTuple):
+class MessageListing(NamedTuple):
     """The alerts that a message lists, and those whose common labels and annotations it has."""
 
     alerts: Alerts
@@ -105,9 +105,9 @@ def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
     return [*leading, *recovered, *still_firing, *long_over][:most]
 
 
-def uncut(notification: Notification) -> Listing:
+def uncut(notification: Notification) -> MessageListing:
     """The listing of a message that has room for all its alerts."""
-    return Listing(notification.alerts, notification.group_alerts)
+    return MessageListing(notification.alerts, notification.group_alerts)
 
 
 def only(alerts: Alerts, hashes: Container[int]) -> Alerts:

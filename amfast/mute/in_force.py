@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from amfast.config.types import Config, Route
+from amfast.config.types import Config, RouteConfig
 
 
 class InForceSince(NamedTuple):
@@ -37,7 +37,7 @@ class MutesInForce:
         return self._since
 
 
-def _uses(route: Route, inherited: str) -> Iterator[tuple[str, tuple[str, ...], tuple[str, ...]]]:
+def _uses(route: RouteConfig, inherited: str) -> Iterator[tuple[str, tuple[str, ...], tuple[str, ...]]]:
     """Yield the receiver and the time intervals of each route that has any."""
     receiver = route.receiver or inherited
     if route.mute_time_intervals or route.active_time_intervals:

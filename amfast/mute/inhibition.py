@@ -27,7 +27,15 @@ from amfast.matching.search_thread import FLUSH_WAIT_US, SearchThread, wait_unti
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels, label_key
 from amfast.model.span import Span
-from amfast.mute.inhibition_buckets import NOTHING, Equal, Found, Source, SourceAlert, Sources, Targets
+from amfast.mute.inhibition_buckets import (
+    NOTHING,
+    Equal,
+    Found,
+    InhibitionSource,
+    InhibitionSources,
+    SourceAlert,
+    Targets,
+)
 from amfast.mute.rule_sides import NO_RULE, RuleSides, Sides, first_between
 from amfast.mute.source_ends import SourceEnds
 from amfast.runtime.clock import Clock
@@ -69,7 +77,7 @@ class Inhibitor:
         self._sides = RuleSides(rules)
         self.tested = self._sides.tested
         self._equals = [Equal(names) for names in self._sides.equals]
-        self._sources: LargeDict[int, Source] = LargeDict()
+        self._sources: LargeDict[int, InhibitionSource] = LargeDict()
         self._undecided: dict[int, SourceAlert] = {}
         """It is still being found out whether these alerts are sources."""
         self._all_decided = Gate()
@@ -172,7 +180,7 @@ class Inhibitor:
             self._on_forgotten(alert)
             return
         self._arrivals += 1
-        source = self._sources[alert.key] = Source(alert, self._arrivals)
+        source = self._sources[alert.key] = InhibitionSource(alert, self._arrivals)
         self._ends.add(source)
         for number, side in sides.as_source:
             sources = self._equals[number].sources_like(labels, side)
@@ -188,7 +196,7 @@ class Inhibitor:
             if sources.remove(source):
                 self._changed(sources)
 
-    def _changed(self, sources: Sources) -> None:
+    def _changed(self, sources: InhibitionSources) -> None:
         """Note that other sources there inhibit than before."""
         self.version += 1
         rows: set[int] = set()
@@ -335,7 +343,7 @@ class Inhibitor:
         self._known[key] = found
         return found
 
-    def _firing(self, sources: Sources, now_ns: int) -> Source | None:
+    def _firing(self, sources: InhibitionSources, now_ns: int) -> InhibitionSource | None:
         """Find the source that ends last. Those that are found to have ended are forgotten."""
         while sources:
             latest = sources.latest

@@ -52,7 +52,7 @@ class SourceAlert(Protocol):
     def ends_at_ns(self) -> int: ...
 
 
-class Source:
+class InhibitionSource:
     """An alert that may inhibit, and where it is filed."""
 
     __slots__ = ("alert", "key", "number", "places", "queued_ns")
@@ -64,18 +64,18 @@ class Source:
         """A source that came later has a larger number."""
         self.queued_ns = alert.ends_at_ns
         """Its time in the queue of ends, which is never after its end. Other entries of it do not count."""
-        self.places: list[Sources] = []
+        self.places: list[InhibitionSources] = []
 
     @property
     def end_ns(self) -> int:
         return self.alert.ends_at_ns
 
-    def is_after(self, other: Source | None) -> bool:
+    def is_after(self, other: InhibitionSource | None) -> bool:
         """Whether this one is named rather than the other, if both inhibit by the same rule."""
         return other is None or (other.end_ns, other.number) < (self.end_ns, self.number)
 
 
-class Sources(OrderedDict[int, Source]):
+class InhibitionSources(OrderedDict[int, InhibitionSource]):
     """Sources that inhibit the same targets, by their keys, in the order they came."""
 
     __slots__ = ("equal", "equal_values", "latest", "side", "since_ns", "until_ns")
@@ -85,14 +85,14 @@ class Sources(OrderedDict[int, Source]):
         self.equal = equal
         self.equal_values = equal_values
         self.side = side
-        self.latest: Source | None = None
+        self.latest: InhibitionSource | None = None
         """The source that ends last, by what was reported of each. Alertmanager names the same one."""
         self.since_ns = NEVER_NS
         """When the first source began to fire."""
         self.until_ns = 0
         """The latest end among the sources that have gone."""
 
-    def add(self, source: Source, now_ns: int) -> bool:
+    def add(self, source: InhibitionSource, now_ns: int) -> bool:
         """Add a source, and return whether it is the latest."""
         self[source.key] = source
         source.places.append(self)
@@ -104,7 +104,7 @@ class Sources(OrderedDict[int, Source]):
             self.latest = source
         return self.latest is source
 
-    def remove(self, source: Source) -> bool:
+    def remove(self, source: InhibitionSource) -> bool:
         """Take out a source, and return whether it was the latest."""
         del self[source.key]
         self.until_ns = max(self.until_ns, source.end_ns)
@@ -133,7 +133,7 @@ class Targets:
         """These rows were asked about since the last change."""
 
 
-Found = tuple[int, Source | None]
+Found = tuple[int, InhibitionSource | None]
 """The number of a rule and a source."""
 NOTHING: Final[Found] = (NO_RULE, None)
 
@@ -146,7 +146,7 @@ class _Sided(Protocol):
 T = TypeVar("T", bound=_Sided)
 
 
-class Bucket(Generic[T]):
+class InhibitionBucket(Generic[T]):
     """Everything that agrees in the equal labels, by the rules on whose sides it is."""
 
     __slots__ = ("_by_rule", "_rules", "by_side")
@@ -219,14 +219,14 @@ class Equal:
 
     def __init__(self, names: tuple[str, ...]) -> None:
         self.names = names
-        self.sources: LargeDict[Values, Bucket[Sources]] = LargeDict()
-        self.targets: LargeDict[Values, Bucket[Targets]] = LargeDict()
+        self.sources: LargeDict[Values, InhibitionBucket[InhibitionSources]] = LargeDict()
+        self.targets: LargeDict[Values, InhibitionBucket[Targets]] = LargeDict()
         self.ended: dict[Values, tuple[tuple[Side, Span], ...]] = {}
         """When places had sources that have none any more. The age for an escalation leaves those times out."""
 
-    def sources_like(self, labels: Labels, side: Side) -> Sources:
+    def sources_like(self, labels: Labels, side: Side) -> InhibitionSources:
         """Where a source with these labels belongs."""
-        return self._like(self.sources, Sources, labels, side)
+        return self._like(self.sources, InhibitionSources, labels, side)
 
     def targets_like(self, labels: Labels, side: Side) -> Targets:
         """Where a target with these labels belongs."""
@@ -234,7 +234,7 @@ class Equal:
 
     def _like(
         self,
-        buckets: LargeDict[Values, Bucket[T]],
+        buckets: LargeDict[Values, InhibitionBucket[T]],
         make: Callable[[Equal, Values, Side], T],
         labels: Labels,
         side: Side,
@@ -242,14 +242,14 @@ class Equal:
         values = label_values(labels, self.names)
         bucket = buckets.get(values)
         if bucket is None:
-            buckets[values] = bucket = Bucket()
+            buckets[values] = bucket = InhibitionBucket()
         found = bucket.by_side.get(side)
         if found is None:
             found = make(self, values, side)
             bucket.add(found)
         return found
 
-    def remove(self, sources: Sources) -> None:
+    def remove(self, sources: InhibitionSources) -> None:
         """Let go of a place where there are no sources any more, and remember when it had some."""
         if len(self.ended) >= ENDED_BUCKETS_MAX and sources.equal_values not in self.ended:
             self.ended.clear()
@@ -262,7 +262,7 @@ class Equal:
             if not bucket.by_side:
                 self.sources.pop(sources.equal_values)
 
-    def concerned(self, sources: Sources) -> Collection[Targets]:
+    def concerned(self, sources: InhibitionSources) -> Collection[Targets]:
         """The targets that such sources may inhibit."""
         bucket = self.targets.get(sources.equal_values)
         return () if bucket is None else bucket.concerned(sources.side.rules)

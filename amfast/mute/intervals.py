@@ -19,7 +19,7 @@ _MINUTE_NS: Final = 60 * NS
 _DAY_MINUTES: Final = 24 * 60
 
 
-class NamedIntervals:
+class IntervalsByName:
     """Every reload makes new ones. Every name that a route uses is among them, as the configuration was checked."""
 
     def __init__(self, intervals: Intervals) -> None:

@@ -26,7 +26,7 @@ from amfast._ext.codec.silence_records import (
     store_many,
 )
 from amfast._ext.containers.large import large_list
-from amfast._ext.http.request_timer import Timed
+from amfast._ext.http.request_timer import TimedFunction
 from amfast.events import Recording, SilenceChanged, SilenceCreated, SilenceUpdated
 from amfast.matching.budget import Budget
 from amfast.matching.matcher_index import MatcherIndex, MatcherSets, Needs, filed_by
@@ -64,7 +64,7 @@ _TIMES_BYTES = 12
 
 
 @dataclass(frozen=True, slots=True)
-class Limits:
+class SilenceLimits:
     """Bounds on what may be created here. 0 or less means that there is none."""
 
     silences_max: int = 0
@@ -81,7 +81,7 @@ class Silences:
         retention_ns: int,
         new_id: Callable[[], str],
         log: logging.Logger,
-        limits: Limits = Limits(),
+        limits: SilenceLimits = SilenceLimits(),
         recording: Recording | None = None,
         stopwatch_ns: Callable[[], int] | None = None,
         slices: Slices | None = None,
@@ -112,7 +112,7 @@ class Silences:
         self.check: Callable[[Silence, Silence | None], None] = lambda _silence, _old: None
         """This gets what :meth:`set` would store, and the silence that it updates. It may raise SilenceRefused."""
         self._query_times = Histogram()
-        self._asked = Timed(
+        self._asked = TimedFunction(
             self._verdicts.matching,
             stopwatch_ns or (lambda: clock.monotonic_us() * 1000),
             self._query_times,

@@ -7,7 +7,7 @@ from heapq import heappop, heappush, heapreplace
 from typing import Final
 
 from amfast._ext.containers.large import LargeDict
-from amfast.mute.inhibition_buckets import Source
+from amfast.mute.inhibition_buckets import InhibitionSource
 from amfast.runtime.slices import STEP_ITEMS, batches, emptying
 
 EXPIRED_MAX: Final = 10 * STEP_ITEMS
@@ -22,7 +22,7 @@ _End = tuple[int, int]
 class SourceEnds:
     """A queue. An entry counts if it has the time that its source is queued for, and is dropped else."""
 
-    def __init__(self, sources: LargeDict[int, Source]) -> None:
+    def __init__(self, sources: LargeDict[int, InhibitionSource]) -> None:
         self._sources = sources
         self._heap: list[_End] = []
         self._new_heap: list[_End] | None = None
@@ -36,7 +36,7 @@ class SourceEnds:
         """No source ends before. It may be too early."""
         return self._heap[0][0] if self._heap else NEVER
 
-    def add(self, source: Source) -> None:
+    def add(self, source: InhibitionSource) -> None:
         """Queue a source for the time that it has noted."""
         heappush(self._heap, (source.queued_ns, source.key))
         if self._new_heap is not None:

@@ -31,7 +31,7 @@ from amfast.notify.missed import (
     still_owed,
 )
 from amfast.notify.nflog import COLLISION_NS
-from amfast.notify.outgoing import Channel, Outgoing, Refresh
+from amfast.notify.outgoing import IntegrationState, Outgoing, Refresh
 from amfast.notify.partial import forget_partial
 from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import (
@@ -80,7 +80,7 @@ FALLBACK_KEPT_NS: Final = 15 * 86_400 * 10**9
 """A fallback's entries are kept as if this were the repeat interval, as no repeat renews them until the resolution."""
 
 
-class Target(NamedTuple):
+class DeliveryTarget(NamedTuple):
     """An integration, with what the node knows of it from outside the pipeline."""
 
     integration: Integration
@@ -100,7 +100,7 @@ class Target(NamedTuple):
 class Delivery:
     """One integration's part of the pipeline."""
 
-    def __init__(self, target: Target, context: DeliveryContext) -> None:
+    def __init__(self, target: DeliveryTarget, context: DeliveryContext) -> None:
         self.integration = integration = target.integration
         self.attempts = target.attempts or Attempts()
         self.destination = target.destination or Destination(integration.kind, b"%d" % id(self))
@@ -108,7 +108,7 @@ class Delivery:
         self.only_changes = target.only_changes
         self._key_suffix = target.key_suffix
         self.failed_addresses = target.failed_addresses
-        self._channel = Channel(integration, self.destination, self.attempts, self.failed_addresses)
+        self._channel = IntegrationState(integration, self.destination, self.attempts, self.failed_addresses)
         self._context = context
         self.on_lost: OnLost | None = None
         self.stands_in_for: Sequence[Delivery] = ()

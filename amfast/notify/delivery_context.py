@@ -14,12 +14,12 @@ from amfast.events import Recording
 from amfast.model.labels import Labels
 from amfast.notify.cold_start import ColdStart
 from amfast.notify.failure_log import end_outage_by_entry
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.outbox import Outbox
 from amfast.notify.restored_alerts import NOTHING_RESTORED, RestoredAlerts
 from amfast.runtime.clock import Clock
-from amfast.runtime.tracing import Tracing
+from amfast.runtime.tracing import CurrentTracer
 
 ReleaseEnded = Callable[[Iterable[tuple[Labels, Sequence[str]]]], Awaitable[bool]]
 """See :meth:`amfast.oncall.incident_ends.IncidentEnds.check_alerts`."""
@@ -43,7 +43,7 @@ class DeliveryContext:
     random: random.Random
     log: logging.Logger
     nflog: NotificationLog
-    counts: Counts
+    counts: NotifyCounts
     cluster_wait_s: Callable[[], float]
     """This node's position among the peers times the peer timeout."""
     external_url: str
@@ -63,7 +63,7 @@ class DeliveryContext:
     """This is None in a dry run, which must change no acknowledgement."""
     on_stopped: Callable[[Flush, Mapping[int, Labels]], None] | None = None
     """Is called with the alerts, by hash, whose notification was on its way, and which the stages now drop."""
-    tracing: Tracing = field(default_factory=Tracing)
+    tracing: CurrentTracer = field(default_factory=CurrentTracer)
     recording: Recording = field(default_factory=Recording)
     restored: RestoredAlerts = NOTHING_RESTORED
     cold_start: ColdStart | None = None

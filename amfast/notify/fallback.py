@@ -15,7 +15,7 @@ from amfast.dispatch.flush import AwaitedFallback, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
-from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, Renew, Target
+from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, DeliveryTarget, Renew
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failure_log import (
     failed_alerts,
@@ -48,7 +48,7 @@ class FallbackSettings(NamedTuple):
     owner: str
     receiver: str
     after_ns: int
-    targets: Sequence[Target]
+    targets: Sequence[DeliveryTarget]
     """The integrations of ``receiver``."""
     has_own_key: bool = False
     """Whether its messages need another group key than the route gives, because it gets that key in another way too.

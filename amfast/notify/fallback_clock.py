@@ -28,7 +28,7 @@ from amfast.notify.failure_log import (
 )
 from amfast.notify.nflog import COLLISION_NS
 from amfast.notify.outbox import DeferredError
-from amfast.notify.outgoing import ANSWER_MIN_S, Failure, Outgoing
+from amfast.notify.outgoing import ANSWER_MIN_S, DeliveryFailure, Outgoing
 
 UNANSWERED_S: Final = 5.0
 """A notification counts as undelivered once it has waited or had no answer for this long.
@@ -42,7 +42,7 @@ _ERROR_CHARS: Final = 200
 class _Undelivered(NamedTuple):
     """The alerts that an integration has not got, and why."""
 
-    failure: Failure
+    failure: DeliveryFailure
     hashes: tuple[int, ...]
 
 
@@ -124,7 +124,7 @@ class FallbackClock:
         if entry is not watched.entry or not (undelivered := new | delivery.relapsed(flush)):
             return None
         nflog.unannounced.keep(key, nflog.unannounced.of(key) | new, flush.next_us)
-        return _Undelivered(Failure(watched.began_us, "no answer", "no answer"), tuple(undelivered))
+        return _Undelivered(DeliveryFailure(watched.began_us, "no answer", "no answer"), tuple(undelivered))
 
     def _failing(self, watched: Watched, unanswered_us: int) -> tuple[float, str] | None:
         """In how many seconds an integration's failure makes the fallback due, and the reason; None without one."""
@@ -145,7 +145,7 @@ class FallbackClock:
         due_in_s = (self.due_ns(since_ns, clock_ns, failure) - now_ns) / NS
         return round(due_in_s, 3), self._text(watched.delivery, failure, now_ns - clock_ns)
 
-    def due_ns(self, since_ns: int, clock_ns: int, failure: Failure | None = None) -> int:
+    def due_ns(self, since_ns: int, clock_ns: int, failure: DeliveryFailure | None = None) -> int:
         """When this node notifies the fallback of a notification that has failed from ``since_ns`` on.
 
         ``fallback_after`` counts from ``clock_ns``.
@@ -167,7 +167,7 @@ class FallbackClock:
             attempts_ns += COLLISION_NS  # The entry of the last node's success has to arrive.
         return since_ns + max(after_ns, attempts_ns)
 
-    def _text(self, delivery: Delivery, failure: Failure, lasted_ns: int) -> str:
+    def _text(self, delivery: Delivery, failure: DeliveryFailure, lasted_ns: int) -> str:
         name = f"{self._owner}/{delivery.integration.kind}[{delivery.integration.index}]"
         lasted = format_duration(max(round(lasted_ns / NS), 1) * NS)
         what = "was refused" if failure.is_final else f"has failed for {lasted}"

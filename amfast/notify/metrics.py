@@ -23,7 +23,7 @@ LATENCY_BOUNDS_S = (1.0, 5.0, 10.0, 15.0, 20.0)
 
 
 @dataclass(slots=True)
-class Sent:
+class IntegrationCounts:
     """The counters of one kind of integration."""
 
     notifications: int = 0
@@ -34,24 +34,24 @@ class Sent:
     latency: Histogram = field(default_factory=lambda: Histogram(LATENCY_BOUNDS_S))
 
 
-class Counts:
+class NotifyCounts:
     """One set of counters for all receivers of the node, or one for each if ``by_receiver``; it outlives reloads."""
 
     def __init__(self, *, by_receiver: bool = False) -> None:
         self._by_receiver = by_receiver
-        self._sent: dict[tuple[str, ...], Sent] = {}
+        self._sent: dict[tuple[str, ...], IntegrationCounts] = {}
         if not by_receiver:
-            self._sent = {(kind,): Sent() for kind in INTEGRATIONS}
+            self._sent = {(kind,): IntegrationCounts() for kind in INTEGRATIONS}
         self._shown: Iterable[tuple[str, ...]] = self._sent
         self.suppressed: defaultdict[str, int] = defaultdict(int)
         """The alerts that stages have dropped, by reason."""
 
-    def of(self, integration: str, receiver: str) -> Sent:
+    def of(self, integration: str, receiver: str) -> IntegrationCounts:
         """The counters for the notifications of a receiver through a kind of integration."""
         key: tuple[str, ...] = (integration, receiver) if self._by_receiver else (integration,)
         sent = self._sent.get(key)
         if sent is None:
-            sent = self._sent[key] = Sent()
+            sent = self._sent[key] = IntegrationCounts()
         return sent
 
     def show(self, integrations: Iterable[tuple[str, str]]) -> None:

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 from amfast._ext.codec.log_records import LogRecord, without_known
 from amfast._ext.codec.pb import EntryFields, decode_entries, in_portions
 from amfast._ext.containers.large import LargeDict, large_list
-from amfast._ext.http.request_timer import Timed
+from amfast._ext.http.request_timer import TimedFunction
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.hidden_firing import hidden, revealed
 from amfast.notify.pending_resolved import Key, PendingResolved
@@ -74,7 +74,7 @@ class NotificationLog:
         """See :meth:`changes_of`. Only receivers that somebody has asked for are counted."""
         self._expiry: Expiry[Key] = Expiry(clock)
         self._query_times = Histogram()
-        self._find = Timed(
+        self._find = TimedFunction(
             self._logged.get, stopwatch_ns or (lambda: clock.monotonic_us() * 1000), self._query_times
         )
 

@@ -48,7 +48,7 @@ _FRESH_US: Final = 100_000
 """After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
 
 
-class Channel(NamedTuple):
+class IntegrationState(NamedTuple):
     """An integration with the state that all its notifications share."""
 
     integration: Integration
@@ -58,7 +58,7 @@ class Channel(NamedTuple):
     """None if the integration has only one address."""
 
 
-class Failure(NamedTuple):
+class DeliveryFailure(NamedTuple):
     """Why a notification is not delivered yet."""
 
     since_us: int
@@ -77,7 +77,12 @@ class Outgoing:
     """What one flush does to deliver to one integration. ``flush``, ``due`` and ``notification`` change with a wait."""
 
     def __init__(
-        self, channel: Channel, context: DeliveryContext, flush: Flush, due: Due, notification: Notification
+        self,
+        channel: IntegrationState,
+        context: DeliveryContext,
+        flush: Flush,
+        due: Due,
+        notification: Notification,
     ) -> None:
         self._integration, destination, attempts, failed_addresses = channel
         self._destination = destination if isinstance(destination, Destination) else destination(notification)
@@ -156,7 +161,7 @@ class Outgoing:
         if self._report.is_unanswered and self.failed_attempt_us == self._report.attempt.began_us:
             self._report.hanging(self.due, is_down=is_down)
 
-    def failure(self, patience_us: int) -> Failure | None:
+    def failure(self, patience_us: int) -> DeliveryFailure | None:
         """Why the notification is not delivered; None if a peer has delivered it, or it is too early to say.
 
         Without an error of its own, it has to have been on its way for ``patience_us``.
@@ -171,20 +176,20 @@ class Outgoing:
         waiting = context.outbox.waiting.get(self.due.key)
         since_us = self._began_us if waiting is None else waiting.since_us
         if error is not None and self._report.is_failing:
-            return Failure(since_us, str(error), "error", self._is_final(error))
+            return DeliveryFailure(since_us, str(error), "error", self._is_final(error))
         # After a reload or a restart it first gets a chance of its own, unless it has to stand in line again.
         now_us = context.clock.monotonic_us()
         is_held = self.is_in_line and now_us - self._began_us > _LINED_UP_US
         if now_us - (since_us if is_held else self._began_us) < patience_us:
             return None
         if self._report.is_unanswered:
-            return Failure(since_us, "no answer", "no answer")
+            return DeliveryFailure(since_us, "no answer", "no answer")
         is_paced = self.queue.is_limited(self._destination.pace)
         why = (
             self.queue.outage.error
             or f"it waits for {'the rate limit of the service' if is_paced else 'its turn'}"
         )
-        return Failure(since_us, why, "no answer" if self.queue.outage.error else "pace")
+        return DeliveryFailure(since_us, why, "no answer" if self.queue.outage.error else "pace")
 
     def _is_held(self) -> bool:
         """Whether it waits for a fallback's time, or for a peer's word on alerts that ended in the peer wait."""

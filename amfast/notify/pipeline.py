@@ -13,7 +13,7 @@ from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import Destination
-from amfast.notify.delivery import Delivery, LastWord, Target
+from amfast.notify.delivery import Delivery, DeliveryTarget, LastWord
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failing import failing
 from amfast.notify.fallback import Fallback, FallbackSettings
@@ -33,7 +33,7 @@ class Pipeline:
     def __init__(
         self,
         stages: Sequence[Stage],
-        integrations: Sequence[Integration | Target],
+        integrations: Sequence[Integration | DeliveryTarget],
         context: DeliveryContext,
         fallback: FallbackSettings | None = None,
         min_age_ns: int = 0,
@@ -45,7 +45,8 @@ class Pipeline:
         self.context = context
         self._steps = [(stage, self._step(stage)) for stage in stages]
         self.deliveries = tuple(
-            delivery(one if isinstance(one, Target) else Target(one), context) for one in integrations
+            delivery(one if isinstance(one, DeliveryTarget) else DeliveryTarget(one), context)
+            for one in integrations
         )
         self.fallback = None if fallback is None else Fallback(fallback, self.deliveries, context, delivery)
         self._all = self.deliveries + (() if self.fallback is None else self.fallback.deliveries)

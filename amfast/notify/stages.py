@@ -145,7 +145,7 @@ class MuteIntervals(_IntervalStage):
         return self._muters.intervals.holding(names, at_ns) if names else ()
 
 
-class Silence(_MuteStage):
+class SilenceStage(_MuteStage):
     """Drops the alerts that a silence mutes, and notes which of them are only acknowledged."""
 
     reason = "silence"
@@ -249,7 +249,14 @@ async def _with_doubts(cold_start: ColdStart, flush: Flush, alerts: Alerts) -> F
     return flush._replace(maybe_inhibited=held)
 
 
-STAGES: Final[list[type[Stage]]] = [Inhibit, ActiveIntervals, MuteIntervals, Silence, MinAge, AwaitInhibitors]
+STAGES: Final[list[type[Stage]]] = [
+    Inhibit,
+    ActiveIntervals,
+    MuteIntervals,
+    SilenceStage,
+    MinAge,
+    AwaitInhibitors,
+]
 
 
 def build_stages(muters: Muters) -> list[Stage]:

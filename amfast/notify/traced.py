@@ -11,19 +11,19 @@ from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.notify.dedup import Due
-from amfast.notify.delivery import Delivery, Target
+from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.outgoing import Outgoing, Refresh
 from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline, Step
 from amfast.notify.stages import Stage
-from amfast.runtime.tracing import Attribute, Tracing
+from amfast.runtime.tracing import Attribute, CurrentTracer
 
 
 class _TracedDelivery(Delivery):
     """A delivery with a span for deduplication, for the attempts, and for writing the notification log."""
 
-    def __init__(self, target: Target, context: DeliveryContext) -> None:
+    def __init__(self, target: DeliveryTarget, context: DeliveryContext) -> None:
         traced = _TracedIntegration(target.integration, context.tracing)
         super().__init__(target._replace(integration=traced), context)
 
@@ -97,7 +97,7 @@ class TracedPipeline(Pipeline):
 class _TracedIntegration:
     """An integration with a span for each attempt."""
 
-    def __init__(self, integration: Integration, tracing: Tracing) -> None:
+    def __init__(self, integration: Integration, tracing: CurrentTracer) -> None:
         self.kind, self.index = integration.kind, integration.index
         self.send_resolved = integration.send_resolved
         self._integration, self._tracing = integration, tracing

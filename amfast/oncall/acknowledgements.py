@@ -46,7 +46,7 @@ class NotConfirmed(SilenceRefused):
     """A heartbeat would be acknowledged, and the person has not confirmed that."""
 
 
-class NotNotified(NamedTuple):
+class CancelledNotifications(NamedTuple):
     """The first notifications that a whole request has cancelled. The person may not have meant that."""
 
     alerts: Sequence[Labels]
@@ -61,7 +61,7 @@ class Made(NamedTuple):
     silence: Silence
     left_out: Mapping[str, int]
     """How many alerts the whole request has left out, by what mutes them."""
-    not_notified: NotNotified
+    not_notified: CancelledNotifications
     replaces: Sequence[str]
     """The other people whose acknowledgements the whole request has replaced."""
     not_allowed: int

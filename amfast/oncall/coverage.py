@@ -22,7 +22,7 @@ _ALWAYS_NAMED: Final = (*_SEPARATE, "instance")
 _SPECIAL: Final = re.compile(r"[\\.+*?()|\[\]{}^$]")
 
 
-class Coverage(NamedTuple):
+class CoveredAlerts(NamedTuple):
     """Some alerts with the same label names, and the values that they have for each."""
 
     alerts: Sequence[Labels]
@@ -44,7 +44,7 @@ class Coverage(NamedTuple):
         return all(labels.get(name, "") in values for name, values in self.values.items())
 
 
-def coverages(alerts: Sequence[Labels], avoided: Sequence[Labels] = ()) -> Iterator[Coverage]:
+def coverages(alerts: Sequence[Labels], avoided: Sequence[Labels] = ()) -> Iterator[CoveredAlerts]:
     """Divide alerts among silences. No combination of values covers one of the ``avoided``."""
     alike: dict[tuple[object, ...], list[Labels]] = defaultdict(list)
     for labels in alerts:
@@ -55,9 +55,11 @@ def coverages(alerts: Sequence[Labels], avoided: Sequence[Labels] = ()) -> Itera
             yield from _divided(some[start : start + ALERTS_MAX], avoided)
 
 
-def _divided(alerts: Sequence[Labels], avoided: Sequence[Labels]) -> Iterator[Coverage]:
+def _divided(alerts: Sequence[Labels], avoided: Sequence[Labels]) -> Iterator[CoveredAlerts]:
     names = sorted({*alerts[0], *_ALWAYS_NAMED})
-    whole = Coverage(alerts, {name: sorted({labels.get(name, "") for labels in alerts}) for name in names})
+    whole = CoveredAlerts(
+        alerts, {name: sorted({labels.get(name, "") for labels in alerts}) for name in names}
+    )
     covered = list(filter(whole.covers, avoided))
     chars = sum(len(one) for values in whole.values.values() if len(values) > 1 for one in values)
     if len(alerts) == 1 or not (covered or chars > CHARS_MAX):

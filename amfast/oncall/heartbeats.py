@@ -22,7 +22,7 @@ from amfast.model.labels import Labels, make_labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
 from amfast.oncall.heartbeat_listener import Beat, HeartbeatListener
 from amfast.oncall.last_report import NEVER_US, LastReport, OpenLoggedTime
-from amfast.oncall.own_alerts import OwnAlert, OwnAlerts, Store
+from amfast.oncall.own_alerts import AlertKeeper, OwnAlert, OwnAlerts
 from amfast.oncall.repeat_wait import RepeatWait
 from amfast.runtime.clock import Clock
 
@@ -36,7 +36,7 @@ _IN_TRANSIT_US: Final = 10_000_000
 """A job that reports the present time as its end is heard within this time."""
 
 
-class Sighting(NamedTuple):
+class HeartbeatSighting(NamedTuple):
     """What one member knows of a heartbeat."""
 
     age_us: int | None
@@ -46,10 +46,10 @@ class Sighting(NamedTuple):
     """For how long some node has listened for it without a gap. Older versions do not say."""
 
 
-class Answers(NamedTuple):
+class HeartbeatAnswers(NamedTuple):
     """What the other members say."""
 
-    sightings: Sequence[Mapping[str, Sighting]] = ()
+    sightings: Sequence[Mapping[str, HeartbeatSighting]] = ()
     """For each member that has answered, what it knows by the name of the heartbeat."""
     unasked: Sequence[str] = ()
     """The names of the members that have not answered, or cannot."""
@@ -57,7 +57,7 @@ class Answers(NamedTuple):
     is_any_withheld: bool = False
     """Whether some member may not answer this node, so that its reports are known only from the log."""
 
-    def of(self, name: str) -> list[Sighting]:
+    def of(self, name: str) -> list[HeartbeatSighting]:
         """Return what the members that watch a heartbeat know of it."""
         return [by_name[name] for by_name in self.sightings if name in by_name]
 
@@ -109,9 +109,9 @@ class Heartbeats:
 
     def __init__(
         self,
-        store: Store,
+        store: AlertKeeper,
         *,
-        ask: Callable[[], Awaitable[Answers]],
+        ask: Callable[[], Awaitable[HeartbeatAnswers]],
         open_time: OpenLoggedTime,
         clock: Clock,
         url: str,
@@ -139,14 +139,14 @@ class Heartbeats:
         watch = self._watches.get(labels.get(EXPECT_LABEL, ""))
         return watch is not None and labels == missing_labels(watch.expectation)
 
-    def sightings(self) -> dict[str, Sighting]:
+    def sightings(self) -> dict[str, HeartbeatSighting]:
         """Return what this node answers to the others."""
         now_us, sightings = self._clock.monotonic_us(), {}
         for name, watch in self._watches.items():
             watch.report.read_log()
             # The one who asks adds ``within`` to this time, and so waits for a repeat as long as this node does.
             seen_us = max(watch.report.witnessed_us, watch.repeat_due_us - watch.within_us)
-            sightings[name] = Sighting(
+            sightings[name] = HeartbeatSighting(
                 age_us=None if seen_us == NEVER_US else max(now_us - seen_us, 0),
                 is_missing=name in self.alerts.firing and not watch.is_alive(now_us),
                 listened_us=now_us - watch.listening_since_us,
@@ -159,7 +159,7 @@ class Heartbeats:
         for watch in watches.values():
             watch.report.read_log()
         is_all_well = all(watch.has_asked and watch.is_alive(asked_us) for watch in watches.values())
-        answers = Answers() if is_all_well and not self.alerts.firing else await self._ask()
+        answers = HeartbeatAnswers() if is_all_well and not self.alerts.firing else await self._ask()
         # A resolution reaches all nodes, so it would end the alert of a member that still misses the heartbeat.
         wanted = {name: alert for name, alert in self.alerts.firing.items() if answers.is_missed(name)}
         for name, watch in watches.items():
@@ -190,7 +190,7 @@ class Heartbeats:
             due_us = min(beat.ends_us, beat.at_us + self._repeated_us + _LATE_REPEAT_US)
             watch.repeat_due_us = max(watch.repeat_due_us, due_us)
 
-    def _is_missing(self, watch: _Watch, answers: Answers, asked_us: int) -> bool:
+    def _is_missing(self, watch: _Watch, answers: HeartbeatAnswers, asked_us: int) -> bool:
         name, now_us = watch.expectation.name, self._clock.monotonic_us()
         if watch.is_alive(asked_us):
             watch.doubted_us = None
@@ -237,7 +237,7 @@ def missing_labels(expectation: Expectation) -> Labels:
     )
 
 
-def _learn(watch: _Watch, sightings: Sequence[Sighting], asked_us: int) -> None:
+def _learn(watch: _Watch, sightings: Sequence[HeartbeatSighting], asked_us: int) -> None:
     """Take what the members have answered. Only the first answer counts for ``listening_since_us``.
 
     A later one would count the time for which the answer was under way again and again.

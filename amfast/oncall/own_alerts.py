@@ -23,7 +23,7 @@ _ROWS_SCANNED: Final = 50 * STEP_ITEMS
 """Compiled code compares this many rows of the table between two pauses."""
 
 
-class Store(Protocol):
+class AlertKeeper(Protocol):
     """Has the alerts of the node."""
 
     table: Table
@@ -58,7 +58,7 @@ async def alerts_having(
 class OwnAlerts:
     """Keeps the alerts of one alertname firing. They are told apart by the value of one label."""
 
-    def __init__(self, alertname: str, label: str, store: Store, clock: Clock) -> None:
+    def __init__(self, alertname: str, label: str, store: AlertKeeper, clock: Clock) -> None:
         self._alertname = alertname
         self._label = label
         self._store = store

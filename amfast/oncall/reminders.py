@@ -12,7 +12,7 @@ from amfast.model.own_alerts import SILENCE_ENDS_SOON, SILENCE_LABEL
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.mute.silences import Silences
-from amfast.oncall.own_alerts import OwnAlert, OwnAlerts, Store
+from amfast.oncall.own_alerts import AlertKeeper, OwnAlert, OwnAlerts
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches, in_steps
 
@@ -28,7 +28,7 @@ class Reminders:
 
     def __init__(
         self,
-        store: Store,
+        store: AlertKeeper,
         silences: Silences,
         count: Callable[[], Awaitable[Mapping[str, int]]],
         alerts_state: Callable[[], object],

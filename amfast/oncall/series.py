@@ -23,8 +23,8 @@ from amfast.model.schedule import ScheduleError, schedule_of
 from amfast.model.silence import DAY, OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
 from amfast.mute.silences import Silences
 from amfast.oncall.windows import (
-    Chain,
     StoredSeries,
+    WindowChain,
     following,
     is_scheduled,
     place_of,
@@ -100,11 +100,11 @@ class Series:
                     by_chain[chain_id][day] = window
                     self._seen[window.id] = window.annotations
             yield
-        by_origin: dict[str, list[Chain]] = defaultdict(list)
+        by_origin: dict[str, list[WindowChain]] = defaultdict(list)
         for chain_ids in batches(list(by_chain)):
             for chain_id in chain_ids:
                 windows = [window for _, window in sorted(by_chain[chain_id].items())]
-                chain = Chain(chain_id, windows, self._has_run_out(windows[-1]))
+                chain = WindowChain(chain_id, windows, self._has_run_out(windows[-1]))
                 by_origin[chain.origin].append(chain)
             yield
         stored = []
@@ -144,7 +144,7 @@ class Series:
             if window.state(self._clock.now_ns()) == "active" and (later := next(following(window), None)):
                 self._annotate(window, {UNTIL: (later.day - timedelta(days=1)).isoformat()})
 
-    def _continue(self, chain: Chain) -> None:
+    def _continue(self, chain: WindowChain) -> None:
         silences, now_ns = self._silences, self._clock.now_ns()
         for position, window in enumerate(chain.windows):
             if was_expired(window):
@@ -176,7 +176,7 @@ class Series:
                 if starts_at_ns > now_ns:
                     return
 
-    def _pass_on_missed_edits(self, chain: Chain) -> None:
+    def _pass_on_missed_edits(self, chain: WindowChain) -> None:
         windows = chain.windows
         for position in range(1, len(windows)):
             if _has_missed_edit(windows[position], windows[position - 1]):

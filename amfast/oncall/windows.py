@@ -166,7 +166,7 @@ def _planned_end_ns(silence: Silence, now_ns: int) -> int:
 
 
 @dataclass(slots=True)
-class Chain:
+class WindowChain:
     """The stored windows that descend from one first window, the earliest first."""
 
     id: str
@@ -190,8 +190,8 @@ class StoredSeries:
     """All stored chains of a series."""
 
     id: str
-    chains: list[Chain] = field(default_factory=list)
-    current: Chain | None = None
+    chains: list[WindowChain] = field(default_factory=list)
+    current: WindowChain | None = None
     """The chain that goes on. Any other that is not over is a double, which the node ends."""
 
     def windows(self) -> Iterator[Silence]:
@@ -227,14 +227,14 @@ class StoredSeries:
         )
 
 
-def series_of(origin: str, chains: Iterable[Chain]) -> list[StoredSeries]:
+def series_of(origin: str, chains: Iterable[WindowChain]) -> list[StoredSeries]:
     """Make series of the chains that have one origin, in the same way on every node.
 
     The oldest chain that is not over goes on. A later one that mutes something else was copied as a pattern while
     its original went on, so it is a series of its own.
     """
 
-    def rank(chain: Chain) -> tuple[bool, bool, int, str]:
+    def rank(chain: WindowChain) -> tuple[bool, bool, int, str]:
         return chain.has_run_out, chain.id != origin, chain.windows[0].starts_at_ns, chain.id
 
     series, copies = StoredSeries(origin), []

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Generator
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.listing.label_counts import LabelCounts
 from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.text_search import TextSearch
@@ -13,7 +13,7 @@ from amfast.web.ports import LabelsAsked
 
 
 def count_labels(
-    listing: Listing, asked: LabelsAsked, group: Members | None = None
+    listing: Listing, asked: LabelsAsked, group: GroupRows | None = None
 ) -> Generator[None, None, bytes]:
     """Count in steps the label names and values that contain the requested text, and return JSON."""
     tally = LabelCounts(listing, group)
@@ -38,7 +38,7 @@ def count_by_silence(listing: Listing) -> Generator[None, None, dict[str, int]]:
     return found
 
 
-def count_alerts(listing: Listing, group: Members | None) -> Generator[None, None, int]:
+def count_alerts(listing: Listing, group: GroupRows | None) -> Generator[None, None, int]:
     """Count the alerts, in steps."""
     tally = LabelCounts(listing, group)
     while (count := tally.count_alerts()) is None:
@@ -47,7 +47,7 @@ def count_alerts(listing: Listing, group: Members | None) -> Generator[None, Non
 
 
 def label_sets(
-    listing: Listing, group: Members | None, most: int
+    listing: Listing, group: GroupRows | None, most: int
 ) -> Generator[None, None, list[dict[str, str]]]:
     """Collect the labels of at most so many alerts, in steps."""
     tally = LabelCounts(listing, group)

@@ -21,10 +21,10 @@ from amfast.matching.search_thread import SearchThread
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.model.severity import rank_of
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.queries.alert_counts import as_json, count_alerts, count_by_silence, count_labels, label_sets
 from amfast.queries.group_delivery import GroupDeliveries, deliveries_state
-from amfast.queries.group_summary import Sources, summarize
+from amfast.queries.group_summary import SummarySources, summarize
 from amfast.queries.heartbeats import heartbeat_rows
 from amfast.queries.list_searches import EQUALITIES, ListSearches, condition_of
 from amfast.queries.mutes import Mutes
@@ -32,7 +32,7 @@ from amfast.queries.summary_cache import SUMMARY_KEPT_US, SummaryCache
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, batches, completed, in_steps
 from amfast.web.message import Part
-from amfast.web.ports import AlertFilter, LabelsAsked, Page
+from amfast.web.ports import AlertFilter, LabelsAsked, SummaryPage
 
 T = TypeVar("T")
 
@@ -76,7 +76,7 @@ class AlertQueries:
         self._condition = lru_cache(CONDITIONS_REMEMBERED)(partial(condition_of, SearchThread(clock)))
         self._word = lru_cache(CONDITIONS_REMEMBERED)(TextSearch)
         self.dispatcher: Dispatcher | None = None
-        self.intervals = NamedIntervals(())
+        self.intervals = IntervalsByName(())
         self.expected: Sequence[Sequence[Matcher]] = ()
         """The matchers of each heartbeat under ``expect``."""
         self._keys_in_metrics = keys_in_metrics
@@ -195,7 +195,7 @@ class AlertQueries:
         return self.firing_state(), deliveries, self._store.places.epoch
 
     async def summary(
-        self, wanted: AlertFilter, page: Page, query: str | None = None, *, is_live: bool = False
+        self, wanted: AlertFilter, page: SummaryPage, query: str | None = None, *, is_live: bool = False
     ) -> bytes:
         """Return a page of the summary of groups, the worst first.
 
@@ -212,7 +212,7 @@ class AlertQueries:
         return self.alerts_state(), self.mutes.silences_version, self.mutes.silences_steady_until_ns()
 
     def _summary_steps(
-        self, page: Page, passing: Passing | None, state: object, query: _Query
+        self, page: SummaryPage, passing: Passing | None, state: object, query: _Query
     ) -> Generator[object, None, bytes]:
         """Compute a summary. The states of all alerts are refreshed first, unless they are still valid."""
         wanted = query.wanted
@@ -226,7 +226,7 @@ class AlertQueries:
             self._heartbeats = yield from heartbeat_rows(self._store.table, self.expected)
             self._states_of, self._states_at_us = states_of, now_us
             self._unprocessed = len(query.searches.unknown) if query.searches else 0
-        sources = Sources(
+        sources = SummarySources(
             self.dispatcher, self.mutes.silences, self._deliveries, self._heartbeats, self._unprocessed
         )
         listing = self._listing(query)

@@ -8,11 +8,11 @@ from functools import lru_cache
 from heapq import heappop, heappush
 from typing import Final, NamedTuple
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.codec.instant import format_times_ms
 from amfast._ext.listing.alert_states import AlertStates, Passing
 from amfast._ext.listing.listing import Listing
-from amfast._ext.listing.summary import Summary
+from amfast._ext.listing.summary import SummaryWriter
 from amfast._ext.listing.worst_alerts import WorstAlerts
 from amfast._ext.messages.message import json_labels, json_text
 from amfast.dispatch.dispatcher import Dispatcher
@@ -24,9 +24,9 @@ from amfast.model.timestamp import Time, format_ms
 from amfast.mute.silences import Silences
 from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries
 from amfast.queries.incident_rows import IncidentRow, incident_rows
-from amfast.queries.incident_stories import Stage, Stories
+from amfast.queries.incident_stories import IncidentStage, Stories
 from amfast.runtime.slices import STEP_ITEMS, emptying
-from amfast.web.ports import STATES, AlertFilter, GroupPlace, Page
+from amfast.web.ports import STATES, AlertFilter, GroupPlace, SummaryPage
 
 MUTES_SHOWN: Final = 10
 """A group names at most this many silences and this many inhibiting alerts: those that mute the most."""
@@ -37,7 +37,7 @@ _VALUE_CHARS_MAX: Final = 200
 _ROUTED_VALUES_MAX: Final = 50
 
 
-class Sources(NamedTuple):
+class SummarySources(NamedTuple):
     """What the summary draws on besides the alerts."""
 
     dispatcher: Dispatcher | None
@@ -69,25 +69,25 @@ def summarize(
     listing: Listing,
     states: AlertStates,
     wanted: AlertFilter,
-    page: Page,
+    page: SummaryPage,
     passing: Passing | None = None,
     *,
-    sources: Sources,
+    sources: SummarySources,
 ) -> Generator[object, None, bytes]:
     """Compute the summary in steps, and return it as JSON. A step that is a function has to be called and awaited."""
-    groups: dict[Members, Group] = {}
+    groups: dict[GroupRows, Group] = {}
     for looked_at, group in enumerate(sources.dispatcher.groups() if sources.dispatcher else (), 1):
         groups[group.members] = group
         if looked_at % STEP_ITEMS == 0:
             yield None
     takes = _receivers_taken(wanted)
 
-    def is_wanted(members: Members) -> bool:
+    def is_wanted(members: GroupRows) -> bool:
         if wanted.group_id and (members not in groups or groups[members].id != wanted.group_id):
             return False
         return takes(members.receiver) and (wanted.muted or not members.muted_by)
 
-    summary = Summary(
+    summary = SummaryWriter(
         listing, states, is_wanted, passing, b"" if page.with_heartbeats else sources.heartbeats
     )
     while not summary.begin():
@@ -113,10 +113,10 @@ def summarize(
 
 
 def _heap_of_rows(
-    summary: Summary,
+    summary: SummaryWriter,
     severities: Sequence[str],
     candidates: Iterable[tuple[Group, IncidentRow | None]],
-    page: Page,
+    page: SummaryPage,
     stories: Stories,
 ) -> Generator[None, None, list[_Row]]:
     """Return the rows of all pages. An incident has the worst stage that it may be in, which is cheap to find."""
@@ -139,20 +139,20 @@ def _heap_of_rows(
         elif active:
             stage = stories.stage_at_worst(incident)
         else:
-            stage = Stage.ACKNOWLEDGED if acknowledged else Stage.QUIET
+            stage = IncidentStage.ACKNOWLEDGED if acknowledged else IncidentStage.QUIET
         order = stage, mildness[severity], -starts_ns, group.id, number
         heappush(heap, _Row(*order, group, counts, severities[severity], offset_s, incident))
     return heap
 
 
-def _first_rows(heap: list[_Row], page: Page, stories: Stories) -> Generator[None, None, list[_Row]]:
+def _first_rows(heap: list[_Row], page: SummaryPage, stories: Stories) -> Generator[None, None, list[_Row]]:
     """Take the rows of a page from the heap, and one more if there is a next page."""
     rows: list[_Row] = []
     while heap and len(rows) <= page.limit:
         row = heappop(heap)
         if heap and len(heap) % STEP_ITEMS == 0:
             yield None
-        if row.incident is not None and row.stage < Stage.UNACKNOWLEDGED:
+        if row.incident is not None and row.stage < IncidentStage.UNACKNOWLEDGED:
             stage = yield from stories.stage(row.incident)
             if stage > row.stage:
                 heappush(heap, row._replace(stage=stage))
@@ -194,7 +194,7 @@ def _receivers_taken(wanted: AlertFilter) -> Callable[[str], bool]:
 
 
 def _all_shown(
-    summary: Summary, rows: list[_Row], sources: Sources, stories: Stories
+    summary: SummaryWriter, rows: list[_Row], sources: SummarySources, stories: Stories
 ) -> Generator[object, None, list[bytes]]:
     shown, silences = [], sources.silences
     routes = sources.dispatcher.root.walk() if sources.dispatcher else ()
@@ -230,7 +230,7 @@ def _all_shown(
             delivery = yield from sources.deliveries.of(sources.dispatcher, row.group, alerts)
         else:
             receivers = yield from stories.receivers(row.incident)
-            delivery = {"stage": Stage(row.stage).name.lower(), "receivers": receivers}
+            delivery = {"stage": IncidentStage(row.stage).name.lower(), "receivers": receivers}
         shown[number] = _with_members(shown[number], delivery)
     return shown
 
@@ -301,7 +301,7 @@ def _shown(row: _Row, shared: tuple[bytes, ...]) -> bytes:
     )
 
 
-def _total(summary: Summary, severities: list[str], groups: int, unprocessed: int) -> bytes:
+def _total(summary: SummaryWriter, severities: list[str], groups: int, unprocessed: int) -> bytes:
     """The numbers for all pages together: alerts by severity, the worst first."""
     by_severity = [(severity, summary.total(number)) for number, severity in enumerate(severities)]
     by_severity.sort(key=lambda item: (-rank_of(item[0]), item[0]))

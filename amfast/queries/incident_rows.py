@@ -16,8 +16,8 @@ from collections.abc import Callable, Generator, Mapping, Sequence
 from functools import cache
 from typing import NamedTuple
 
-from amfast._ext.alerts.grouping import Members
-from amfast._ext.listing.summary import Summary
+from amfast._ext.alerts.grouping import GroupRows
+from amfast._ext.listing.summary import SummaryWriter
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.notify.pipeline import Pipeline
@@ -26,14 +26,14 @@ from amfast.runtime.slices import STEP_ITEMS
 
 class IncidentRow(NamedTuple):
     group: Group
-    spots: dict[tuple[Members, ...], Sequence[Group]]
+    spots: dict[tuple[GroupRows, ...], Sequence[Group]]
     """All groups of each spot that the row stands for, in the order of the routes."""
     without: set[Route]
     """Alerts of the group that also take one of these routes are in other rows."""
 
 
 def incident_rows(
-    summary: Summary, groups: Mapping[Members, Group], pipeline_of: Callable[[Route], Pipeline | None]
+    summary: SummaryWriter, groups: Mapping[GroupRows, Group], pipeline_of: Callable[[Route], Pipeline | None]
 ) -> Generator[None, None, dict[Group, IncidentRow]]:
     """Give each spot a row, in steps."""
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Final, NamedTuple
 
-from amfast._ext.listing.summary import Summary
+from amfast._ext.listing.summary import SummaryWriter
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
@@ -32,7 +32,7 @@ _FORECASTS_MAX: Final = 4
 """If a lead has many groups for one row, only those with the oldest alerts are forecast."""
 
 
-class Stage(IntEnum):
+class IncidentStage(IntEnum):
     """What needs a person most comes first."""
 
     UNDELIVERED = 0
@@ -71,7 +71,9 @@ class _ReceiverStory:
 class Stories:
     """Serves one summary. A step of its generators that is a function has to be called and awaited."""
 
-    def __init__(self, summary: Summary, dispatcher: Dispatcher | None, deliveries: GroupDeliveries) -> None:
+    def __init__(
+        self, summary: SummaryWriter, dispatcher: Dispatcher | None, deliveries: GroupDeliveries
+    ) -> None:
         self._summary = summary
         self._loaded_us = dispatcher.loaded_us if dispatcher else 0
         self._deliveries = deliveries
@@ -88,33 +90,33 @@ class Stories:
         """A receiver without integrations has none."""
         return self._pipelines.get(route.options.receiver)
 
-    def stage_at_worst(self, row: IncidentRow) -> Stage:
+    def stage_at_worst(self, row: IncidentRow) -> IncidentStage:
         """Judge a row with active alerts by its groups alone, whose troubles may concern other rows."""
-        stage = Stage.UNACKNOWLEDGED
+        stage = IncidentStage.UNACKNOWLEDGED
         for groups in row.spots.values():
             for group in groups:
                 if (pipeline := self._pipelines.get(group.members.receiver)) is None:
                     continue
                 for delivery in pipeline.deliveries if group.is_flushing or group.has_failed else ():
                     if self._error(pipeline, group, delivery) or why_late(pipeline, group, delivery):
-                        return Stage.UNDELIVERED
+                        return IncidentStage.UNDELIVERED
                 for delivery in pipeline.deliveries if pipeline.min_age_ns else ():
                     entry = pipeline.context.nflog.peek(delivery.key_of(group.key, group.members.receiver))
                     if entry is not None and (entry.firing or entry.resolved):
-                        stage = Stage.ESCALATED
+                        stage = IncidentStage.ESCALATED
         return stage
 
-    def stage(self, row: IncidentRow) -> Generator[None, None, Stage]:
+    def stage(self, row: IncidentRow) -> Generator[None, None, IncidentStage]:
         """Judge a row with active alerts."""
         stories = (yield from self._stories(row)).values()
         if any(story.undelivered for story in stories):
-            return Stage.UNDELIVERED
+            return IncidentStage.UNDELIVERED
         if any(
             story.pipeline.min_age_ns and (story.notified | story.earlier) & story.active()
             for story in stories
         ):
-            return Stage.ESCALATED
-        return Stage.UNACKNOWLEDGED
+            return IncidentStage.ESCALATED
+        return IncidentStage.UNACKNOWLEDGED
 
     def receivers(self, row: IncidentRow) -> Generator[object, None, list[dict[str, object]]]:
         """The member ``receivers`` of a row (docs/api.md, Incidents)."""

@@ -16,7 +16,7 @@ from amfast.config.kinds import Secret
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig, Receiver
 from amfast.config.url import Url
-from amfast.model.news import Listing
+from amfast.model.news import MessageListing
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf, Pace, Rate, TemplatedAddress
 from amfast.receivers.notifier import secrets_of, text_in_file
@@ -111,7 +111,7 @@ def _rendered(
         with suppress(seen.AlertsAsked):
             return make(render(seen.Outline.of(notification)))
         alerts = notification.alerts
-        first = Listing(alerts.without(list(range(_ALERTS_SEEN, len(alerts)))), alerts)
+        first = MessageListing(alerts.without(list(range(_ALERTS_SEEN, len(alerts)))), alerts)
         return make(render(completed(seen.data_in_steps(notification, listing=first))))
     return make(texts)
 

@@ -10,7 +10,7 @@ from amfast.receivers import robot
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.requests import Request, filled, json_body
-from amfast.receivers.robot import Refusal, Robot, mentioned, signature, without_tags
+from amfast.receivers.robot import Robot, RobotRefusal, mentioned, signature, without_tags
 from amfast.receivers.texts import Texts
 
 _BODY_BYTES: Final = 20_000
@@ -24,16 +24,16 @@ class Dingtalk(Robot[DingtalkConfig]):
 
     service: ClassVar = "DingTalk"
     refusals: ClassVar = (
-        Refusal((-1,), "DingTalk is busy", "serverError"),
-        Refusal((130101, 410100, 660026), robot.TOO_OFTEN, "rateLimited", after_s=60.0),
-        Refusal(_SECURITY, robot.WRONG_KEYWORD, "authError", ("keywords", "关键词")),
-        Refusal(_SECURITY, robot.WRONG_ADDRESS, "authError", ("whitelist", "白名单")),
-        Refusal(_SECURITY, robot.WRONG_SIGNATURE, "authError"),
-        Refusal((300001, 300005, 400013, 400101, 400102, 400106), robot.WRONG_URL, "authError"),
-        Refusal(
+        RobotRefusal((-1,), "DingTalk is busy", "serverError"),
+        RobotRefusal((130101, 410100, 660026), robot.TOO_OFTEN, "rateLimited", after_s=60.0),
+        RobotRefusal(_SECURITY, robot.WRONG_KEYWORD, "authError", ("keywords", "关键词")),
+        RobotRefusal(_SECURITY, robot.WRONG_ADDRESS, "authError", ("whitelist", "白名单")),
+        RobotRefusal(_SECURITY, robot.WRONG_SIGNATURE, "authError"),
+        RobotRefusal((300001, 300005, 400013, 400101, 400102, 400106), robot.WRONG_URL, "authError"),
+        RobotRefusal(
             (101002, 430101, 430102, 430103, 430104, 460101), robot.WRONG_TEXT, leave_out=[robot.WITHOUT_TEXT]
         ),
-        Refusal((450103,), _ONLY_OWNER, leave_out=(robot.WITHOUT_EVERYBODY, robot.WITHOUT_PEOPLE)),
+        RobotRefusal((450103,), _ONLY_OWNER, leave_out=(robot.WITHOUT_EVERYBODY, robot.WITHOUT_PEOPLE)),
     )
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:

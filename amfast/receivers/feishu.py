@@ -11,7 +11,7 @@ from amfast.receivers import robot
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.requests import Request, json_body
-from amfast.receivers.robot import Refusal, Robot, is_refused, mentioned, signature
+from amfast.receivers.robot import Robot, RobotRefusal, is_refused, mentioned, signature
 from amfast.receivers.texts import Texts
 
 _BODY_BYTES: Final = 20_000
@@ -27,25 +27,25 @@ class Feishu(Robot[FeishuConfig]):
 
     service: ClassVar = "Feishu"
     refusals: ClassVar = (
-        Refusal((11232,), robot.TOO_OFTEN, "rateLimited"),
-        Refusal((), robot.TOO_OFTEN, "rateLimited", ("too many request", "frequency limit")),
-        Refusal((19021,), robot.WRONG_SIGNATURE, "authError"),
-        Refusal((19022,), robot.WRONG_ADDRESS, "authError"),
-        Refusal((19024,), robot.WRONG_KEYWORD, "authError"),
-        Refusal((19001, 19007), robot.WRONG_URL, "authError"),
-        Refusal(
+        RobotRefusal((11232,), robot.TOO_OFTEN, "rateLimited"),
+        RobotRefusal((), robot.TOO_OFTEN, "rateLimited", ("too many request", "frequency limit")),
+        RobotRefusal((19021,), robot.WRONG_SIGNATURE, "authError"),
+        RobotRefusal((19022,), robot.WRONG_ADDRESS, "authError"),
+        RobotRefusal((19024,), robot.WRONG_KEYWORD, "authError"),
+        RobotRefusal((19001, 19007), robot.WRONG_URL, "authError"),
+        RobotRefusal(
             (_BAD_CARD,),
             _WRONG_USER,
             words=("user resource", "at user"),
             leave_out=(*_MENTIONS, robot.WITHOUT_TEXT),
             named_user=r"ErrorValue: ([^\s;]+)",
         ),
-        Refusal(
+        RobotRefusal(
             (_BAD_REQUEST, _BAD_CARD),
             robot.WRONG_TEXT,
             leave_out=(robot.WITHOUT_IMAGES, robot.WITHOUT_TEXT, *_MENTIONS),
         ),
-        Refusal((), "Feishu is busy", "serverError", ("internal error",)),
+        RobotRefusal((), "Feishu is busy", "serverError", ("internal error",)),
     )
 
     def verdict(self, reply: Mapping[str, object]) -> tuple[object, object]:

@@ -16,7 +16,7 @@ from amfast.client.answers import Answer
 from amfast.config.receivers.jira import JiraConfig
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
-from amfast.receivers.jira_fields import DESCRIPTION_UNITS, Written, changes, description, fields
+from amfast.receivers.jira_fields import DESCRIPTION_UNITS, WrittenFields, changes, description, fields
 from amfast.receivers.jira_search import HEADERS, STATE_FIELDS, Issue, issue_in, matches, search
 from amfast.receivers.pager import Pager, check
 from amfast.receivers.payload import members, shown
@@ -177,7 +177,7 @@ class Jira(Pager[JiraConfig]):
         """Bring the fields of an issue up to date. Return False if it has been deleted."""
         texts, before = fallback.texts, None
         if (kept := texts.notification.kept).get("jira.key") == issue.key:
-            before = Written(
+            before = WrittenFields(
                 *(frozenset(kept.get(name, "").split()) for name in ("jira.labels", "jira.fields"))
             )
         values, left_out = fields(self.config, fallback, is_new=False), set[str]()
@@ -263,7 +263,7 @@ class Jira(Pager[JiraConfig]):
     def _keep(self, texts: Texts, key: str, values: Mapping[str, Any], left_out: set[str]) -> None:
         """Note an issue and what it has been sent, for the next notification on any node."""
         self._remember(texts, _Recent(key))
-        written = Written.of({name: value for name, value in values.items() if name not in left_out})
+        written = WrittenFields.of({name: value for name, value in values.items() if name not in left_out})
         texts.notification.kept |= {
             "jira.group": self._group(texts),
             "jira.key": key,

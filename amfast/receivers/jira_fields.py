@@ -31,7 +31,7 @@ _NEVER_SET_AGAIN: Final = ("project", "issuetype", "assignee", "reporter", "labe
 """People move, assign and label an issue, and an update must not undo that."""
 
 
-class Written(NamedTuple):
+class WrittenFields(NamedTuple):
     """What the last notification has written into an issue, so that the next one need write only what differs."""
 
     labels: frozenset[str]
@@ -40,7 +40,7 @@ class Written(NamedTuple):
     """The digest of each field."""
 
     @classmethod
-    def of(cls, values: Mapping[str, Any]) -> Written:
+    def of(cls, values: Mapping[str, Any]) -> WrittenFields:
         """Summarize the fields of an issue."""
         digests = (
             _digest(name, one) for name, one in values.items() if name not in (*_TEXTS, *_NEVER_SET_AGAIN)
@@ -77,7 +77,7 @@ def fields(config: JiraConfig, fallback: FallbackTexts, *, is_new: bool) -> dict
     return dict(sorted((values | own).items()))
 
 
-def changes(config: JiraConfig, values: Mapping[str, Any], before: Written | None) -> dict[str, Any]:
+def changes(config: JiraConfig, values: Mapping[str, Any], before: WrittenFields | None) -> dict[str, Any]:
     """Return those of the fields that an update sends. ``labels`` is then a list of additions and removals.
 
     A field that is as the last notification has written it is left out, because a person may have changed it since.
@@ -94,7 +94,7 @@ def changes(config: JiraConfig, values: Mapping[str, Any], before: Written | Non
         for name, value in values.items()
         if name in _TEXTS or (name not in _NEVER_SET_AGAIN and is_changed(name))
     }
-    new, old = Written.of(values).labels, before.labels if before else frozenset()
+    new, old = WrittenFields.of(values).labels, before.labels if before else frozenset()
     steps = [{"add": label} for label in sorted(new - old)] + [
         {"remove": label} for label in sorted(old - new)
     ]

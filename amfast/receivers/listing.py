@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
-from amfast.model.news import Listing, Standing, news_in, only, positions_to_keep, uncut
+from amfast.model.news import MessageListing, Standing, news_in, only, positions_to_keep, uncut
 from amfast.model.notification import Notification
 from amfast.model.severity import urgency_of
 from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_ITEMS
 
 
-async def listing_of(notification: Notification, most: int, pause: Pause) -> Listing:
+async def listing_of(notification: Notification, most: int, pause: Pause) -> MessageListing:
     """Return at most so many alerts in the order of the group, or all of them if ``most`` is 0.
 
     As in Alertmanager, the common labels are those of the listed alerts. If a worse one fires unlisted, it counts too,
@@ -30,13 +30,13 @@ async def listing_of(notification: Notification, most: int, pause: Pause) -> Lis
     kept_hashes = {hashes[position] for position in kept}
     listed = only(alerts, kept_hashes)
     if notification.whole_group is not None:
-        return Listing(listed, notification.whole_group)
+        return MessageListing(listed, notification.whole_group)
     worse = [
         (standing.urgency, position)
         for position, standing in enumerate(standings)
         if standing.is_firing and standing.urgency < standings[kept[0]].urgency
     ]
-    return Listing(listed, only(alerts, kept_hashes | {hashes[min(worse)[1]]}) if worse else listed)
+    return MessageListing(listed, only(alerts, kept_hashes | {hashes[min(worse)[1]]}) if worse else listed)
 
 
 async def _urgencies(alerts: Alerts, pause: Pause) -> list[int]:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from amfast._ext.messages.webhook import webhook_message
 from amfast.model.flush_alerts import Alerts, AlertsJson
-from amfast.model.news import Listing, only, place_in_list
+from amfast.model.news import MessageListing, only, place_in_list
 from amfast.model.notification import Need, Notification, receiver_seen
 from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
@@ -21,7 +21,7 @@ class _Pieces(NamedTuple):
     common_annotations: bytes
 
 
-async def message(notification: Notification, listing: Listing, version: str, pause: Pause) -> bytes:
+async def message(notification: Notification, listing: MessageListing, version: str, pause: Pause) -> bytes:
     """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
     written: AlertsJson | _Pieces = await _json_of(listing.alerts, pause)
     if notification.needs:

@@ -13,7 +13,7 @@ from amfast.client.redaction import parts_of, without
 from amfast.config.files import read_secret
 from amfast.config.headers import Header
 from amfast.config.kinds import Secret
-from amfast.config.receivers.common import Integration
+from amfast.config.receivers.common import IntegrationBlock
 from amfast.config.url import Url
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.payload import Pause
@@ -22,7 +22,7 @@ from amfast.runtime.slices import in_steps
 from amfast.template import data as seen
 from amfast.template.rendering import Renderer
 
-C = TypeVar("C", bound=Integration)
+C = TypeVar("C", bound=IntegrationBlock)
 
 
 class Notifier(ABC, Generic[C]):

@@ -39,7 +39,7 @@ _NO_TEXT: Final = "The text of this message was refused. The alerts are on the p
 C = TypeVar("C", bound=RobotConfig)
 
 
-class Refusal(NamedTuple):
+class RobotRefusal(NamedTuple):
     """What some codes of a service mean, or any code if none is given.
 
     With ``words``, the service's message must contain one of them too.
@@ -72,7 +72,7 @@ class Robot(Pager[C]):
     """Posts to one group. An attempt is one request, because the services allow few."""
 
     service: ClassVar[str]
-    refusals: ClassVar[Sequence[Refusal]]
+    refusals: ClassVar[Sequence[RobotRefusal]]
     """The first one that fits an answer counts."""
 
     @abstractmethod
@@ -111,7 +111,7 @@ class Robot(Pager[C]):
         after_s = retry_after_s(answer) or known.after_s
         raise NotifyError(f"{text}: {known.advice}", retry=retry, reason=known.reason, after_s=after_s)
 
-    def _leave_out_more(self, refusal: Refusal, why: str, url: str, fallback: FallbackTexts) -> str:
+    def _leave_out_more(self, refusal: RobotRefusal, why: str, url: str, fallback: FallbackTexts) -> str:
         """Choose and return the part that the next attempt leaves out, or "" if the message has none of them."""
         left_out, parts = fallback.texts.notification.kept, list(refusal.leave_out)
         if not parts:
@@ -144,7 +144,7 @@ class Robot(Pager[C]):
         return self.secret(config.secret, config.secret_file, "secret_file") if is_set else ""
 
 
-def _fits(refusal: Refusal, code: int, why: str) -> bool:
+def _fits(refusal: RobotRefusal, code: int, why: str) -> bool:
     has_code = not refusal.codes or code in refusal.codes
     return has_code and (not refusal.words or any(word in why for word in refusal.words))
 

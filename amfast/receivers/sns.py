@@ -38,7 +38,7 @@ _TRANSIENT: Final = re.compile(rb"Throttl|Expired")
 _THROTTLED: Final = b"Throttl"
 
 
-class Message(NamedTuple):
+class SnsMessage(NamedTuple):
     """The fields and attributes of a message to publish."""
 
     fields: dict[str, str]
@@ -73,7 +73,7 @@ class Sns(Pager[SnsConfig]):
                 )
             )
 
-    async def _publish(self, url: str, message: Message) -> None:
+    async def _publish(self, url: str, message: SnsMessage) -> None:
         answer = await self.ask(Request(url, form(message), headers=_HEADERS, sign=self._aws.sign))
         try:
             check(answer)
@@ -94,7 +94,7 @@ def for_aws(http: HttpConfig, authorities: str) -> HttpConfig:
     )
 
 
-def configured_message(config: SnsConfig, fallback: FallbackTexts) -> Message:
+def configured_message(config: SnsConfig, fallback: FallbackTexts) -> SnsMessage:
     """Build the message as the configuration describes it."""
     texts = fallback.texts
     topic = texts.needed(config.topic_arn, "topic_arn")
@@ -114,7 +114,7 @@ def configured_message(config: SnsConfig, fallback: FallbackTexts) -> Message:
         attributes["truncated"] = "true"
         limit = Limit(_room(config, attributes), utf8_bytes)
         text = fallback.fitted(config.message, limit, _MESSAGE, required=True)
-    return Message(fields | {"Message": text}, attributes)
+    return SnsMessage(fields | {"Message": text}, attributes)
 
 
 def _room(config: SnsConfig, attributes: dict[str, str]) -> int:
@@ -130,14 +130,14 @@ def deduplication_id(texts: Texts) -> str:
     return hashlib.sha256("\n".join([texts.group_hash, *alerts]).encode()).hexdigest()
 
 
-def acceptable(message: Message) -> Message:
+def acceptable(message: SnsMessage) -> SnsMessage:
     """Return the message without what AWS refuses: unprintable subjects, and attributes without a value."""
     fields = dict(message.fields)
     subject = shown(fields.pop("Subject", ""))
-    return Message(fields | filled(Subject=subject), filled(**message.attributes))
+    return SnsMessage(fields | filled(Subject=subject), filled(**message.attributes))
 
 
-def form(message: Message) -> bytes:
+def form(message: SnsMessage) -> bytes:
     """Encode a message as the form that AWS expects."""
     fields = {"Action": "Publish", "Version": "2010-03-31", **message.fields}
     for number, (name, value) in enumerate(sorted(message.attributes.items()), 1):

@@ -36,7 +36,7 @@ def firing_labels(alerts: Alerts) -> dict[str, str]:
     firing = alerts.still_firing()
     labels = {"amfast_firing": str(len(firing))}
     if firing:
-        since = gotime.Time.of(min(firing.starts_ns(0, len(firing))))
+        since = gotime.GoTime.of(min(firing.starts_ns(0, len(firing))))
         labels["amfast_firing_since"] = since.format(gotime.RFC3339_NANO)
     return labels
 
@@ -65,7 +65,7 @@ class Texts:
         return self._group_hash
 
     @property
-    def now(self) -> gotime.Time:
+    def now(self) -> gotime.GoTime:
         """The current time, in the node's time zone."""
         return self.templates.now()
 
@@ -77,12 +77,12 @@ class Texts:
     def of_first(self, count: int, more_route_labels: Labels | None = None) -> Texts:
         """Return the texts for at most ``count`` of the alerts, those that matter most first."""
         alerts = self.data.alerts
-        kept = seen.Alerts(alerts[position] for position in positions_to_keep(self._standings, count))
-        if isinstance(alerts, seen.Recoveries):
-            kept = seen.Recoveries(kept, alerts.worst_firing)
+        kept = seen.TemplateAlerts(alerts[position] for position in positions_to_keep(self._standings, count))
+        if isinstance(alerts, seen.RecoveredAlerts):
+            kept = seen.RecoveredAlerts(kept, alerts.worst_firing)
         elif kept and not seen.firing_of(kept) and (firing := seen.firing_of(alerts)):
             # There is room only for an alert that has ended unheard, and the group must not seem to be over.
-            kept = seen.Recoveries(kept, min(firing, key=lambda alert: alert.urgency))
+            kept = seen.RecoveredAlerts(kept, min(firing, key=lambda alert: alert.urgency))
         data = replace(self.data, alerts=kept)
         if more_route_labels:
             data = replace(data, route_labels=seen.KeyValues({**data.route_labels, **more_route_labels}))
@@ -99,7 +99,7 @@ class Texts:
         """Return the texts for what decides how loud a message is. To them, one of recoveries alone is resolved."""
         if not self.notification.lists_only_recoveries:
             return self
-        data = replace(self.data, status="resolved", alerts=seen.Alerts(self.data.alerts))
+        data = replace(self.data, status="resolved", alerts=seen.TemplateAlerts(self.data.alerts))
         return Texts(self.templates, data, self.notification)
 
     def left_out(self, shown: int) -> str:

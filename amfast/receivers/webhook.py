@@ -15,7 +15,7 @@ from amfast.config.http import HttpConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
-from amfast.model.news import Listing
+from amfast.model.news import MessageListing
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.fallback_texts import SUBJECT, FallbackTexts
 from amfast.receivers.listing import listing_of
@@ -135,7 +135,7 @@ class Webhook:
         return text_in_file(self._config.url_file, "url_file")
 
 
-def _counted(notification: Notification, listing: Listing) -> Notification:
+def _counted(notification: Notification, listing: MessageListing) -> Notification:
     """Add the route labels that count what ``max_alerts`` leaves out, which a template cannot see otherwise."""
     if not (omitted := len(notification.alerts) - len(listing.alerts)):
         return notification

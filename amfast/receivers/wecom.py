@@ -9,7 +9,7 @@ from amfast.receivers import robot
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note, utf8_bytes
 from amfast.receivers.requests import Request, filled, json_body
-from amfast.receivers.robot import Refusal, Robot, mentioned, without_tags
+from amfast.receivers.robot import Robot, RobotRefusal, mentioned, without_tags
 
 _MARKDOWN_BYTES: Final = 4096
 _TEXT_BYTES: Final = 2048
@@ -20,11 +20,11 @@ class Wecom(Robot[WecomConfig]):
 
     service: ClassVar = "WeCom"
     refusals: ClassVar = (
-        Refusal((-1,), "WeCom is busy", "serverError"),
-        Refusal((45009,), robot.TOO_OFTEN, "rateLimited", after_s=60.0),
-        Refusal((45033,), robot.TOO_OFTEN, "rateLimited"),
-        Refusal((93000,), robot.WRONG_URL, "authError"),
-        Refusal((40058, 45002), robot.WRONG_TEXT, leave_out=[robot.WITHOUT_TEXT]),
+        RobotRefusal((-1,), "WeCom is busy", "serverError"),
+        RobotRefusal((45009,), robot.TOO_OFTEN, "rateLimited", after_s=60.0),
+        RobotRefusal((45033,), robot.TOO_OFTEN, "rateLimited"),
+        RobotRefusal((93000,), robot.WRONG_URL, "authError"),
+        RobotRefusal((40058, 45002), robot.WRONG_TEXT, leave_out=[robot.WITHOUT_TEXT]),
     )
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:

@@ -36,9 +36,9 @@ from amfast.recorder.protobuf_json import (
     TIME,
     UINT32,
     Enumeration,
-    Field,
-    Kind,
-    Message,
+    ProtoField,
+    ProtoKind,
+    ProtoMessage,
     Tree,
 )
 
@@ -59,99 +59,105 @@ _REASONS: Final = {
 """The entries are in the order of their protobuf numbers, because the enumeration is built from them."""
 _NO_REASON: Final = "NOTIFY_REASON_UNSPECIFIED"
 
-_MATCHER: Final = Message(
-    Field(1, "type", Enumeration(_NO_TYPE, *_MATCHER_TYPES.values())),
-    Field(2, "name", TEXT),
-    Field(3, "pattern", TEXT),
-    Field(4, "rendered", TEXT),
+_MATCHER: Final = ProtoMessage(
+    ProtoField(1, "type", Enumeration(_NO_TYPE, *_MATCHER_TYPES.values())),
+    ProtoField(2, "name", TEXT),
+    ProtoField(3, "pattern", TEXT),
+    ProtoField(4, "rendered", TEXT),
 )
-_MATCHER_SET: Final = Message(Field(1, "matchers", _MATCHER, is_list=True))
-_RULE: Final = Message(
-    Field(1, "sourceMatchers", _MATCHER, is_list=True),
-    Field(2, "targetMatchers", _MATCHER, is_list=True),
-    Field(3, "equalLabels", TEXT, is_list=True),
-    Field(4, "name", TEXT),
+_MATCHER_SET: Final = ProtoMessage(ProtoField(1, "matchers", _MATCHER, is_list=True))
+_RULE: Final = ProtoMessage(
+    ProtoField(1, "sourceMatchers", _MATCHER, is_list=True),
+    ProtoField(2, "targetMatchers", _MATCHER, is_list=True),
+    ProtoField(3, "equalLabels", TEXT, is_list=True),
+    ProtoField(4, "name", TEXT),
 )
 
 
-def _silence_message(*annotations: Field) -> Message:
-    return Message(
-        Field(1, "id", TEXT),
-        Field(2, "matchers", _MATCHER, is_list=True),
+def _silence_message(*annotations: ProtoField) -> ProtoMessage:
+    return ProtoMessage(
+        ProtoField(1, "id", TEXT),
+        ProtoField(2, "matchers", _MATCHER, is_list=True),
         *annotations,
-        Field(4, "startsAt", TIME),
-        Field(5, "endsAt", TIME),
-        Field(6, "updatedAt", TIME),
-        Field(7, "createdBy", TEXT),
-        Field(8, "comment", TEXT),
-        Field(9, "matcherSets", _MATCHER_SET, is_list=True),
+        ProtoField(4, "startsAt", TIME),
+        ProtoField(5, "endsAt", TIME),
+        ProtoField(6, "updatedAt", TIME),
+        ProtoField(7, "createdBy", TEXT),
+        ProtoField(8, "comment", TEXT),
+        ProtoField(9, "matcherSets", _MATCHER_SET, is_list=True),
     )
 
 
-def _envelope(labels: Kind, alert_id: str, silence: Message, position: Kind) -> Message:
+def _envelope(labels: ProtoKind, alert_id: str, silence: ProtoMessage, position: ProtoKind) -> ProtoMessage:
     """Return the message that holds an event with its time, its host and the node's position in the cluster."""
-    alert = Message(
-        Field(1, "fingerprint", INT64),
-        Field(2, "name", TEXT),
-        Field(3, "labels", labels),
-        Field(4, "annotations", labels),
-        Field(5, "startsAt", TIME),
-        Field(6, "endsAt", TIME),
-        Field(7, "resolved", BOOL),
+    alert = ProtoMessage(
+        ProtoField(1, "fingerprint", INT64),
+        ProtoField(2, "name", TEXT),
+        ProtoField(3, "labels", labels),
+        ProtoField(4, "annotations", labels),
+        ProtoField(5, "startsAt", TIME),
+        ProtoField(6, "endsAt", TIME),
+        ProtoField(7, "resolved", BOOL),
     )
-    grouped = Message(Field(1, alert_id, INT64), Field(2, "details", alert))
-    group = Message(
-        Field(1, "groupKey", TEXT),
-        Field(2, "groupLabels", labels),
-        Field(3, "groupId", TEXT),
-        Field(4, "receiverName", TEXT),
-        Field(5, "matchers", _MATCHER, is_list=True),
-        Field(6, "groupUuid", TEXT),
+    grouped = ProtoMessage(ProtoField(1, alert_id, INT64), ProtoField(2, "details", alert))
+    group = ProtoMessage(
+        ProtoField(1, "groupKey", TEXT),
+        ProtoField(2, "groupLabels", labels),
+        ProtoField(3, "groupId", TEXT),
+        ProtoField(4, "receiverName", TEXT),
+        ProtoField(5, "matchers", _MATCHER, is_list=True),
+        ProtoField(6, "groupUuid", TEXT),
     )
-    of_group = Message(Field(1, "alert", grouped), Field(2, "groupInfo", group))
-    notification = Message(
-        Field(1, "alerts", grouped, is_list=True),
-        Field(2, "firingAlerts", grouped, is_list=True),
-        Field(3, "resolvedAlerts", grouped, is_list=True),
-        Field(4, "mutedAlerts", grouped, is_list=True),
-        Field(5, "groupInfo", group),
-        Field(6, "repeatInterval", DURATION),
-        Field(7, "reason", Enumeration(_NO_REASON, *_REASONS.values())),
-        Field(8, "flushId", INT64),
-        Field(9, "integration", Message(Field(1, "name", TEXT), Field(2, "index", INT64))),
-    )
-    of_silence = Field(1, "silence", silence)
-    muted = Field(2, "mutedAlert", Message(Field(1, "labels", labels), Field(2, "fingerprint", INT64)))
-    inhibited = Message(
-        Field(1, "inhibitRules", _RULE, is_list=True),
-        muted,
-        Field(3, "inhibitingFingerprints", INT64, is_list=True),
-    )
-    data = Message(
-        Field(
-            1, "alertmanagerStartupEvent", Message(Field(1, "version", TEXT), Field(2, "buildContext", TEXT))
+    of_group = ProtoMessage(ProtoField(1, "alert", grouped), ProtoField(2, "groupInfo", group))
+    notification = ProtoMessage(
+        ProtoField(1, "alerts", grouped, is_list=True),
+        ProtoField(2, "firingAlerts", grouped, is_list=True),
+        ProtoField(3, "resolvedAlerts", grouped, is_list=True),
+        ProtoField(4, "mutedAlerts", grouped, is_list=True),
+        ProtoField(5, "groupInfo", group),
+        ProtoField(6, "repeatInterval", DURATION),
+        ProtoField(7, "reason", Enumeration(_NO_REASON, *_REASONS.values())),
+        ProtoField(8, "flushId", INT64),
+        ProtoField(
+            9, "integration", ProtoMessage(ProtoField(1, "name", TEXT), ProtoField(2, "index", INT64))
         ),
-        Field(2, "alertmanagerShutdownEvent", Message()),
-        Field(3, "alertCreated", Message(Field(1, "alert", alert))),
-        Field(4, "alertResolved", of_group),
-        Field(5, "alertGrouped", of_group),
-        Field(6, "notification", notification),
-        Field(7, "silenceCreated", Message(of_silence)),
-        Field(8, "silenceUpdated", Message(of_silence)),
-        Field(9, "silenceMutedAlert", Message(of_silence, muted)),
-        Field(10, "inhibitionMutedAlert", inhibited),
     )
-    return Message(
-        Field(1, "@timestamp", TIME),
-        Field(2, "instance", TEXT),
-        Field(3, "data", data),
-        Field(4, "clusterPosition", position),
+    of_silence = ProtoField(1, "silence", silence)
+    muted = ProtoField(
+        2, "mutedAlert", ProtoMessage(ProtoField(1, "labels", labels), ProtoField(2, "fingerprint", INT64))
+    )
+    inhibited = ProtoMessage(
+        ProtoField(1, "inhibitRules", _RULE, is_list=True),
+        muted,
+        ProtoField(3, "inhibitingFingerprints", INT64, is_list=True),
+    )
+    data = ProtoMessage(
+        ProtoField(
+            1,
+            "alertmanagerStartupEvent",
+            ProtoMessage(ProtoField(1, "version", TEXT), ProtoField(2, "buildContext", TEXT)),
+        ),
+        ProtoField(2, "alertmanagerShutdownEvent", ProtoMessage()),
+        ProtoField(3, "alertCreated", ProtoMessage(ProtoField(1, "alert", alert))),
+        ProtoField(4, "alertResolved", of_group),
+        ProtoField(5, "alertGrouped", of_group),
+        ProtoField(6, "notification", notification),
+        ProtoField(7, "silenceCreated", ProtoMessage(of_silence)),
+        ProtoField(8, "silenceUpdated", ProtoMessage(of_silence)),
+        ProtoField(9, "silenceMutedAlert", ProtoMessage(of_silence, muted)),
+        ProtoField(10, "inhibitionMutedAlert", inhibited),
+    )
+    return ProtoMessage(
+        ProtoField(1, "@timestamp", TIME),
+        ProtoField(2, "instance", TEXT),
+        ProtoField(3, "data", data),
+        ProtoField(4, "clusterPosition", position),
     )
 
 
 V1: Final = _envelope(LABELS, "hash", _silence_message(), UINT32)
 """Outputs without a name write this schema, which is that of Alertmanager 0.34."""
-V2: Final = _envelope(MAP, "fingerprint", _silence_message(Field(3, "annotations", MAP)), INT64)
+V2: Final = _envelope(MAP, "fingerprint", _silence_message(ProtoField(3, "annotations", MAP)), INT64)
 """Outputs with a name write ``events/v2`` of Alertmanager 0.35."""
 
 
@@ -160,7 +166,7 @@ def kind_of(event: Event) -> str:
     return _KINDS[type(event)][0]
 
 
-def data_of(event: Event, at_ns: int, schema: Message) -> Tree:
+def data_of(event: Event, at_ns: int, schema: ProtoMessage) -> Tree:
     """Return the field ``data`` for an event that was recorded at ``at_ns``."""
     _, name, build = _KINDS[type(event)]
     if schema is V2 and isinstance(event, Notified):

@@ -13,8 +13,8 @@ from typing import Any, Final
 from amfast.config.observability import KafkaOutput as KafkaConfig
 from amfast.config.tls import TlsConfig
 from amfast.model.errors import AmfastError
-from amfast.recorder.metrics import Counts
-from amfast.recorder.outputs import CLOSE_S, Entry, schema_of
+from amfast.recorder.metrics import RecorderCounts
+from amfast.recorder.outputs import CLOSE_S, RecordedEvent, schema_of
 from amfast.recorder.queued import QUEUE_MAX, Queued
 from amfast.runtime import extras
 from amfast.runtime.clock import Clock
@@ -80,7 +80,7 @@ def _renewing(config: TlsConfig, tls: MakeContext) -> ssl.SSLContext:
     return context
 
 
-class KafkaOutput(Queued):
+class KafkaSink(Queued):
     """Sends events to Kafka.
 
     Unreachable brokers are retried without end. When the queue is full, events are dropped.
@@ -93,7 +93,7 @@ class KafkaOutput(Queued):
         make_producer: Callable[[], Any],
         *,
         clock: Clock,
-        counts: Counts,
+        counts: RecorderCounts,
         log: logging.Logger,
     ) -> None:
         name = config.name or f"{','.join(sorted(config.brokers))}/{config.topic}"
@@ -113,7 +113,7 @@ class KafkaOutput(Queued):
         self._tasks = Tasks(clock)
         self._task = self._tasks.keep(self._run)
 
-    def encode(self, entry: Entry) -> bytes:
+    def encode(self, entry: RecordedEvent) -> bytes:
         return entry.binary(self._schema) if self._is_binary else entry.json(self._schema)
 
     async def close(self, within_s: float = CLOSE_S) -> None:

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from amfast.model.metric import Family
 
 
-class Counts:
+class RecorderCounts:
     """One set of counters. It stays when the configuration is reloaded."""
 
     def __init__(self) -> None:

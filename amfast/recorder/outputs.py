@@ -13,7 +13,7 @@ from typing import Protocol
 
 from amfast.model.errors import AmfastError
 from amfast.recorder.event_format import V1, V2
-from amfast.recorder.protobuf_json import Message, Tree, as_json
+from amfast.recorder.protobuf_json import ProtoMessage, Tree, as_json
 
 CLOSE_S = 30.0
 """After a reload, an old output gets this many seconds to write its last events."""
@@ -24,33 +24,33 @@ PATIENCE_S = 5.0
 """Other outputs wait this many seconds for one that writes lines. After that it gets no events until it is done."""
 
 
-class Entry:
+class RecordedEvent:
     """A recorded event for the outputs. ``build`` makes its message in a schema, or raises ValueError."""
 
     __slots__ = ("_build", "_json", "kind")
 
-    def __init__(self, kind: str, build: Callable[[Message], Tree]) -> None:
+    def __init__(self, kind: str, build: Callable[[ProtoMessage], Tree]) -> None:
         self.kind = kind
         self._build = build
-        self._json: dict[Message, bytes] = {}
+        self._json: dict[ProtoMessage, bytes] = {}
 
-    def json(self, schema: Message) -> bytes:
+    def json(self, schema: ProtoMessage) -> bytes:
         """Return the event as JSON, made once for all outputs of a schema. Raises ValueError."""
         if schema not in self._json:
             self._json[schema] = as_json(schema, self._build(schema))
         return self._json[schema]
 
-    def binary(self, schema: Message) -> bytes:
+    def binary(self, schema: ProtoMessage) -> bytes:
         """Return the event as protobuf. Raises ValueError."""
         return schema.binary(self._build(schema))
 
 
-def schema_of(name: str) -> Message:
+def schema_of(name: str) -> ProtoMessage:
     """Return the schema for an output with this configured name. Names and schema v2 came with the same release."""
     return V2 if name else V1
 
 
-class Output(Protocol):
+class EventOutput(Protocol):
     """A destination of events."""
 
     @property
@@ -58,7 +58,7 @@ class Output(Protocol):
         """Return the name in metrics and log lines, without secrets."""
         ...
 
-    def encode(self, entry: Entry) -> bytes:
+    def encode(self, entry: RecordedEvent) -> bytes:
         """Return the bytes to write for an event. Raises ValueError."""
         ...
 
@@ -75,7 +75,7 @@ class LineOutput:
     """Writes lines of JSON in a thread of its own, so that a slow disk or a full pipe delays nothing else."""
 
     def __init__(
-        self, name: str, schema: Message, write: Callable[[bytes], None], end: Callable[[], None]
+        self, name: str, schema: ProtoMessage, write: Callable[[bytes], None], end: Callable[[], None]
     ) -> None:
         self.name = name
         self._schema = schema
@@ -88,7 +88,7 @@ class LineOutput:
         # The thread is a daemon, because Python would wait for the event loop's executor before the process ends.
         threading.Thread(target=self._work, name=name, daemon=True).start()
 
-    def encode(self, entry: Entry) -> bytes:
+    def encode(self, entry: RecordedEvent) -> bytes:
         return entry.json(self._schema) + b"\n"
 
     async def write(self, payloads: Sequence[bytes]) -> str:

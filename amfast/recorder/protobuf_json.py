@@ -24,7 +24,7 @@ _U64: Final = (1 << 64) - 1
 _encoder = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), check_circular=False)
 
 
-class Kind(Protocol):
+class ProtoKind(Protocol):
     """The type of a field."""
 
     @property
@@ -150,21 +150,21 @@ def _pair(key: str, value: str) -> dict[str, str]:
     return {name: text for name, text in (("key", key), ("value", value)) if text}
 
 
-class Field(NamedTuple):
+class ProtoField(NamedTuple):
     """One field of a message."""
 
     number: int
     name: str
-    kind: Kind
+    kind: ProtoKind
     is_list: bool = False
 
 
-class Message:
+class ProtoMessage:
     """The fields of a message, in the order in which they are written."""
 
     wire = _BYTES
 
-    def __init__(self, *fields: Field) -> None:
+    def __init__(self, *fields: ProtoField) -> None:
         self._fields = fields
 
     def is_missing(self, _value: Tree) -> bool:
@@ -209,7 +209,7 @@ TIME: Final = _Moment(is_span=False)
 DURATION: Final = _Moment(is_span=True)
 
 
-def as_json(message: Message, value: Tree) -> bytes:
+def as_json(message: ProtoMessage, value: Tree) -> bytes:
     """Return one line of JSON. Raises ValueError for values that the mapping does not have."""
     return _encoder.encode(message.json_value(value)).encode()
 

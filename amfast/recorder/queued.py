@@ -8,7 +8,7 @@ from collections import deque
 from collections.abc import Sequence
 from typing import Final
 
-from amfast.recorder.metrics import Counts
+from amfast.recorder.metrics import RecorderCounts
 
 QUEUE_MAX: Final = 1024
 
@@ -16,7 +16,9 @@ QUEUE_MAX: Final = 1024
 class Queued:
     """A bounded queue. When it is full, further events are dropped, counted and logged."""
 
-    def __init__(self, name: str, counts: Counts, log: logging.Logger, queue_max: int = QUEUE_MAX) -> None:
+    def __init__(
+        self, name: str, counts: RecorderCounts, log: logging.Logger, queue_max: int = QUEUE_MAX
+    ) -> None:
         self.name = name
         self._counts = counts
         counts.output_drops[name] += 0  # The series then exists from the start.

@@ -19,11 +19,19 @@ from amfast.events import Event, Recording
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family, single
 from amfast.recorder.event_format import data_of, kind_of
-from amfast.recorder.kafka import KafkaOutput, MakeContext, check_kafka, producer_options
-from amfast.recorder.metrics import Counts
-from amfast.recorder.outputs import CLOSE_S, END_S, PATIENCE_S, Entry, Output, file_output, stdout_output
-from amfast.recorder.protobuf_json import Message, Tree
-from amfast.recorder.webhook import Post, WebhookOutput
+from amfast.recorder.kafka import KafkaSink, MakeContext, check_kafka, producer_options
+from amfast.recorder.metrics import RecorderCounts
+from amfast.recorder.outputs import (
+    CLOSE_S,
+    END_S,
+    PATIENCE_S,
+    EventOutput,
+    RecordedEvent,
+    file_output,
+    stdout_output,
+)
+from amfast.recorder.protobuf_json import ProtoMessage, Tree
+from amfast.recorder.webhook import Post, WebhookSink
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.runtime.tasks import Tasks
@@ -41,7 +49,7 @@ def check_can_record(config: RecorderConfig) -> None:
 
 
 @dataclass(frozen=True, slots=True)
-class Environment:
+class RecorderEnvironment:
     """What the outputs need of the node."""
 
     post: Post
@@ -61,7 +69,7 @@ class Recorder:
         self,
         recording: Recording,
         instance: str,
-        environment: Environment,
+        environment: RecorderEnvironment,
         *,
         clock: Clock,
         log: logging.Logger,
@@ -71,9 +79,9 @@ class Recorder:
         self._environment = environment
         self._clock = clock
         self._log = log
-        self._counts = Counts()
+        self._counts = RecorderCounts()
         self._config = RecorderConfig()
-        self._outputs: list[Output] = []
+        self._outputs: list[EventOutput] = []
         self._waiting: deque[tuple[Event, int]] = deque()
         """Each event with the time at which it was recorded."""
         self._has_room = True
@@ -161,10 +169,10 @@ class Recorder:
         if self._delivery_task is None and self._outputs:
             self._delivery_task = self._tasks.keep(self._deliver_all)
 
-    def _close_outputs(self, outputs: Sequence[Output], within_s: float = CLOSE_S) -> None:
+    def _close_outputs(self, outputs: Sequence[EventOutput], within_s: float = CLOSE_S) -> None:
         """Close outputs in the background, after they got the events of this moment."""
 
-        async def close(output: Output) -> None:
+        async def close(output: EventOutput) -> None:
             async with self._delivering:
                 pass
             await output.close(within_s)
@@ -191,8 +199,8 @@ class Recorder:
             entries = [self._entry(*self._waiting.popleft(), position) for _ in range(count)]
             await asyncio.gather(*(self._deliver(output, entries) for output in self._outputs))
 
-    def _entry(self, event: Event, at_ns: int, position: int) -> Entry:
-        def build(schema: Message) -> Tree:
+    def _entry(self, event: Event, at_ns: int, position: int) -> RecordedEvent:
+        def build(schema: ProtoMessage) -> Tree:
             return {
                 "@timestamp": at_ns,
                 "instance": self._instance,
@@ -200,9 +208,9 @@ class Recorder:
                 "clusterPosition": position,
             }
 
-        return Entry(kind_of(event), build)
+        return RecordedEvent(kind_of(event), build)
 
-    async def _deliver(self, output: Output, entries: Sequence[Entry]) -> None:
+    async def _deliver(self, output: EventOutput, entries: Sequence[RecordedEvent]) -> None:
         ready: list[tuple[str, bytes]] = []
         for entry in entries:
             try:
@@ -219,7 +227,7 @@ class Recorder:
         for kind, payload in ready:
             self._counts.wrote(kind, output.name, len(payload))
 
-    def _fail(self, output: Output, kinds: Sequence[str], why: str) -> None:
+    def _fail(self, output: EventOutput, kinds: Sequence[str], why: str) -> None:
         for kind in kinds:
             self._counts.failed(kind, output.name)
         attrs = {"output": output.name, "events": len(kinds), "err": why}
@@ -227,15 +235,15 @@ class Recorder:
 
     # Setup
 
-    def _build(self, config: RecorderConfig) -> tuple[list[Output], bool]:
+    def _build(self, config: RecorderConfig) -> tuple[list[EventOutput], bool]:
         """Return the outputs that can be used, and whether these are all."""
-        makers: list[Callable[[], Output]] = [
+        makers: list[Callable[[], EventOutput]] = [
             *(partial(file_output, file.path, file.name) for file in config.file_outputs),
             *(partial(self._webhook, webhook) for webhook in config.webhook_outputs),
             *(partial(self._kafka, kafka) for kafka in config.kafka_outputs),
             *(partial(stdout_output, name=stdout.name) for stdout in config.stdout_outputs),
         ]
-        outputs: list[Output] = []
+        outputs: list[EventOutput] = []
         for make in makers:
             try:
                 outputs.append(make())
@@ -244,17 +252,17 @@ class Recorder:
                 self._log.error("An output of events cannot be used", extra=failed)
         return outputs, len(outputs) == len(makers)
 
-    def _webhook(self, config: WebhookConfig) -> Output:
+    def _webhook(self, config: WebhookConfig) -> EventOutput:
         self._environment.check(config.http_config or HttpConfig())
-        return WebhookOutput(
+        return WebhookSink(
             config, self._environment.post, clock=self._clock, counts=self._counts, log=self._log
         )
 
-    def _kafka(self, config: KafkaConfig) -> Output:
+    def _kafka(self, config: KafkaConfig) -> EventOutput:
         from aiokafka import AIOKafkaProducer  # noqa: PLC0415 - an extra
 
         options = producer_options(config, self._environment.tls)
-        return KafkaOutput(
+        return KafkaSink(
             config,
             self._instance,
             lambda: AIOKafkaProducer(**options),

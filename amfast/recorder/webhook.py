@@ -12,8 +12,8 @@ from urllib.parse import urlsplit
 
 from amfast.config.http import HttpConfig
 from amfast.config.observability import WebhookOutput as WebhookConfig
-from amfast.recorder.metrics import Counts
-from amfast.recorder.outputs import CLOSE_S, Entry, schema_of
+from amfast.recorder.metrics import RecorderCounts
+from amfast.recorder.outputs import CLOSE_S, RecordedEvent, schema_of
 from amfast.recorder.queued import Queued
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
@@ -32,11 +32,11 @@ _BATCH_WAIT_NS: Final = 100_000_000
 _NS: Final = 1e9
 
 
-class WebhookOutput(Queued):
+class WebhookSink(Queued):
     """Posts events with several requests at the same time."""
 
     def __init__(
-        self, config: WebhookConfig, post: Post, *, clock: Clock, counts: Counts, log: logging.Logger
+        self, config: WebhookConfig, post: Post, *, clock: Clock, counts: RecorderCounts, log: logging.Logger
     ) -> None:
         self._url = "" if config.url is None else config.url.reveal()
         super().__init__(f"webhook:{config.name or shown_url(self._url)}", counts, log)
@@ -54,7 +54,7 @@ class WebhookOutput(Queued):
         self._tasks = Tasks(clock)
         self._workers = [self._tasks.keep(self._work) for _ in range(workers)]
 
-    def encode(self, entry: Entry) -> bytes:
+    def encode(self, entry: RecordedEvent) -> bytes:
         return entry.json(self._schema)
 
     async def close(self, within_s: float = CLOSE_S) -> None:

@@ -16,7 +16,7 @@ from amfast.model.labels import Labels
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.timestamp import NS
 from amfast.notify.dedup import FIRST, REPEAT
-from amfast.replay.node import Node, Record, RecordedNotification, longest_wait_ns, named
+from amfast.replay.node import DryNode, Record, RecordedNotification, longest_wait_ns, named
 from amfast.replay.past import Past, with_repeats
 
 Kind = Literal["less", "more", "later", "earlier"]
@@ -98,7 +98,7 @@ def compare(
             if on_progress is not None:
                 on_progress((number + (now_ns - past.begin_ns) / max(past.end_ns - past.begin_ns, 1)) / 3)
 
-        with Node(config, past.begin_ns) as node:
+        with DryNode(config, past.begin_ns) as node:
             node.play(played)
             node.run_until(past.end_ns, show)
             if reloaded is not None:

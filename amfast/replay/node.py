@@ -18,7 +18,7 @@ from amfast._ext.codec.pb import encode_silence
 from amfast.cli.flags import Options
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.daemon.app import App
-from amfast.daemon.coordinator import Coordinator, Parts
+from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.daemon.environment import Environment
 from amfast.daemon.on_call import CHECK_INTERVAL_S
 from amfast.daemon.own_alerts import Watchers
@@ -30,16 +30,16 @@ from amfast.model.notification import Integration, Notification
 from amfast.model.own_alerts import HEARTBEAT_MISSING
 from amfast.model.pace import DestinationOf
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.notify.delivery import Target
+from amfast.notify.delivery import DeliveryTarget
 from amfast.receivers.only_changes import OnlyChanges
 from amfast.replay.checks import Checks
-from amfast.replay.past import Change, Past, with_repeats
+from amfast.replay.past import AlertChange, Past, with_repeats
 from amfast.replay.skipping import FAR_NS, Skipping
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.sim.contract.defects import listening
-from amfast.sim.contract.disk import Disk, Machine
-from amfast.sim.contract.loop import START_NS, Process, ProcessClock, VirtualLoop, WallClock
+from amfast.sim.contract.disk import VirtualDisk, VirtualFiles
+from amfast.sim.contract.loop import START_NS, ProcessClock, VirtualLoop, VirtualProcess, WallClock
 from amfast.template import gotime, zones
 from amfast.template.rendering import Renderer
 
@@ -105,7 +105,7 @@ def longest_wait_ns(config: Config) -> int:
 class _StandIn:
     """An integration that sends nothing."""
 
-    def __init__(self, node: Node, whom: str, index: int, config: IntegrationConfig) -> None:
+    def __init__(self, node: DryNode, whom: str, index: int, config: IntegrationConfig) -> None:
         self.kind = config.kind
         self.index = index
         self.send_resolved = config.send_resolved
@@ -130,7 +130,7 @@ class _StandIn:
         )
 
 
-class Node:
+class DryNode:
     """A node that runs within a ``with``. Its time passes only in :meth:`run_until`.
 
     ``templates`` render the labels of routes. Without ``skips``, idle flushes are made too, as explain needs them.
@@ -161,22 +161,22 @@ class Node:
         self._loop = loop = VirtualLoop()
         self._wall = wall = WallClock()
         wall.wrong_ns = begin_ns - START_NS
-        self._templates = templates or Renderer((), lambda: gotime.Time(wall.now_ns(loop), zones.LOCAL))
+        self._templates = templates or Renderer((), lambda: gotime.GoTime(wall.now_ns(loop), zones.LOCAL))
         self._skips = skips
         self._watch_interval_s = watch_interval_s
         self._firing: set[int] = set()
         self._stack = ExitStack()
         self._random = random.Random(0)  # noqa: S311 - a replay is repeatable
-        self._machine = Machine(self._random) if has_disk else None
+        self._machine = VirtualFiles(self._random) if has_disk else None
         self._build_process()
         self._coordinator: Coordinator
         self._watchers: Watchers
 
     def _build_process(self) -> None:
-        self._process = Process(self._loop)
+        self._process = VirtualProcess(self._loop)
         self._clock = clock = ProcessClock(self._loop, self._process, self._wall)
         self._skipping = Skipping(clock, self._loop_us) if self._skips else None
-        disk = None if self._machine is None else Disk(self._machine, self._process, self._random)
+        disk = None if self._machine is None else VirtualDisk(self._machine, self._process, self._random)
         environment = Environment(take_folder=lambda _folder: -1, disk=disk, run=_at_once, may_block=True)
         self.app = App(_OPTIONS, clock, self._random, environment)
         self._checks = Checks(clock, self.app.silences)
@@ -218,7 +218,7 @@ class Node:
         self._watch()
         self._collecting = Tasks(self._clock).every(_OPTIONS.alerts_gc_interval_s, self._collect)
 
-    def _adapted(self, parts: Parts) -> Parts:
+    def _adapted(self, parts: LastingParts) -> LastingParts:
         return replace(
             parts,
             load_templates=lambda _config: self._templates,
@@ -226,14 +226,14 @@ class Node:
             on_flushed=None if self._skipping is None else self._skipping.on_flushed,
         )
 
-    def _stand_ins(self, receiver: Receiver) -> list[Target]:
+    def _stand_ins(self, receiver: Receiver) -> list[DeliveryTarget]:
         targets, only_changes = [], receiver.extra.only_changes
         for whom, index, config in named(receiver):
             stand_in: Integration = _StandIn(self, whom, index, config)
             if self._records_listed and only_changes:
                 stand_in = OnlyChanges(stand_in)
             destination = self._find_destination(whom, config, receiver)
-            targets.append(Target(stand_in, destination=destination, only_changes=only_changes))
+            targets.append(DeliveryTarget(stand_in, destination=destination, only_changes=only_changes))
         return targets
 
     async def _collect(self) -> None:
@@ -303,7 +303,7 @@ class Node:
             self.call(self._take_silences(past))
         moments = groupby(past.changes, attrgetter("at_ns"))
 
-        def post(changes: Iterable[Change]) -> None:
+        def post(changes: Iterable[AlertChange]) -> None:
             """Post, and wait for the next change. A task that sleeps again and again would cost twice as much."""
             if bodies := [_body(change) for change in changes]:
                 self.app.store.post(json.dumps(bodies).encode(), FAR_NS)
@@ -364,7 +364,7 @@ class Node:
 
 def replay(config: Config, past: Past) -> list[RecordedNotification]:
     """All notifications that a node with this configuration would have sent, in order."""
-    with Node(config, past.begin_ns) as node:
+    with DryNode(config, past.begin_ns) as node:
         node.play(replace(past, changes=with_repeats(past.changes)))
         node.run_until(past.end_ns)
     return node.record.notifications
@@ -379,7 +379,7 @@ async def _at_once(work: Callable[[], T], /) -> T:
     return work()
 
 
-def _body(change: Change) -> dict[str, object]:
+def _body(change: AlertChange) -> dict[str, object]:
     """A firing alert is given an end that never comes. Its real end is posted at its time."""
     ends_ns = change.at_ns + FAR_NS if change.ends_ns is None else change.ends_ns
     return {

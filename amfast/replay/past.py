@@ -18,7 +18,7 @@ _RESOLVED_RETENTION_NS: Final = 900 * NS
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class AlertChange:
     """An alert began to fire, or ended. Times are nanoseconds since 1970."""
 
     at_ns: int
@@ -32,13 +32,13 @@ class Change:
     """Whether the sender has reported this end. Otherwise the alert has expired."""
 
 
-def with_repeats(changes: Sequence[Change]) -> list[Change]:
+def with_repeats(changes: Sequence[AlertChange]) -> list[AlertChange]:
     """Add the repeats of each resolution, as Prometheus sends them until the alert fires again.
 
     They matter because each puts the alert into its group again. A group that another alert has begun meanwhile then
     has news for its next flush, and a resolution that a mute had held back goes out after all.
     """
-    repeats: list[Change] = []
+    repeats: list[AlertChange] = []
     next_ns: dict[frozenset[tuple[str, str]], int] = {}
     for change in reversed(changes):
         alert = frozenset(change.labels.items())
@@ -58,7 +58,7 @@ class Past:
 
     begin_ns: int
     end_ns: int
-    changes: Sequence[Change]
+    changes: Sequence[AlertChange]
     silences: Sequence[Silence] = field(default=())
     gaps: Sequence[str] = ()
     """Why alerts of the time that was asked for may be missing, in sentences; empty if none are."""
@@ -66,7 +66,7 @@ class Past:
     """The same for restarts that are too short to leave a verdict in doubt."""
     reconfigured_ns: int = 0
     """When a reload has last changed the configuration; 0 if none is recorded."""
-    missed_heartbeats: Sequence[Change] = ()
+    missed_heartbeats: Sequence[AlertChange] = ()
     """The changes of the ``HeartbeatMissing`` that nodes have raised. They are not among ``changes``."""
     templates_digest: str | None = None
     """Stands for the template files of the node at the time of an export; None if that does not have it."""

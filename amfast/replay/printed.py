@@ -22,7 +22,7 @@ from amfast.config.receivers import BLOCKS
 from amfast.config.receivers.jira import JiraField
 from amfast.config.receivers.robots import ROBOTS
 from amfast.config.scalars import reads_as_text
-from amfast.config.schema import Row, rows_of
+from amfast.config.schema import KeyRow, rows_of
 from amfast.config.types import Config
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import ConfigError
@@ -78,12 +78,12 @@ def _tree_of(node: yaml.Node | None) -> Any:  # noqa: ANN401 - it is whatever th
     return [] if node is None else [_tree_of(item) for item in node.value]
 
 
-def _rows_below(row: Row) -> Iterator[Row]:
+def _rows_below(row: KeyRow) -> Iterator[KeyRow]:
     for shape in row.kind.shapes() if row.kind else ():
         yield from shape.rows
 
 
-def _restore_empty(keys: _Keys, rows: Iterable[Row]) -> None:
+def _restore_empty(keys: _Keys, rows: Iterable[KeyRow]) -> None:
     """A default is printed like any value. So a key that has one and is not printed was set to nothing."""
     for row in rows:
         if row.kind is None or not row.default:

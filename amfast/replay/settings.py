@@ -43,7 +43,7 @@ class Setting(NamedTuple):
     after: str
 
 
-class Settings(NamedTuple):
+class IntegrationSettings(NamedTuple):
     """What is known about the keys of one integration."""
 
     changed: list[Setting]
@@ -65,7 +65,7 @@ class _Value(NamedTuple):
 _Keys = dict[str, _Value]
 
 
-def compare_settings(old: Config, new: Config, *, is_masked: bool) -> dict[str, Settings]:
+def compare_settings(old: Config, new: Config, *, is_masked: bool) -> dict[str, IntegrationSettings]:
     """Compare each integration of either configuration. Their file names must not have a folder put in front.
 
     With ``is_masked``, the old one is what a node has printed: without secrets, and with its own folder in file names.
@@ -79,7 +79,7 @@ def compare_settings(old: Config, new: Config, *, is_masked: bool) -> dict[str, 
                 settings[whom].hidden.extend(_copied_masks(whom, before[whom], after[whom]))
         else:
             kinds = (side[whom][INTEGRATION].text if whom in side else "" for side in (before, after))
-            settings[whom] = Settings([Setting(INTEGRATION, *kinds)], [])
+            settings[whom] = IntegrationSettings([Setting(INTEGRATION, *kinds)], [])
     return settings
 
 
@@ -111,8 +111,8 @@ def file_of(whom: str, key: str) -> str:
     return EXTRA_FILE if kind in ROBOTS or key.startswith(_OAUTH2) else FIRST_FILE
 
 
-def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> Settings:
-    settings = Settings([], [])
+def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> IntegrationSettings:
+    settings = IntegrationSettings([], [])
     for key in {**before, **after}:
         old, new = before.get(key, _Value()), after.get(key, _Value())
         looks_same = _is_printed_as(key, old.shown, new.shown) if is_masked else old.text == new.text

@@ -17,7 +17,7 @@ from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING, reminded_of
 from amfast.model.silence import RELEASED, MatcherSpec, Silence
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.replay.gaps import with_coverage, with_gaps, with_short_gap
-from amfast.replay.past import Change, Past
+from amfast.replay.past import AlertChange, Past
 from amfast.template.quoting import unquote
 
 _TYPES: Final = {"=": 0, "=~": 1, "!=": 2, "!~": 3, "?": 4}
@@ -39,7 +39,7 @@ class _Timeline:
     """Puts what was reported of alerts into order."""
 
     def __init__(self) -> None:
-        self._changes: list[Change] = []
+        self._changes: list[AlertChange] = []
         self._fires: dict[_Labels, tuple[int, int | None]] = {}
         """The firing alerts, each with its start, and with its end if nobody repeats it."""
         self.silences: dict[str, Silence] = {}
@@ -51,7 +51,7 @@ class _Timeline:
         key = tuple(sorted(labels.items()))
         self._time_out(key, at_ns)
         if key not in self._fires:
-            self._changes.append(Change(at_ns, dict(key), starts_ns))
+            self._changes.append(AlertChange(at_ns, dict(key), starts_ns))
         self._fires[key] = starts_ns, until_ns
 
     def ended(
@@ -64,7 +64,7 @@ class _Timeline:
             starts_ns, _ = self._fires.pop(key)
             # The history keeps the changes of one second as one entry, with the time of the first.
             self._changes.append(
-                Change(max(at_ns, ends_ns), dict(key), starts_ns, ends_ns, is_resolution=not has_expired)
+                AlertChange(max(at_ns, ends_ns), dict(key), starts_ns, ends_ns, is_resolution=not has_expired)
             )
 
     def end_with(
@@ -93,7 +93,7 @@ class _Timeline:
         starts_ns, until_ns = self._fires.get(key, (0, None))
         if until_ns is not None and until_ns < at_ns:
             del self._fires[key]
-            self._changes.append(Change(until_ns, dict(key), starts_ns, until_ns))
+            self._changes.append(AlertChange(until_ns, dict(key), starts_ns, until_ns))
 
     def past(self, begin_ns: int, end_ns: int) -> Past:
         """Everything that was read."""

@@ -19,8 +19,8 @@ from amfast.replay.past import Past
 from amfast.replay.routing import routes_alike
 from amfast.replay.settings import (
     TEMPLATE_FILES,
+    IntegrationSettings,
     Setting,
-    Settings,
     compare_general,
     compare_settings,
     file_of,
@@ -31,7 +31,7 @@ Hidden = Mapping[str, Sequence[str]]
 """By integration, the keys with a secret that the node hides, or with a variable whose value is not known."""
 
 
-class Outcome(StrEnum):
+class ReplayOutcome(StrEnum):
     """The values are those of the JSON."""
 
     UNCHANGED = "unchanged"
@@ -40,21 +40,21 @@ class Outcome(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Finding:
+class IntegrationVerdict:
     """The result for one integration."""
 
-    outcome: Outcome
+    outcome: ReplayOutcome
     difference: Difference
     settings: Sequence[Setting]
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class ReplayVerdict:
     """The result of a replay, for the receivers that were asked for."""
 
     past: Past
     routes_alike: bool
-    findings: Sequence[Finding]
+    findings: Sequence[IntegrationVerdict]
     """The integrations that are notified, and the others whose keys change, by name."""
     general: Sequence[Setting]
     hidden: Hidden
@@ -71,14 +71,14 @@ class Verdict:
     """The integrations that are failing at the node, if it was asked."""
 
     @property
-    def outcome(self) -> Outcome:
+    def outcome(self) -> ReplayOutcome:
         if (
             self.general
             or self.changes_secret
-            or any(finding.outcome is Outcome.CHANGES for finding in self.findings)
+            or any(finding.outcome is ReplayOutcome.CHANGES for finding in self.findings)
         ):
-            return Outcome.CHANGES
-        return Outcome.UNKNOWN if self.unknown else Outcome.UNCHANGED
+            return ReplayOutcome.CHANGES
+        return ReplayOutcome.UNKNOWN if self.unknown else ReplayOutcome.UNCHANGED
 
 
 def judge(
@@ -91,7 +91,7 @@ def judge(
     digests: Callable[[], Mapping[str, str]] | None,
     flaws: Sequence[str] = (),
     are_templates_changed: bool = False,
-) -> Verdict:
+) -> ReplayVerdict:
     """Weigh the differences of a replay with what it cannot show.
 
     ``digests`` is None if ``old`` was read from files. Otherwise a node has printed it, and the function asks that node
@@ -110,28 +110,30 @@ def judge(
     for whom in sorted({*notified, *changed}):
         difference = notified.get(whom, Difference(whom))
         outcome = (
-            Outcome.UNKNOWN if doubts or whom in hidden or _receiver(whom) in reasons else Outcome.UNCHANGED
+            ReplayOutcome.UNKNOWN
+            if doubts or whom in hidden or _receiver(whom) in reasons
+            else ReplayOutcome.UNCHANGED
         )
         # If nothing differs that decides about notifications, the reload sends only what every reload would.
         if whom in changed or (difference.is_one and (general or not is_alike)):
-            outcome = Outcome.CHANGES
-        findings.append(Finding(outcome, difference, changed.get(whom, ())))
-    known = {finding.difference.whom for finding in findings if finding.outcome is Outcome.CHANGES}
+            outcome = ReplayOutcome.CHANGES
+        findings.append(IntegrationVerdict(outcome, difference, changed.get(whom, ())))
+    known = {finding.difference.whom for finding in findings if finding.outcome is ReplayOutcome.CHANGES}
     doubts += _of_other_alerts([whom for whom in settings if is_chosen(whom) and whom not in known], reasons)
     doubts += [f"whether the new configuration does its job: {flaw}" for flaw in flaws]
     if hidden and not changes_secret:
         doubts.append(f"whether {keys_of(hidden)} changes for {', '.join(hidden)}")
     if are_templates_changed:
         general.append(Setting(TEMPLATE_FILES, "", ""))
-    return Verdict(past, is_alike, findings, general, hidden, changes_secret, doubts, is_masked)
+    return ReplayVerdict(past, is_alike, findings, general, hidden, changes_secret, doubts, is_masked)
 
 
-def without_present(past: Past, reason: str) -> Verdict:
+def without_present(past: Past, reason: str) -> ReplayVerdict:
     """The verdict if the present configuration is not known."""
     question = (
         f"whether anything changes, as what the node prints of its configuration cannot be read ({reason})"
     )
-    return Verdict(
+    return ReplayVerdict(
         past, False, (), (), {}, False, (f"{question}. Give its file as --present",), is_replayed=False
     )
 
@@ -180,7 +182,7 @@ def _printed_alike(before: Mapping[str, Secret], after: Mapping[str, Secret]) ->
 def _secrets(
     old: Config,
     new: Config,
-    settings: Mapping[str, Settings],
+    settings: Mapping[str, IntegrationSettings],
     is_chosen: Callable[[str], bool],
     ask: Callable[[], Mapping[str, str]],
 ) -> tuple[Hidden, bool]:

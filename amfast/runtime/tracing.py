@@ -14,7 +14,7 @@ Attribute = str | bool | int | Sequence[str]
 SpanKind = Literal["internal", "server", "client"]
 
 
-class Span(Protocol):
+class TraceSpan(Protocol):
     """One traced operation."""
 
     def set(self, name: str, value: Attribute) -> None:
@@ -41,8 +41,8 @@ class Tracer(Protocol):
         caller: Mapping[str, str] | None,
         *,
         stays: bool,
-    ) -> AbstractContextManager[Span]:
-        """Open a span, with the arguments of :meth:`Tracing.span`."""
+    ) -> AbstractContextManager[TraceSpan]:
+        """Open a span, with the arguments of :meth:`CurrentTracer.span`."""
         ...
 
     def headers(self) -> Mapping[str, str]:
@@ -75,7 +75,7 @@ _NO_SPAN: Final = _NoSpan()
 _NOTHING: Final[Mapping[str, str]] = {}
 
 
-class Tracing:
+class CurrentTracer:
     """Holds the tracer of the current configuration, which is None while tracing is off."""
 
     def __init__(self) -> None:
@@ -89,7 +89,7 @@ class Tracing:
         kind: SpanKind = "internal",
         caller: Mapping[str, str] | None = None,
         stays: bool = False,
-    ) -> AbstractContextManager[Span]:
+    ) -> AbstractContextManager[TraceSpan]:
         """Return a span that lasts for a ``with`` block.
 
         ``caller`` has the request headers, with lower-case names, that may name a parent; if it is empty, the span has

@@ -19,7 +19,17 @@ from amfast.alerts.store import AlertStore
 from amfast.cluster.requests import RequestError
 from amfast.runtime.arrivals import OTHERS_S
 from amfast.runtime.clock import Clock
-from amfast.sharing.messages import ANNOUNCE, FETCH, NO_SCAN, PULL, RENEW, Leftover, Page, Position, read
+from amfast.sharing.messages import (
+    ANNOUNCE,
+    FETCH,
+    NO_SCAN,
+    PULL,
+    RENEW,
+    Leftover,
+    PullHead,
+    ReadPosition,
+    read,
+)
 
 WAIT_MIN_S: Final = 0.005
 WAIT_MAX_S: Final = 0.2
@@ -40,7 +50,7 @@ _FAILURES_BEFORE_WARNING: Final = 3
 
 
 @dataclass(slots=True)
-class Counts:
+class SharingCounts:
     """What all links have done."""
 
     sent_bytes: int = 0
@@ -60,7 +70,7 @@ class LinkContext:
     copies: Copies
     clock: Clock
     log: logging.Logger
-    counts: Counts
+    counts: SharingCounts
     on_learned: Callable[[int], Awaitable[None]]
     """Is awaited after the first scan of a member, with the seconds for which that member has been running."""
     on_progress: Callable[[], None]
@@ -86,7 +96,7 @@ class Link:
         """The last differences of the digests, each with the number of scans before it."""
         self._scans = 0
         self._context = context
-        self._position = Position()
+        self._position = ReadPosition()
         self._must_pull = True
         self._must_scan = self._is_announced = self._is_check = False
         self._renewals: deque[bytes] = deque()
@@ -220,14 +230,14 @@ class Link:
         """Get one page of records. The position moves on only when the page is stored."""
         context, is_check = self._context, self._is_check
         if self._must_scan and self._position.scanned == NO_SCAN:  # A scan that goes on is finished first.
-            self._position, self._must_scan = Position(), False
+            self._position, self._must_scan = ReadPosition(), False
         self._must_pull = self._is_announced = self._is_check = False
         asked_us = context.clock.monotonic_us()
-        page, records = read(Page, await self._ask(pack((PULL, *self._position))))
+        page, records = read(PullHead, await self._ask(pack((PULL, *self._position))))
         await self._merge(records, asked_us)
         context.counts.scans += page.epoch != self._position.epoch
         self._scans += page.epoch != self._position.epoch
-        self._position = Position(page.epoch, page.logged, page.scanned)
+        self._position = ReadPosition(page.epoch, page.logged, page.scanned)
         if page.scanned == NO_SCAN and not self.has_learned:
             await context.on_learned(page.running_s)
             self.has_learned = True

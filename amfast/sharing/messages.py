@@ -13,7 +13,7 @@ KIND: Final = "alerts"
 ANNOUNCE: Final = 0
 """The asker has changes, which the addressee should pull."""
 PULL: Final = 1
-"""The asker wants the records from a :class:`Position` on. The answer's head is a :class:`Page`."""
+"""The asker wants the records from a :class:`ReadPosition` on. The answer's head is a :class:`PullHead`."""
 RENEW: Final = 2
 """The records are of alerts that end soon at the asker. The answer has the records of those that end later."""
 FETCH: Final = 3
@@ -26,7 +26,7 @@ TEXT_BYTES_MAX: Final = BODY_BYTES_MAX - 2 * PAGE_BYTES
 NO_SCAN: Final = -1
 
 
-class Position(NamedTuple):
+class ReadPosition(NamedTuple):
     """How far a node has read what a member knows."""
 
     epoch: int = 0
@@ -37,8 +37,8 @@ class Position(NamedTuple):
     """While a scan goes on, this is the next entry."""
 
 
-class Page(NamedTuple):
-    """The head of the answer to a pull. The first three numbers are the next :class:`Position`."""
+class PullHead(NamedTuple):
+    """The head of the answer to a pull. The first three numbers are the next :class:`ReadPosition`."""
 
     epoch: int
     logged: int
@@ -55,7 +55,7 @@ class Leftover(NamedTuple):
     size: int
 
 
-Head = TypeVar("Head", Position, Page, Leftover)
+Head = TypeVar("Head", ReadPosition, PullHead, Leftover)
 
 
 def head_of(shape: type[Head], numbers: list[int]) -> Head:

@@ -23,10 +23,10 @@ from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import Gate
 from amfast.runtime.tasks import Tasks
 from amfast.sharing.conflicts import judge
-from amfast.sharing.link import Counts, Link, LinkContext
-from amfast.sharing.messages import ANNOUNCE, FETCH, KIND, PULL, RENEW, Position, head_of
+from amfast.sharing.link import Link, LinkContext, SharingCounts
+from amfast.sharing.messages import ANNOUNCE, FETCH, KIND, PULL, RENEW, ReadPosition, head_of
 from amfast.sharing.policy import FIELD
-from amfast.sharing.source import Source
+from amfast.sharing.source import PullSource
 
 CHECK_S: Final = 15.0
 """At this interval the node checks one member, each in turn."""
@@ -79,8 +79,8 @@ class Sharing:
         self._timeout_s = timeout_s
         self._reports = Reports(store.table)
         self._copies = Copies(self._reports, judge, store.post_copies)
-        self._source = Source(self._reports, self._copies, clock, epoch)
-        self._counts = Counts()
+        self._source = PullSource(self._reports, self._copies, clock, epoch)
+        self._counts = SharingCounts()
         self._context = LinkContext(
             self._ask,
             store,
@@ -325,7 +325,7 @@ class Sharing:
             return self._source.fetch(body)
         if head[:1] != [PULL]:
             raise MessageError("its kind is unknown")
-        page, records = self._source.pull(head_of(Position, head[1:]))
+        page, records = self._source.pull(head_of(ReadPosition, head[1:]))
         if not page.has_more:
             link.will_pull = self._reports.has_news = False
         return pack(page, records)

@@ -6,12 +6,12 @@ from amfast._ext.sharing.copies import RECORDS_MAX, Copies
 from amfast._ext.sharing.records import pack
 from amfast._ext.sharing.reports import Reports
 from amfast.runtime.clock import Clock
-from amfast.sharing.messages import NO_SCAN, PAGE_BYTES, TEXT_BYTES_MAX, Leftover, Page, Position
+from amfast.sharing.messages import NO_SCAN, PAGE_BYTES, TEXT_BYTES_MAX, Leftover, PullHead, ReadPosition
 
 _ENTRIES_MAX = 1 << 30
 
 
-class Source:
+class PullSource:
     """``epoch`` differs from process to process, and is not 0. Methods that read a body raise MessageError."""
 
     def __init__(self, reports: Reports, copies: Copies, clock: Clock, epoch: int) -> None:
@@ -25,7 +25,7 @@ class Source:
         """Make the next pull of each member a scan, which also brings it the latest repeats."""
         self._epoch += 1
 
-    def pull(self, position: Position) -> tuple[Page, bytes]:
+    def pull(self, position: ReadPosition) -> tuple[PullHead, bytes]:
         """Return the next changes. A member that is new, or has fallen behind the log, is given all alerts first."""
         reports, now_us, now_ns = self._reports, self._clock.monotonic_us(), self._clock.now_ns()
         epoch, logged, scanned = position
@@ -39,7 +39,9 @@ class Source:
             logged, records = reports.changes(logged, RECORDS_MAX, now_us, now_ns)
         has_more = bool(following) or logged != reports.logged
         running_s = (now_us - self._began_us) // 1_000_000
-        return Page(self._epoch, logged, following or NO_SCAN, has_more, reports.digest, running_s), records
+        return PullHead(
+            self._epoch, logged, following or NO_SCAN, has_more, reports.digest, running_s
+        ), records
 
     def renew(self, records: bytes) -> bytes:
         """Return the answer about alerts that end soon at the asker."""

@@ -14,12 +14,12 @@ from amfast.model.errors import AmfastError
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.command import contract, parser
 from amfast.sim.faults import LinkConditions
-from amfast.sim.network import Link
+from amfast.sim.network import LinkQuality
 from amfast.sim.report import as_json, report, tables, write
 from amfast.sim.run import run
 from amfast.sim.scenarios import SCENARIOS, Scenario, scenario
 from amfast.sim.table import summary
-from amfast.sim.world import World
+from amfast.sim.world import GossipWorld
 
 _NODES_MIN, _NODES_MAX = 2, 16_384
 _SECONDS_MAX = 1_000_000
@@ -97,7 +97,7 @@ def _plan(chosen: argparse.Namespace) -> Scenario:
         return plan
     if not 0 <= chosen.loss < 1:
         raise AmfastError(f"--loss must be a share from 0 to less than 1, not {chosen.loss:g}")
-    weather = LinkConditions(0.0, chosen.seconds, Link(loss=chosen.loss))
+    weather = LinkConditions(0.0, chosen.seconds, LinkQuality(loss=chosen.loss))
     return dataclasses.replace(plan, faults=(*plan.faults, weather))
 
 
@@ -107,7 +107,7 @@ class _Progress:
     def __init__(self, plan: Scenario) -> None:
         self._plan = plan
 
-    def __call__(self, world: World) -> None:
+    def __call__(self, world: GossipWorld) -> None:
         phase = "faults" if world.now_us < self._plan.duration_s * MILLION else "settling"
         text = f"{world.now_us / MILLION:.0f} s of {self._plan.duration_s:.0f} s, {phase}"
         text += f", {len(world.running())} running, {world.network.packets} packets"

@@ -8,7 +8,7 @@ from amfast._ext.gossip.swim import ALIVE, Event
 from amfast.sim.clock import MILLION
 from amfast.sim.node import SimNode, index_of, name_of
 from amfast.sim.timing import GOSSIP_TO_DEAD_US
-from amfast.sim.world import World
+from amfast.sim.world import GossipWorld
 
 _KEPT_MAX = 50
 _DRIFT_SLACK = 0.9
@@ -36,7 +36,7 @@ class FalseDeaths:
     (``World.well_since_us``).
     """
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: GossipWorld, violations: Violations) -> None:
         self._world = world
         self._violations = violations
         self._bound_us = world.timing.false_death_us(len(world.nodes))
@@ -88,7 +88,7 @@ class Refutations:
     declared dead for that much later, again by one that was paused.
     """
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: GossipWorld, violations: Violations) -> None:
         self._world = world
         self._violations = violations
         timing = world.timing
@@ -199,7 +199,7 @@ class Refutations:
 class MembershipChecker:
     """No node is forgotten earlier than 30 s after its death, and no incarnation goes back before that."""
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: GossipWorld, violations: Violations) -> None:
         self._world = world
         self._violations = violations
         self._seen: dict[int, dict[str, int]] = {}
@@ -246,7 +246,7 @@ class MembershipChecker:
 class Settling:
     """After the last fault, all nodes agree on who lives, and have all updates, within the bounds of ``Timing``."""
 
-    def __init__(self, world: World, violations: Violations, end_us: int) -> None:
+    def __init__(self, world: GossipWorld, violations: Violations, end_us: int) -> None:
         self.over = False
         """This is true once the nodes agree and have all updates, or their time for that is over."""
         self.agreed_us: int | None = None

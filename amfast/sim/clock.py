@@ -10,7 +10,7 @@ MILLION = 1_000_000
 """This is both the microseconds in a second and the denominator of a drift in ppm."""
 
 
-class Schedule(Protocol):
+class Scheduler(Protocol):
     """What the simulated network needs to know of time."""
 
     @property

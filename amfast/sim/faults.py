@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Protocol
 
-from amfast.sim.network import Link
+from amfast.sim.network import LinkQuality
 from amfast.sim.seeds import stream
-from amfast.sim.world import World, seconds
+from amfast.sim.world import GossipWorld, seconds
 
 LOSS_TO_BLAME = 0.3
 """With more lost packets than this, nodes may take running nodes for dead."""
@@ -21,7 +21,7 @@ LOSS_TO_BLAME = 0.3
 class Fault(Protocol):
     """A fault that a scenario injects."""
 
-    def inject(self, world: World) -> None:
+    def inject(self, world: GossipWorld) -> None:
         """Plan the fault. When it ends, all that it did to links and pauses is undone."""
         ...
 
@@ -36,7 +36,7 @@ class Crash:
     orderly: bool = False
     """If this is set, the nodes leave the cluster first, as they do on a signal to stop."""
 
-    def inject(self, world: World) -> None:
+    def inject(self, world: GossipWorld) -> None:
         """Schedule the end of each process, and its restart if there is one."""
         for index in self.nodes:
             world.timeline.at(seconds(self.at_s), world.leave if self.orderly else world.crash, index)
@@ -53,12 +53,12 @@ class Pause:
     end_s: float
     keep: bool = True
 
-    def inject(self, world: World) -> None:
+    def inject(self, world: GossipWorld) -> None:
         """Schedule the pause of each process."""
         for index in self.nodes:
             _during(world, self.start_s, self.end_s, partial(self._begin, world, index))
 
-    def _begin(self, world: World, index: int) -> Callable[[], None]:
+    def _begin(self, world: GossipWorld, index: int) -> Callable[[], None]:
         world.trouble(index)
         resume = world.pause(index, keep=self.keep)
 
@@ -82,7 +82,7 @@ class Slow:
     run_s_max: float = 1.0
     stall_s_max: float = 2.0
 
-    def inject(self, world: World) -> None:
+    def inject(self, world: GossipWorld) -> None:
         """Draw and schedule the stalls of each process."""
         for index in self.nodes:
             draw = stream(world.random.getrandbits(64), f"slow {index}").random
@@ -104,7 +104,7 @@ class Cut:
     end_s: float
     one_way: bool = False
 
-    def inject(self, world: World) -> None:
+    def inject(self, world: GossipWorld) -> None:
         """Schedule the cut in one or both directions."""
         _during(world, self.start_s, self.end_s, partial(world.cut, self.left, self.right))
         if not self.one_way:
@@ -117,13 +117,13 @@ class LinkConditions:
 
     start_s: float
     end_s: float
-    link: Link
+    link: LinkQuality
 
-    def inject(self, world: World) -> None:
+    def inject(self, world: GossipWorld) -> None:
         """Schedule the change of all links."""
         _during(world, self.start_s, self.end_s, partial(self._begin, world))
 
-    def _begin(self, world: World) -> Callable[[], None]:
+    def _begin(self, world: GossipWorld) -> Callable[[], None]:
         calm_down = world.change_links(self.link)
         blamed = range(len(world.nodes)) if self.link.loss > LOSS_TO_BLAME else ()
         for index in blamed:
@@ -137,12 +137,14 @@ class LinkConditions:
         return end
 
 
-def _trouble(world: World, index: int) -> Callable[[], None]:
+def _trouble(world: GossipWorld, index: int) -> Callable[[], None]:
     world.trouble(index)
     return lambda: world.relieve(index)
 
 
-def _during(world: World, start_s: float, end_s: float, begin: Callable[[], Callable[[], None]]) -> None:
+def _during(
+    world: GossipWorld, start_s: float, end_s: float, begin: Callable[[], Callable[[], None]]
+) -> None:
     """Call ``begin`` at the start. At the end, call what it has returned."""
     start_us, end_us = seconds(start_s), seconds(end_s)
     world.timeline.at(start_us, lambda: world.timeline.at(end_us, begin()))

@@ -9,7 +9,7 @@ from statistics import median
 from amfast._ext.gossip.swim import Event
 from amfast.sim.clock import MILLION
 from amfast.sim.node import SimNode, index_of
-from amfast.sim.world import World
+from amfast.sim.world import GossipWorld
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,7 @@ class Spread:
 class Deaths:
     """Counts declarations of death, right and wrong ones."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: GossipWorld) -> None:
         self._world = world
         self._crashes: dict[int, tuple[int, int]] = {}
         self._declared: dict[int, dict[int, int]] = {}
@@ -90,7 +90,7 @@ class Deaths:
 class Updates:
     """Records which node got which update when."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: GossipWorld) -> None:
         self._world = world
         self._issued_us: dict[str, int] = {}
         self._had_us: dict[str, dict[int, int]] = {}

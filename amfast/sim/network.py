@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from math import log
 from typing import Protocol
 
-from amfast.sim.clock import Schedule
+from amfast.sim.clock import Scheduler
 from amfast.sim.seeds import stream
 
 
 @dataclass(frozen=True, slots=True)
-class Link:
+class LinkQuality:
     """The properties of every link.
 
     A delay is that of one way: a fixed part and an exponential one, in microseconds.
@@ -28,7 +28,7 @@ class Link:
     reorder_us: int = 50_000
 
 
-class Target(Protocol):
+class Endpoint(Protocol):
     """A process with an address."""
 
     index: int
@@ -54,10 +54,10 @@ Filter = Callable[[int, int, bytes], bool]
 """A filter gets source, target and data, and says whether a datagram or one half of a stream gets through."""
 
 
-class Network:
+class SimNetwork:
     """Carries data between nodes, which are named by their index. Cuts and links may change at any time."""
 
-    def __init__(self, timeline: Schedule, seed: int, link: Link) -> None:
+    def __init__(self, timeline: Scheduler, seed: int, link: LinkQuality) -> None:
         self.timeline = timeline
         self.packets = self.packet_bytes = 0
         """The datagrams that were sent and their bytes, including lost ones."""
@@ -66,7 +66,7 @@ class Network:
         self.delivered = 0
         self.filter: Filter | None = None
         """An experiment can set this to treat some packets worse than others."""
-        self.targets: dict[bytes, Target] = {}
+        self.targets: dict[bytes, Endpoint] = {}
         self._cuts: list[tuple[frozenset[int], frozenset[int]]] = []
         self._delay_draw = stream(seed, "delay").random
         self._loss_draw = stream(seed, "loss").random

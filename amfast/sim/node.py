@@ -21,10 +21,10 @@ from amfast.cluster.channels import Channel, Channels
 from amfast.cluster.peer import USER_COPIES
 from amfast.sim.clock import NodeClock, Timeline
 from amfast.sim.digest import Digest
-from amfast.sim.network import Network
+from amfast.sim.network import SimNetwork
 from amfast.sim.state import LastWriterWins
-from amfast.sim.streams import Exchange
-from amfast.sim.timing import Timing
+from amfast.sim.streams import SimExchange
+from amfast.sim.timing import GossipTiming
 
 PORT = 9094
 CHANNEL = "sim"
@@ -62,9 +62,9 @@ class SimContext:
     """What all nodes of a simulation share. Watchers see everything and change nothing."""
 
     timeline: Timeline
-    network: Network
+    network: SimNetwork
     digest: Digest
-    timing: Timing
+    timing: GossipTiming
     seed_peers: tuple[bytes, ...]
     """The addresses that every node is configured to join."""
     watchers: dict[str, list[EventWatch]]
@@ -368,7 +368,7 @@ class SimNode:
                 self._input(ended, None if self._dropping else reply)
 
         deadline_us = self._timeline.now_us + wait_us
-        Exchange(self._network, self.index, ip, request, deadline_us, end)
+        SimExchange(self._network, self.index, ip, request, deadline_us, end)
 
     def _push_pull(self, ip: bytes, *, join: bool = False, then: Callable[[], None] | None = None) -> None:
         def on_reply(message: StreamMessage | None) -> None:

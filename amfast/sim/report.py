@@ -8,13 +8,13 @@ from pathlib import Path
 
 from amfast.sim.faults import Crash, Fault, LinkConditions, Slow
 from amfast.sim.measure import middle
-from amfast.sim.network import Link
-from amfast.sim.run import Result, run
+from amfast.sim.network import LinkQuality
+from amfast.sim.run import GossipResult, run
 from amfast.sim.scenarios import Scenario
 from amfast.sim.seeds import stream
 from amfast.sim.table import aligned, number
-from amfast.sim.timing import Timing
-from amfast.svg import Line, chart
+from amfast.sim.timing import GossipTiming
+from amfast.svg import Curve, chart
 
 LOSSES = (0.0, 0.05, 0.1, 0.15, 0.2, 0.25, 0.3)
 SLOW_SHARES = (0.0, 0.02, 0.05, 0.1, 0.2, 0.3)
@@ -24,7 +24,7 @@ _KILLS_S = (20.0, 50.0)
 _FALSE_RUN_S = 300.0
 _HOUR_S = 3600.0
 _NO_UPDATES = float("inf")
-_TIMING = Timing()
+_TIMING = GossipTiming()
 
 Progress = Callable[[str], None]
 
@@ -67,7 +67,7 @@ class FalseRow:
 
 
 @dataclass(frozen=True, slots=True)
-class Report:
+class CurveData:
     """The data of all curves."""
 
     seeds: int
@@ -78,13 +78,13 @@ class Report:
     violations: int
 
 
-def report(sizes: Sequence[int], seeds: int, nodes_for_faults: int, progress: Progress) -> Report:
+def report(sizes: Sequence[int], seeds: int, nodes_for_faults: int, progress: Progress) -> CurveData:
     """Run all scenarios of the report. ``progress`` gets a line for each run."""
     runs = _Runs(seeds, progress)
     size_rows = tuple(_size_row(nodes, runs) for nodes in sizes)
     loss = tuple(_false_row(share, _lossy(nodes_for_faults, share), runs) for share in LOSSES)
     slow = tuple(_false_row(share, _slow(nodes_for_faults, share), runs) for share in SLOW_SHARES)
-    return Report(seeds, nodes_for_faults, size_rows, loss, slow, runs.violations)
+    return CurveData(seeds, nodes_for_faults, size_rows, loss, slow, runs.violations)
 
 
 class _Runs:
@@ -95,7 +95,7 @@ class _Runs:
         self._seeds = seeds
         self._progress = progress
 
-    def of(self, make: Callable[[int], Scenario]) -> Iterator[Result]:
+    def of(self, make: Callable[[int], Scenario]) -> Iterator[GossipResult]:
         for seed in range(1, self._seeds + 1):
             scenario = make(seed)
             self._progress(f"{scenario.name}, {scenario.nodes} nodes, seed {seed}")
@@ -105,13 +105,13 @@ class _Runs:
 
 
 def _size_row(nodes: int, runs: _Runs) -> SizeRow:
-    def busy(seed: int, timing: Timing = _TIMING) -> Scenario:
+    def busy(seed: int, timing: GossipTiming = _TIMING) -> Scenario:
         victims = stream(seed, "victims").sample(range(nodes), len(_KILLS_S))
         kills = tuple(Crash((victim,), at_s) for victim, at_s in zip(victims, _KILLS_S, strict=True))
         return Scenario("updates and deaths", nodes, _SIZE_RUN_S, kills, update_every_s=1.7, timing=timing)
 
     results = list(runs.of(busy))
-    ticking = runs.of(lambda seed: busy(seed, Timing(idle_ticks=True)))
+    ticking = runs.of(lambda seed: busy(seed, GossipTiming(idle_ticks=True)))
     ticking_spreads = [spread for result in ticking for spread in result.spreads]
     still = list(runs.of(lambda _: Scenario("at rest", nodes, _SIZE_RUN_S, update_every_s=_NO_UPDATES)))
     node_seconds = sum(result.virtual_s for result in still) * nodes
@@ -137,7 +137,7 @@ def _size_row(nodes: int, runs: _Runs) -> SizeRow:
 
 
 def _lossy(nodes: int, share: float) -> Callable[[int], Scenario]:
-    faults: tuple[Fault, ...] = (LinkConditions(0.0, _FALSE_RUN_S, Link(loss=share)),)
+    faults: tuple[Fault, ...] = (LinkConditions(0.0, _FALSE_RUN_S, LinkQuality(loss=share)),)
     name = f"{share:.0%} loss"
     return lambda _: Scenario(name, nodes, _FALSE_RUN_S, faults, update_every_s=_NO_UPDATES)
 
@@ -162,7 +162,7 @@ def _false_row(share: float, make: Callable[[int], Scenario], runs: _Runs) -> Fa
     )
 
 
-def tables(data: Report) -> str:
+def tables(data: CurveData) -> str:
     """Return the tables of the report."""
     sizes = [
         ("nodes", "half", "99%", "all", "by gossip", "half*", "all*", "death", "all", "packets", "UDP", "TCP")
@@ -206,7 +206,7 @@ def _false_table(what: str, rows: Sequence[FalseRow]) -> list[tuple[str, ...]]:
     return [head, *body]
 
 
-def plots(data: Report) -> dict[str, str]:
+def plots(data: CurveData) -> dict[str, str]:
     """Return the text of each SVG file by its name."""
     return {
         "gossip-updates.svg": chart(
@@ -229,7 +229,7 @@ def plots(data: Report) -> dict[str, str]:
             [
                 _curve("first node", data.sizes, lambda row: row.death_first_s),
                 _curve("all nodes", data.sizes, lambda row: row.death_all_s),
-                Line(
+                Curve(
                     "expected", [(row.nodes, expected_death_s(row.nodes)) for row in data.sizes], dashed=True
                 ),
             ],
@@ -264,18 +264,18 @@ def expected_death_s(nodes: int) -> float:
     return 2 * interval_s + _TIMING.suspicion_us(nodes)[0] / 1e6
 
 
-def _curve(name: str, rows: Sequence[SizeRow], value: Callable[[SizeRow], float | None]) -> Line:
-    return Line(name, [(row.nodes, y) for row in rows if (y := value(row)) is not None])
+def _curve(name: str, rows: Sequence[SizeRow], value: Callable[[SizeRow], float | None]) -> Curve:
+    return Curve(name, [(row.nodes, y) for row in rows if (y := value(row)) is not None])
 
 
 def _false_chart(title: str, x_label: str, rows: Sequence[FalseRow], *, split: bool) -> str:
-    lines = [Line("all" if split else "false deaths", [(100 * row.share, row.deaths) for row in rows])]
+    lines = [Curve("all" if split else "false deaths", [(100 * row.share, row.deaths) for row in rows])]
     if split:
-        lines.append(Line("of untroubled", [(100 * row.share, row.deaths_of_well) for row in rows]))
+        lines.append(Curve("of untroubled", [(100 * row.share, row.deaths_of_well) for row in rows]))
     return chart(title, x_label, "false deaths per node and hour", lines)
 
 
-def write(data: Report, folder: Path) -> list[Path]:
+def write(data: CurveData, folder: Path) -> list[Path]:
     """Write the plots. Raises OSError."""
     folder.mkdir(parents=True, exist_ok=True)
     paths = []
@@ -285,6 +285,6 @@ def write(data: Report, folder: Path) -> list[Path]:
     return paths
 
 
-def as_json(data: Report) -> dict[str, object]:
+def as_json(data: CurveData) -> dict[str, object]:
     """Return the report as values for JSON."""
     return asdict(data)

@@ -10,7 +10,7 @@ from amfast.sim.clock import MILLION
 from amfast.sim.measure import Deaths, Detection, Spread, Updates
 from amfast.sim.network import Filter
 from amfast.sim.scenarios import Scenario
-from amfast.sim.world import World, seconds
+from amfast.sim.world import GossipWorld, seconds
 
 _POLL_US = 1_000_000
 _UPDATE_BYTES = 40
@@ -21,7 +21,7 @@ _LOOKS_A_SECOND = 50_000
 
 
 @dataclass(frozen=True, slots=True)
-class Result:
+class GossipResult:
     """The result of a run. Traffic is counted without headers, over the whole run."""
 
     scenario: str
@@ -49,14 +49,14 @@ class Result:
     violation_texts: tuple[str, ...]
 
 
-Progress = Callable[[World], None]
+Progress = Callable[[GossipWorld], None]
 
 
 def run(
     scenario: Scenario, seed: int, progress: Progress | None = None, packet_filter: Filter | None = None
-) -> Result:
+) -> GossipResult:
     """Run a scenario. ``progress`` is called once a virtual second. ``packet_filter`` can drop packets."""
-    world = World(scenario.nodes, seed, scenario.timing, scenario.link, scenario.drift_ppm)
+    world = GossipWorld(scenario.nodes, seed, scenario.timing, scenario.link, scenario.drift_ppm)
     world.network.filter = packet_filter
     violations = Violations()
     false_deaths = FalseDeaths(world, violations)
@@ -78,7 +78,7 @@ def run(
     return _result(scenario, seed, world, violations, deaths, updates, settling)
 
 
-def _begin(world: World, scenario: Scenario) -> None:
+def _begin(world: GossipWorld, scenario: Scenario) -> None:
     if scenario.join_s is None:
         world.start_warm()
     else:
@@ -90,7 +90,7 @@ def _begin(world: World, scenario: Scenario) -> None:
         world.timeline.at(seconds(i * scenario.update_every_s), _write, world, i)
 
 
-def _write(world: World, count: int) -> None:
+def _write(world: GossipWorld, count: int) -> None:
     writers = [node for node in world.running() if not node.paused]
     if writers:
         size = _UPDATE_BYTES if count % _OVERSIZE_EVERY else _OVERSIZE_BYTES
@@ -100,14 +100,14 @@ def _write(world: World, count: int) -> None:
 def _result(
     scenario: Scenario,
     seed: int,
-    world: World,
+    world: GossipWorld,
     violations: Violations,
     deaths: Deaths,
     updates: Updates,
     settling: Settling,
-) -> Result:
+) -> GossipResult:
     network = world.network
-    return Result(
+    return GossipResult(
         scenario=scenario.name,
         nodes=scenario.nodes,
         seed=seed,

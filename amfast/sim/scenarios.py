@@ -9,9 +9,9 @@ from random import Random
 
 from amfast.model.errors import AmfastError
 from amfast.sim.faults import Crash, Cut, Fault, LinkConditions, Pause, Slow
-from amfast.sim.network import Link
+from amfast.sim.network import LinkQuality
 from amfast.sim.seeds import stream
-from amfast.sim.timing import Timing
+from amfast.sim.timing import GossipTiming
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,14 +22,14 @@ class Scenario:
     nodes: int
     duration_s: float
     faults: tuple[Fault, ...] = ()
-    link: Link = Link()  # noqa: RUF009 - frozen
+    link: LinkQuality = LinkQuality()  # noqa: RUF009 - frozen
     drift_ppm: int = 0
     """How much faster or slower clocks may run."""
     join_s: float | None = None
     """The time within which all nodes start and join; None if they begin as a settled cluster."""
     update_every_s: float = 5.0
     """Seconds between two writes to the user state."""
-    timing: Timing = field(default_factory=Timing)
+    timing: GossipTiming = field(default_factory=GossipTiming)
 
 
 Maker = Callable[[int, float, Random], Scenario]
@@ -66,7 +66,7 @@ def _kill_many(nodes: int, duration_s: float, random: Random) -> Scenario:
 
 def _loss(percent: int) -> Maker:
     def make(nodes: int, duration_s: float, _: Random) -> Scenario:
-        weather = LinkConditions(0.0, duration_s, Link(loss=percent / 100))
+        weather = LinkConditions(0.0, duration_s, LinkQuality(loss=percent / 100))
         return Scenario(f"loss-{percent}", nodes, duration_s, (weather,))
 
     make.__doc__ = f"""{percent} % of all packets are lost."""
@@ -154,8 +154,8 @@ def _swarm(nodes: int, duration_s: float, random: Random) -> Scenario:
     )
 
 
-def _weather(random: Random) -> Link:
-    return Link(
+def _weather(random: Random) -> LinkQuality:
+    return LinkQuality(
         floor_us=random.randrange(50, 5_000),
         jitter_us=random.randrange(10, 20_000),
         loss=random.choice((0.0, random.uniform(0, 0.05), random.uniform(0, 0.3))),

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from amfast.sim.network import Network, Target
+from amfast.sim.network import Endpoint, SimNetwork
 
 _CONNECT_RETRY_US = 1_000_000
 _DATA_RETRY_US = 200_000
 
 
-class Exchange:
+class SimExchange:
     """A stream from node ``source`` to the node at ``ip``.
 
     ``on_end`` is called once: with the answer, or with None if the stream was refused, closed without an answer, or not
@@ -20,7 +20,7 @@ class Exchange:
 
     def __init__(
         self,
-        network: Network,
+        network: SimNetwork,
         source: int,
         ip: bytes,
         request: bytes,
@@ -29,7 +29,7 @@ class Exchange:
     ) -> None:
         self._network = network
         self._source = source
-        self._target: Target = network.targets[ip]
+        self._target: Endpoint = network.targets[ip]
         self._request = request
         self._on_end = on_end
         self._open = True

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from amfast.sim.measure import middle
-from amfast.sim.run import Result
+from amfast.sim.run import GossipResult
 
 
 def aligned(rows: Sequence[Sequence[str]]) -> str:
@@ -21,7 +21,7 @@ def number(value: float | None, digits: int = 2) -> str:
     return "-" if value is None else f"{value:.{digits}f}"
 
 
-def summary(result: Result) -> str:
+def summary(result: GossipResult) -> str:
     """Return the result of one run as a table, followed by its violations."""
     node_seconds = result.nodes * result.virtual_s
     sent_bytes = result.packet_bytes + result.stream_bytes

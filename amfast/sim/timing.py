@@ -16,7 +16,7 @@ _SEEN_BY_SOMEBODY = 20
 
 
 @dataclass(frozen=True, slots=True)
-class Timing:
+class GossipTiming:
     """Alertmanager's defaults. Bounds are for clusters of ``n`` nodes.
 
     See docs/alertmanager/gossip.md, Intervals and limits.

@@ -9,10 +9,10 @@ import msgpack  # type: ignore[import-untyped]
 from amfast._ext.gossip.swim import ALIVE, Event, Member, StreamMessage
 from amfast.sim.clock import MILLION, NodeClock, Timeline
 from amfast.sim.digest import Digest
-from amfast.sim.network import Link, Network
+from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import PORT, SimContext, SimNode, ip_of, name_of
 from amfast.sim.seeds import stream
-from amfast.sim.timing import Timing
+from amfast.sim.timing import GossipTiming
 
 _OFFSET_US_MAX = 10**12
 _SEED_PEERS = 3
@@ -23,13 +23,15 @@ _BARE_ACK_BYTES_MAX = 32
 _VERSIONS = b"\x01\x05\x02\x00\x00\x00"
 
 
-class World:
+class GossipWorld:
     """A cluster whose nodes have not started yet. Times are microseconds of the simulation."""
 
-    def __init__(self, nodes: int, seed: int, timing: Timing, link: Link, drift_ppm: int = 0) -> None:
+    def __init__(
+        self, nodes: int, seed: int, timing: GossipTiming, link: LinkQuality, drift_ppm: int = 0
+    ) -> None:
         self.timing = timing
         self.timeline = Timeline()
-        self.network = Network(self.timeline, seed, link)
+        self.network = SimNetwork(self.timeline, seed, link)
         self.digest = Digest()
         self.random = stream(seed, "world")
         self.watchers: dict[str, list[Callable[[SimNode, Event], None]]] = {}
@@ -162,7 +164,7 @@ class World:
 
         return end
 
-    def change_links(self, link: Link) -> Callable[[], None]:
+    def change_links(self, link: LinkQuality) -> Callable[[], None]:
         """Change the properties of all links; the latest change wins. Returns a function that undoes this change."""
         self._note(f"{link}")
         self._links.append(link)

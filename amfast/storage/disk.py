@@ -78,7 +78,7 @@ class Disk(Protocol):
         ...
 
 
-class Machine:
+class MachineDisk:
     """The disk of this machine.
 
     When it is full, ``reclaim`` is asked to give room back, and the operation is tried again as long as it does.
@@ -159,4 +159,4 @@ class Machine:
 _FULL: Final = frozenset({errno.ENOSPC, errno.EDQUOT})
 _UNABLE: Final = frozenset({errno.EINVAL, errno.ENOSYS, errno.ENOTSUP, errno.EOPNOTSUPP})
 """The errors with which a file system refuses an operation that it does not have."""
-MACHINE: Final[Disk] = Machine()
+MACHINE: Final[Disk] = MachineDisk()

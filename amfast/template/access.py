@@ -8,16 +8,26 @@ from collections.abc import Callable, Mapping
 from operator import attrgetter, methodcaller
 from typing import Any, Final
 
-from amfast._ext.template.render_budget import Call
+from amfast._ext.template.render_budget import FunctionCallSite
+from amfast.template import values
+from amfast.template.conversions import needs_typing, typed, wrong_call, zero
+from amfast.template.errors import TemplateError, at
+from amfast.template.meter import Meter
+from amfast.template.nodes import Node, Tree
+from amfast.template.values import (
+    ANY,
+    STRING,
+    TYPES,
+    Function,
+    FunctionError,
+    GoKind,
+    StructField,
+    Type,
+    Value,
+    type_of,
+)
 
-from . import values
-from .conversions import needs_typing, typed, wrong_call, zero
-from .errors import TemplateError, at
-from .meter import Meter
-from .nodes import Node, Tree
-from .values import ANY, STRING, TYPES, Field, Function, FunctionError, Kind, Type, Value, type_of
-
-_WITH_TYPE: Final = (values.Mapping, values.Sequence)
+_WITH_TYPE: Final = (values.TypedMap, values.TypedSlice)
 
 Getter = Callable[[Value], Value]
 
@@ -29,7 +39,7 @@ _UNEXPORTED: Final = "{field} is an unexported field of struct type {type}"
 class FieldFault(Exception):  # noqa: N818 - it becomes an error only once its value is known
     """A field that cannot be evaluated. The generated code turns it into an error, using its local variables."""
 
-    def __init__(self, chain: Chain, index: int, reason: str) -> None:
+    def __init__(self, chain: AccessChain, index: int, reason: str) -> None:
         super().__init__(reason)
         self._chain = chain
         self._index = index
@@ -41,7 +51,7 @@ class FieldFault(Exception):  # noqa: N818 - it becomes an error only once its v
 
 
 @dataclasses.dataclass(slots=True)
-class Chain:
+class AccessChain:
     """The names of ``X.A.B``, with the local variables that hold X and, if X is an item of a range, its container."""
 
     tree: Tree
@@ -82,7 +92,7 @@ class Chain:
 class Fields(dict[type, Getter]):
     """The getters for one name of a chain, by the Python type of the value."""
 
-    def __init__(self, chain: Chain, index: int) -> None:
+    def __init__(self, chain: AccessChain, index: int) -> None:
         super().__init__()
         self._chain = chain
         self._index = index
@@ -152,7 +162,7 @@ class Fields(dict[type, Getter]):
                 return error
             return at(chain.tree, chain.called_at, f"error calling {name}: {error}")
 
-        return Call(chain.meter, method.call, look, failure, method.cost, 1, shows=False)
+        return FunctionCallSite(chain.meter, method.call, look, failure, method.cost, 1, shows=False)
 
     def _failing(self, message: str) -> Getter:
         def getter(_: Value) -> Value:
@@ -194,28 +204,28 @@ def type_of_all(python_type: type) -> Type | None:
 def find_method(go_type: Type, name: str) -> Function | None:
     """Return a method of a type, or of what it points at."""
     found = go_type.methods.get(name)
-    if found is None and go_type.kind is Kind.POINTER and go_type.elem is not None:
+    if found is None and go_type.kind is GoKind.POINTER and go_type.elem is not None:
         return go_type.elem.methods.get(name)
     return found
 
 
-def find_field(go_type: Type, name: str) -> Field | None:
+def find_field(go_type: Type, name: str) -> StructField | None:
     """Return a field of a struct, or of the one that it points at."""
-    struct = go_type.elem if go_type.kind is Kind.POINTER and go_type.elem is not None else go_type
+    struct = go_type.elem if go_type.kind is GoKind.POINTER and go_type.elem is not None else go_type
     return next((one for one in struct.fields if one.name == name), None)
 
 
-def is_unexported(field: Field) -> bool:
+def is_unexported(field: StructField) -> bool:
     """Return whether other packages, as templates are, cannot see the field."""
     return not field.name[:1].isupper()
 
 
 def is_keyed_by_strings(go_type: Type) -> bool:
     """Return whether the type is a map that a field name can index."""
-    return go_type.kind is Kind.MAP and (go_type.key is STRING or go_type.key is ANY)
+    return go_type.kind is GoKind.MAP and (go_type.key is STRING or go_type.key is ANY)
 
 
-def _getting(field: Field) -> Getter:
+def _getting(field: StructField) -> Getter:
     return _typing(attrgetter(field.attribute), field.type)
 
 

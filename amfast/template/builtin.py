@@ -8,11 +8,10 @@ from itertools import pairwise
 from typing import Any, Final
 
 from amfast._ext.template.escape import query_escaped
-
-from .conversions import VALUE, is_assignable, is_nillable, typed, zero
-from .printf import sprint, sprintf, sprintln, text
-from .quoting import bytes_of, is_printable, text_of, valid
-from .values import (
+from amfast.template.conversions import VALUE, is_assignable, is_nillable, typed, zero
+from amfast.template.printf import sprint, sprintf, sprintln, text
+from amfast.template.quoting import bytes_of, is_printable, text_of, valid
+from amfast.template.values import (
     ANY,
     BOOL,
     INT,
@@ -22,8 +21,8 @@ from .values import (
     UINTS,
     Function,
     FunctionError,
+    GoKind,
     Integer,
-    Kind,
     Type,
     Value,
     type_of,
@@ -57,7 +56,7 @@ def _index(item: Value, *indexes: Value) -> Value:
 
 
 def _pointed_at(go_type: Type) -> Type:
-    return go_type.elem if go_type.kind is Kind.POINTER and go_type.elem is not None else go_type
+    return go_type.elem if go_type.kind is GoKind.POINTER and go_type.elem is not None else go_type
 
 
 def _within(items: Any, position: int) -> Value:  # noqa: ANN401 - bytes or a list
@@ -151,11 +150,11 @@ _BAD_COMPARISON: Final = "invalid type for comparison"
 _CLASSES: Final = {
     **dict.fromkeys(INTS, "int"),
     **dict.fromkeys(UINTS, "uint"),
-    Kind.BOOL: "bool",
-    Kind.STRING: "string",
-    Kind.FLOAT32: "float",
-    Kind.FLOAT64: "float",
-    Kind.COMPLEX128: "complex",
+    GoKind.BOOL: "bool",
+    GoKind.STRING: "string",
+    GoKind.FLOAT32: "float",
+    GoKind.FLOAT64: "float",
+    GoKind.COMPLEX128: "complex",
 }
 _WHOLE: Final = ("int", "uint")
 
@@ -199,9 +198,9 @@ def _same(first: Value, second: Value) -> bool:
 
 
 def _is_comparable(go_type: Type) -> bool:
-    if go_type.kind is Kind.STRUCT:
+    if go_type.kind is GoKind.STRUCT:
         return all(_is_comparable(field.type) for field in go_type.fields)
-    return go_type.kind not in (Kind.SLICE, Kind.MAP, Kind.FUNC)
+    return go_type.kind not in (GoKind.SLICE, GoKind.MAP, GoKind.FUNC)
 
 
 def _incompatible(first: Value, second: Value) -> FunctionError:

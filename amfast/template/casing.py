@@ -6,7 +6,7 @@ import re
 import unicodedata
 from typing import Final
 
-from .quoting import valid
+from amfast.template.quoting import valid
 
 _IGNORED_MAX: Final = 31
 """At most this many caseless characters after a sigma decide whether it ends a word."""

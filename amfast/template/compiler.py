@@ -10,14 +10,14 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Final
 
-from . import nodes
-from .access import FieldFault
-from .errors import TemplateError
-from .expressions import NIL, Code, Dot, Expressions, Variable
-from .meter import DEPTH_MAX, Meter
-from .nodes import Listing, Pipe, Tree
-from .sites import entering, looping, printing
-from .values import INT, STRING, Function, Kind, Type
+from amfast.template import nodes
+from amfast.template.access import FieldFault
+from amfast.template.errors import TemplateError
+from amfast.template.expressions import NIL, Code, Dot, Expressions, Variable
+from amfast.template.meter import DEPTH_MAX, Meter
+from amfast.template.nodes import ListNode, PipeNode, Tree
+from amfast.template.sites import entering, looping, printing
+from amfast.template.values import INT, STRING, Function, GoKind, Type
 
 NESTING_MAX: Final = 90
 """A generated line may nest this many brackets. Python's own limit is 200."""
@@ -117,29 +117,29 @@ class _Body(Expressions):
 
     # Actions.
 
-    def _listing(self, listing: Listing) -> None:
+    def _listing(self, listing: ListNode) -> None:
         for node in listing.nodes:
             self.steps += 1
             self.free_temporaries()
             match node:
-                case nodes.Text():
+                case nodes.TextNode():
                     self._waiting.append(self.constant(node.text))
-                case nodes.Action():
+                case nodes.ActionNode():
                     self._action(node)
-                case nodes.Range():
+                case nodes.RangeNode():
                     self._range(node)
-                case nodes.If() | nodes.With():
+                case nodes.IfNode() | nodes.WithNode():
                     with self._scope():
                         self._branch(node)
-                case nodes.Break():
+                case nodes.BreakNode():
                     self._emit("break")
-                case nodes.Continue():
+                case nodes.ContinueNode():
                     self._emit("continue")
-                case nodes.Call():
+                case nodes.CallNode():
                     self._call(node)
         self._emit_texts()
 
-    def _action(self, node: nodes.Action) -> None:
+    def _action(self, node: nodes.ActionNode) -> None:
         self.node = node
         code = self.pipe(node.pipe)
         if node.pipe.variables:
@@ -160,7 +160,7 @@ class _Body(Expressions):
                 else f"out({code.text} if type({code.text}) is str else {show}({code.text}))"
             )
 
-    def _call(self, node: nodes.Call) -> None:
+    def _call(self, node: nodes.CallNode) -> None:
         self.node = node
         enter = self.name("k", entering(self.place(), node.name, DEPTH_MAX))
         dot = self.pipe(node.pipe) if node.pipe is not None else NIL
@@ -168,11 +168,11 @@ class _Body(Expressions):
             self._emit(f"{enter}.check(run)")
         self._emit(f"{enter}(run, {dot.text})")
 
-    def _branch(self, node: nodes.If | nodes.With) -> None:
+    def _branch(self, node: nodes.IfNode | nodes.WithNode) -> None:
         """Emit an ``if`` or ``with`` and the branches in its ``else``, as a flat chain of ``elif``."""
         keyword = "if"
         outer_dot = self.dot
-        branch: nodes.If | nodes.With | None = node
+        branch: nodes.IfNode | nodes.WithNode | None = node
         while branch is not None:
             self.free_temporaries()
             self.node = branch
@@ -180,7 +180,7 @@ class _Body(Expressions):
             value = self.pipe(branch.pipe)
             condition = value.text
             known = len(self.variables)
-            if isinstance(branch, nodes.With):
+            if isinstance(branch, nodes.WithNode):
                 self.dot = Dot(self.local("d"), static=value.static)
                 condition = f"({self.dot.local} := {condition})"
             self._emit(f"{keyword} {condition}:")
@@ -193,28 +193,30 @@ class _Body(Expressions):
             if otherwise is not None:
                 keyword = "elif"
                 match otherwise.nodes:
-                    case [(nodes.If() | nodes.With()) as only]:
+                    case [(nodes.IfNode() | nodes.WithNode()) as only]:
                         branch = only
                     case _:
                         self._otherwise(otherwise)
 
-    def _otherwise(self, listing: Listing) -> None:
+    def _otherwise(self, listing: ListNode) -> None:
         self._emit("else:")
         with self._block():
             self._listing(listing)
 
-    def _range(self, node: nodes.Range) -> None:
+    def _range(self, node: nodes.RangeNode) -> None:
         with self._scope():
             self.node = node
             container, items, item = self.local("s"), self.local("i"), self.local("d")
-            value = self.pipe(Pipe(node.pipe.position, False, [], node.pipe.commands), stands_at=node.pipe)
+            value = self.pipe(
+                PipeNode(node.pipe.position, False, [], node.pipe.commands), stands_at=node.pipe
+            )
             self._emit(f"{container} = {value.text}")
             if node.pipe.assigns:
                 for variable in node.pipe.variables:
                     self._emit(self.assignment(variable.names[0], Code(container, is_local=True)).text)
             place, pairs = self.place(), len(node.pipe.variables) > 1
             owner = value.static if value.static is not None and value.static.is_exact else None
-            if owner is not None and owner.kind is Kind.SLICE and not pairs:
+            if owner is not None and owner.kind is GoKind.SLICE and not pairs:
                 self._emit(f"{items} = {container} or None")
             else:
                 loop = self.name("r", looping(place, pairs=pairs))
@@ -241,7 +243,7 @@ class _Body(Expressions):
                 self._otherwise_of_range(node.pipe, node.otherwise, container)
 
     def _loop_variable(
-        self, pipe: Pipe, name: str, number: int, targets: list[str], after: list[str]
+        self, pipe: PipeNode, name: str, number: int, targets: list[str], after: list[str]
     ) -> None:
         """Bind a variable in each iteration: number 0 to the item, number 1 to its index."""
         target = targets[-1]
@@ -259,7 +261,7 @@ class _Body(Expressions):
         else:
             self.variables.append(Variable(name, target, self.dot.container, self.dot.static))
 
-    def _otherwise_of_range(self, pipe: Pipe, listing: Listing, container: str) -> None:
+    def _otherwise_of_range(self, pipe: PipeNode, listing: ListNode, container: str) -> None:
         """Emit the ``else`` of a range, in which the range's variables hold the empty container."""
         self._emit("else:")
         with self._block():

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from .values import Kind, Type
+from amfast.template.values import GoKind, Type
 
-CSS: Final = Type("template.CSS", Kind.STRING)
-HTML: Final = Type("template.HTML", Kind.STRING)
-HTML_ATTR: Final = Type("template.HTMLAttr", Kind.STRING)
-JS: Final = Type("template.JS", Kind.STRING)
-JS_STR: Final = Type("template.JSStr", Kind.STRING)
-URL: Final = Type("template.URL", Kind.STRING)
-SRCSET: Final = Type("template.Srcset", Kind.STRING)
+CSS: Final = Type("template.CSS", GoKind.STRING)
+HTML: Final = Type("template.HTML", GoKind.STRING)
+HTML_ATTR: Final = Type("template.HTMLAttr", GoKind.STRING)
+JS: Final = Type("template.JS", GoKind.STRING)
+JS_STR: Final = Type("template.JSStr", GoKind.STRING)
+URL: Final = Type("template.URL", GoKind.STRING)
+SRCSET: Final = Type("template.Srcset", GoKind.STRING)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from . import nodes
-from .errors import at
-from .nodes import Node, Tree
-from .values import (
+from amfast.template import nodes
+from amfast.template.errors import at
+from amfast.template.nodes import Node, Tree
+from amfast.template.values import (
     ANY,
     BOOL,
     COMPLEX128,
@@ -18,21 +18,21 @@ from .values import (
     STRING,
     UINTS,
     Function,
+    GoKind,
     Integer,
-    Kind,
-    Mapping,
-    Sequence,
     Type,
+    TypedMap,
+    TypedSlice,
+    TypedString,
     Value,
-    Word,
     type_of,
 )
 
-VALUE: Final = Type("reflect.Value", Kind.STRUCT)
+VALUE: Final = Type("reflect.Value", GoKind.STRUCT)
 """The type of a parameter that takes any value, even an invalid one."""
 
-_NILLABLE: Final = frozenset({Kind.SLICE, Kind.MAP, Kind.POINTER, Kind.FUNC, Kind.INTERFACE})
-_AS_IT_IS: Final = frozenset({Kind.INTERFACE, Kind.STRUCT, Kind.FUNC, Kind.POINTER, Kind.FLOAT32})
+_NILLABLE: Final = frozenset({GoKind.SLICE, GoKind.MAP, GoKind.POINTER, GoKind.FUNC, GoKind.INTERFACE})
+_AS_IT_IS: Final = frozenset({GoKind.INTERFACE, GoKind.STRUCT, GoKind.FUNC, GoKind.POINTER, GoKind.FLOAT32})
 _NATURAL: Final = frozenset({STRING, BOOL, INT, FLOAT64, COMPLEX128, ANY})
 _UNNAMED: Final = ("[]", "map[", "*", "func")
 
@@ -45,13 +45,13 @@ def is_nillable(go_type: Type) -> bool:
 def zero(go_type: Type) -> Value:
     """Return the zero value of a type; None for those that have none here."""
     match go_type.kind:
-        case Kind.STRING:
+        case GoKind.STRING:
             return typed("", go_type)
-        case Kind.BOOL:
+        case GoKind.BOOL:
             return False
-        case Kind.FLOAT32 | Kind.FLOAT64:
+        case GoKind.FLOAT32 | GoKind.FLOAT64:
             return 0.0
-        case Kind.COMPLEX128:
+        case GoKind.COMPLEX128:
             return 0j
         case kind if kind in INTS or kind in UINTS:
             return typed(0, go_type)
@@ -69,27 +69,27 @@ def typed(value: Value, go_type: Type) -> Value:  # noqa: PLR0911 - a case for e
     if kind in _AS_IT_IS or go_type in _NATURAL:
         return value
     if value is None:
-        if kind is Kind.SLICE:
-            return Sequence((), go_type, nil=True)
-        return Mapping({}, go_type, nil=True) if kind is Kind.MAP else None
+        if kind is GoKind.SLICE:
+            return TypedSlice((), go_type, nil=True)
+        return TypedMap({}, go_type, nil=True) if kind is GoKind.MAP else None
     if type_of(value) is go_type:
         return value
-    if kind is Kind.STRING:
-        return Word(value, go_type)
+    if kind is GoKind.STRING:
+        return TypedString(value, go_type)
     if kind in INTS or kind in UINTS:
         return Integer(value, go_type)
-    if kind is Kind.SLICE:
-        return Sequence(value, go_type)
-    return Mapping(value, go_type) if kind is Kind.MAP else value
+    if kind is GoKind.SLICE:
+        return TypedSlice(value, go_type)
+    return TypedMap(value, go_type) if kind is GoKind.MAP else value
 
 
 def is_assignable(source: Type, target: Type) -> bool:
     """Return whether Go lets a value of one type be assigned to another."""
-    if source is target or target.kind is Kind.INTERFACE:
+    if source is target or target.kind is GoKind.INTERFACE:
         return True
     return (
         source.kind is target.kind
-        and source.kind in (Kind.SLICE, Kind.MAP, Kind.POINTER)
+        and source.kind in (GoKind.SLICE, GoKind.MAP, GoKind.POINTER)
         and (source.name.startswith(_UNNAMED) or target.name.startswith(_UNNAMED))
         and source.elem is target.elem
         and source.key is target.key
@@ -105,7 +105,7 @@ def conversion(tree: Tree, node: Node, target: Type) -> Callable[[Value, bool], 
 
     def convert(value: Value, in_interface: bool) -> Value:
         if value is None:
-            if is_nillable(target) and not (in_interface and target.kind is not Kind.INTERFACE):
+            if is_nillable(target) and not (in_interface and target.kind is not GoKind.INTERFACE):
                 return zero(target)
             if in_interface:
                 raise at(tree, node, f"wrong type for value; expected {target}; got {ANY}")
@@ -116,9 +116,9 @@ def conversion(tree: Tree, node: Node, target: Type) -> Callable[[Value, bool], 
         if is_assignable(source, target):
             fits.add(source)
             return value
-        if source.kind is Kind.POINTER and source.elem is not None and is_assignable(source.elem, target):
+        if source.kind is GoKind.POINTER and source.elem is not None and is_assignable(source.elem, target):
             return value
-        if target.kind is Kind.POINTER and target.elem is source:
+        if target.kind is GoKind.POINTER and target.elem is source:
             return value
         raise at(tree, node, f"wrong type for value; expected {target}; got {source}")
 
@@ -128,24 +128,24 @@ def conversion(tree: Tree, node: Node, target: Type) -> Callable[[Value, bool], 
 def constant(tree: Tree, node: Node, target: Type) -> Value:  # noqa: C901, PLR0911 - a case for each kind
     """Return the value of a constant as an argument of type ``target``. Raises TemplateError."""
     kind = target.kind
-    if isinstance(node, nodes.Nil):
+    if isinstance(node, nodes.NilNode):
         if not is_nillable(target):
             raise at(tree, node, f"cannot assign nil to {target}")
         return zero(target)
-    if kind is Kind.INTERFACE or target is VALUE:
+    if kind is GoKind.INTERFACE or target is VALUE:
         return ideal(tree, node)
     match kind, node:
-        case Kind.BOOL, nodes.Bool(value=truth):
+        case GoKind.BOOL, nodes.BoolNode(value=truth):
             return truth
-        case Kind.STRING, nodes.String(text=text):
+        case GoKind.STRING, nodes.StringNode(text=text):
             return typed(text, target)
-        case Kind.FLOAT32 | Kind.FLOAT64, nodes.Number(float_value=float(real)):
+        case GoKind.FLOAT32 | GoKind.FLOAT64, nodes.NumberNode(float_value=float(real)):
             return real
-        case Kind.COMPLEX128, nodes.Number(complex_value=number) if number is not None:
+        case GoKind.COMPLEX128, nodes.NumberNode(complex_value=number) if number is not None:
             return number
-        case _, nodes.Number(int_value=int(whole)) if kind in INTS:
+        case _, nodes.NumberNode(int_value=int(whole)) if kind in INTS:
             return typed(_wrapped(whole, kind), target)
-        case _, nodes.Number(uint_value=int(whole)) if kind in UINTS:
+        case _, nodes.NumberNode(uint_value=int(whole)) if kind in UINTS:
             return typed(_wrapped(whole, kind), target)
     expected = _EXPECTED.get(kind)
     if expected is None:
@@ -154,18 +154,18 @@ def constant(tree: Tree, node: Node, target: Type) -> Value:  # noqa: C901, PLR0
 
 
 _EXPECTED: Final = {
-    Kind.BOOL: "bool",
-    Kind.STRING: "string",
-    Kind.FLOAT32: "float",
-    Kind.FLOAT64: "float",
-    Kind.COMPLEX128: "complex",
+    GoKind.BOOL: "bool",
+    GoKind.STRING: "string",
+    GoKind.FLOAT32: "float",
+    GoKind.FLOAT64: "float",
+    GoKind.COMPLEX128: "complex",
     **dict.fromkeys(INTS, "integer"),
     **dict.fromkeys(UINTS, "unsigned integer"),
 }
 _BITS: Final = {"8": 8, "16": 16, "32": 32}
 
 
-def _wrapped(value: int, kind: Kind) -> int:
+def _wrapped(value: int, kind: GoKind) -> int:
     """Wrap a number around to the width of its kind, as Go does."""
     bits = _BITS.get(kind.value.lstrip("uint"), 64)
     value &= (1 << bits) - 1
@@ -175,16 +175,16 @@ def _wrapped(value: int, kind: Kind) -> int:
 def ideal(tree: Tree, node: Node) -> Value:
     """Return the value of a constant for which no type is required. Raises TemplateError."""
     match node:
-        case nodes.Bool(value=truth):
+        case nodes.BoolNode(value=truth):
             return truth
-        case nodes.String(text=text):
+        case nodes.StringNode(text=text):
             return text
-        case nodes.Number():
+        case nodes.NumberNode():
             return _ideal_number(tree, node)
     raise at(tree, node, f"can't handle assignment of {node} to empty interface argument")
 
 
-def _ideal_number(tree: Tree, node: nodes.Number) -> Value:
+def _ideal_number(tree: Tree, node: nodes.NumberNode) -> Value:
     if node.complex_value is not None:
         return node.complex_value
     if node.float_value is not None and _looks_like_float(node.text):

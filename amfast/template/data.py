@@ -12,12 +12,12 @@ from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sor
 from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels
-from amfast.model.news import Listing, news_in, place_in_list
+from amfast.model.news import MessageListing, news_in, place_in_list
 from amfast.model.notification import Need, Notification, receiver_seen
 from amfast.model.severity import urgency_of
 from amfast.runtime.slices import STEP_ITEMS
 from amfast.template import gotime
-from amfast.template.values import BOOL, STRING, STRINGS, TYPES, Field, Function, Kind, Type
+from amfast.template.values import BOOL, STRING, STRINGS, TYPES, Function, GoKind, StructField, Type
 
 
 def _method(name: str, result: Type, call: Callable[..., Any], *parameters: Type) -> Function:
@@ -27,15 +27,15 @@ def _method(name: str, result: Type, call: Callable[..., Any], *parameters: Type
 # Names and values. Lists and maps have classes of their own, by which compiled templates know their types.
 
 
-WORDS: Final = Type("template.Strings", Kind.SLICE, elem=STRING, is_exact=True)
+WORDS: Final = Type("template.Strings", GoKind.SLICE, elem=STRING, is_exact=True)
 PAIR: Final = Type(
     "template.Pair",
-    Kind.STRUCT,
-    fields=(Field("Name", STRING, "name", "Name"), Field("Value", STRING, "value", "Value")),
+    GoKind.STRUCT,
+    fields=(StructField("Name", STRING, "name", "Name"), StructField("Value", STRING, "value", "Value")),
     is_exact=True,
 )
-PAIRS: Final = Type("template.Pairs", Kind.SLICE, elem=PAIR, is_exact=True)
-KV: Final = Type("template.KV", Kind.MAP, key=STRING, elem=STRING, is_exact=True)
+PAIRS: Final = Type("template.Pairs", GoKind.SLICE, elem=PAIR, is_exact=True)
+KV: Final = Type("template.KV", GoKind.MAP, key=STRING, elem=STRING, is_exact=True)
 TYPES[Pair] = PAIR
 
 
@@ -90,7 +90,7 @@ KV.methods.update(
 
 
 @dataclass(slots=True)
-class Alert:
+class TemplateAlert:
     """One alert, which must not be changed. While it fires, ``ends_at`` is the zero time."""
 
     go_type: ClassVar[Type]
@@ -98,8 +98,8 @@ class Alert:
     status: str
     labels: KeyValues
     annotations: KeyValues
-    starts_at: gotime.Time
-    ends_at: gotime.Time
+    starts_at: gotime.GoTime
+    ends_at: gotime.GoTime
     generator_url: str
     fingerprint: str
     is_news: bool = True
@@ -115,41 +115,41 @@ class Alert:
 
 ALERT: Final = Type(
     "template.Alert",
-    Kind.STRUCT,
+    GoKind.STRUCT,
     fields=(
-        Field("Status", STRING, "status", "status"),
-        Field("Labels", KV, "labels", "labels"),
-        Field("Annotations", KV, "annotations", "annotations"),
-        Field("StartsAt", gotime.TIME, "starts_at", "startsAt"),
-        Field("EndsAt", gotime.TIME, "ends_at", "endsAt"),
-        Field("GeneratorURL", STRING, "generator_url", "generatorURL"),
-        Field("Fingerprint", STRING, "fingerprint", "fingerprint"),
+        StructField("Status", STRING, "status", "status"),
+        StructField("Labels", KV, "labels", "labels"),
+        StructField("Annotations", KV, "annotations", "annotations"),
+        StructField("StartsAt", gotime.TIME, "starts_at", "startsAt"),
+        StructField("EndsAt", gotime.TIME, "ends_at", "endsAt"),
+        StructField("GeneratorURL", STRING, "generator_url", "generatorURL"),
+        StructField("Fingerprint", STRING, "fingerprint", "fingerprint"),
     ),
     is_exact=True,
 )
-PLAIN_ALERTS: Final = Type("[]template.Alert", Kind.SLICE, elem=ALERT, is_exact=True)
-ALERTS: Final = Type("template.Alerts", Kind.SLICE, elem=ALERT, is_exact=True)
-Alert.go_type = ALERT
+PLAIN_ALERTS: Final = Type("[]template.Alert", GoKind.SLICE, elem=ALERT, is_exact=True)
+ALERTS: Final = Type("template.Alerts", GoKind.SLICE, elem=ALERT, is_exact=True)
+TemplateAlert.go_type = ALERT
 ALERT.methods["IsNews"] = _method(
     "IsNews", BOOL, lambda alert: alert.is_news and alert.need is not Need.ACKNOWLEDGED
 )
 
 
-class PlainAlerts(list[Alert]):
+class PlainAlerts(list[TemplateAlert]):
     """A selection of alerts, as ``Firing`` and ``Resolved`` return it. It has no methods."""
 
     __slots__ = ()
     go_type = PLAIN_ALERTS
 
 
-class Alerts(list[Alert]):
+class TemplateAlerts(list[TemplateAlert]):
     """The alerts of a notification."""
 
     __slots__ = ()
     go_type = ALERTS
 
 
-class Recoveries(Alerts):
+class RecoveredAlerts(TemplateAlerts):
     """The alerts of a message that lists only recoveries while its group still fires, as with ``only_changes``.
 
     Many templates say that all is over when ``.Alerts.Firing`` is empty, so that has the worst alert that still fires.
@@ -157,19 +157,19 @@ class Recoveries(Alerts):
 
     __slots__ = ("worst_firing",)
 
-    def __init__(self, resolved: Iterable[Alert], worst_firing: Alert) -> None:
+    def __init__(self, resolved: Iterable[TemplateAlert], worst_firing: TemplateAlert) -> None:
         super().__init__(resolved)
         self.worst_firing = worst_firing
 
 
-def firing_of(alerts: Alerts) -> PlainAlerts:
+def firing_of(alerts: TemplateAlerts) -> PlainAlerts:
     """Return what templates get from ``.Alerts.Firing``."""
-    if isinstance(alerts, Recoveries):
+    if isinstance(alerts, RecoveredAlerts):
         return PlainAlerts([alerts.worst_firing])
     return PlainAlerts(with_status(alerts, "firing"))
 
 
-def _with_status(status: str) -> Callable[[Iterable[Alert]], PlainAlerts]:
+def _with_status(status: str) -> Callable[[Iterable[TemplateAlert]], PlainAlerts]:
     return lambda alerts: PlainAlerts(with_status(alerts, status))
 
 
@@ -191,7 +191,7 @@ class Data:
 
     receiver: str = ""
     status: str = ""
-    alerts: Alerts = field(default_factory=Alerts)
+    alerts: TemplateAlerts = field(default_factory=TemplateAlerts)
     notification_reason: str = ""
     group_labels: KeyValues = field(default_factory=KeyValues)
     common_labels: KeyValues = field(default_factory=KeyValues)
@@ -211,27 +211,27 @@ class DataItself(Data):
 
 DATA: Final = Type(
     "template.Data",
-    Kind.STRUCT,
+    GoKind.STRUCT,
     fields=(
-        Field("Receiver", STRING, "receiver", "receiver"),
-        Field("Status", STRING, "status", "status"),
-        Field("Alerts", ALERTS, "alerts", "alerts"),
-        Field("NotificationReason", STRING, "notification_reason", "notification_reason"),
-        Field("GroupLabels", KV, "group_labels", "groupLabels"),
-        Field("CommonLabels", KV, "common_labels", "commonLabels"),
-        Field("CommonAnnotations", KV, "common_annotations", "commonAnnotations"),
-        Field("RouteLabels", KV, "route_labels", "routeLabels"),
-        Field("ExternalURL", STRING, "external_url", "externalURL"),
-        Field("routeLabelsRendered", BOOL, "route_labels_rendered"),
+        StructField("Receiver", STRING, "receiver", "receiver"),
+        StructField("Status", STRING, "status", "status"),
+        StructField("Alerts", ALERTS, "alerts", "alerts"),
+        StructField("NotificationReason", STRING, "notification_reason", "notification_reason"),
+        StructField("GroupLabels", KV, "group_labels", "groupLabels"),
+        StructField("CommonLabels", KV, "common_labels", "commonLabels"),
+        StructField("CommonAnnotations", KV, "common_annotations", "commonAnnotations"),
+        StructField("RouteLabels", KV, "route_labels", "routeLabels"),
+        StructField("ExternalURL", STRING, "external_url", "externalURL"),
+        StructField("routeLabelsRendered", BOOL, "route_labels_rendered"),
     ),
     is_exact=True,
 )
-POINTER: Final = Type("*template.Data", Kind.POINTER, elem=DATA, is_exact=True)
+POINTER: Final = Type("*template.Data", GoKind.POINTER, elem=DATA, is_exact=True)
 Data.go_type, DataItself.go_type = POINTER, DATA
 
 
 def data_in_steps(
-    notification: Notification, *, listing: Listing | None = None, route_labels_rendered: bool = True
+    notification: Notification, *, listing: MessageListing | None = None, route_labels_rendered: bool = True
 ) -> Generator[None, None, Data]:
     """What templates see of a notification. It costs as much as there are alerts: make it when somebody asks.
 
@@ -247,11 +247,11 @@ def data_in_steps(
     annotations: Labels = seen.common_annotations
     if common_of is not listed:
         labels, annotations = common_of.common()
-    alerts = Alerts(seen.made)
+    alerts = TemplateAlerts(seen.made)
     if notification.needs:
         alerts.sort(key=lambda alert: place_in_list(alert.need, is_firing=alert.status == "firing"))
     if notification.lists_only_recoveries:
-        alerts = Recoveries(alerts, (yield from _worst_firing(notification.group_alerts)))
+        alerts = RecoveredAlerts(alerts, (yield from _worst_firing(notification.group_alerts)))
     return Data(
         receiver=receiver_seen(notification.receiver),
         status="firing" if notification.group_alerts.firing else "resolved",
@@ -266,7 +266,7 @@ def data_in_steps(
     )
 
 
-def _worst_firing(group: FlushAlerts) -> Generator[None, None, Alert]:
+def _worst_firing(group: FlushAlerts) -> Generator[None, None, TemplateAlert]:
     firing = group.still_firing().made(partial(_alert, repeat(False), repeat(Need.UNANSWERED)))
     while not firing.go_on(STEP_ITEMS):
         yield
@@ -298,11 +298,11 @@ class Outline(Data):
         )
 
     @property
-    def alerts(self) -> Alerts:
+    def alerts(self) -> TemplateAlerts:
         raise AlertsAsked
 
     @alerts.setter
-    def alerts(self, _none: Alerts) -> None:
+    def alerts(self, _none: TemplateAlerts) -> None:
         """Ignore the default that the constructor assigns."""
 
 
@@ -315,13 +315,13 @@ def _alert(
     ends_at: Moment | None,
     generator_url: str,
     fingerprint: int,
-) -> Alert:
-    return Alert(
+) -> TemplateAlert:
+    return TemplateAlert(
         "resolved" if ends_at else "firing",
         KeyValues(labels),
         KeyValues(annotations),
-        gotime.Time.of(*starts_at),
-        gotime.Time.of(*ends_at) if ends_at else gotime.ZERO,
+        gotime.GoTime.of(*starts_at),
+        gotime.GoTime.of(*ends_at) if ends_at else gotime.ZERO,
         generator_url,
         f"{fingerprint:016x}",
         next(are_news),

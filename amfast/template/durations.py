@@ -6,8 +6,7 @@ from collections.abc import Callable
 from typing import Any, Final
 
 from amfast.model.duration import format_go_duration
-
-from .values import FLOAT64, INT64, STRING, Function, Integer, Kind, Type
+from amfast.template.values import FLOAT64, INT64, STRING, Function, GoKind, Integer, Type
 
 MICROSECOND: Final = 1_000
 MILLISECOND: Final = 1_000 * MICROSECOND
@@ -23,9 +22,9 @@ MONTHS: Final = (
 )  # fmt: skip
 DAYS: Final = ("Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday")
 
-DURATION: Final = Type("time.Duration", Kind.INT64)
-MONTH: Final = Type("time.Month", Kind.INT)
-WEEKDAY: Final = Type("time.Weekday", Kind.INT)
+DURATION: Final = Type("time.Duration", GoKind.INT64)
+MONTH: Final = Type("time.Month", GoKind.INT)
+WEEKDAY: Final = Type("time.Weekday", GoKind.INT)
 
 
 def duration(ns: int) -> Integer:

@@ -6,8 +6,8 @@ import base64
 import re
 from typing import Final
 
-from .quoting import bytes_of, quote, text_of
-from .values import FunctionError
+from amfast.template.quoting import bytes_of, quote, text_of
+from amfast.template.values import FunctionError
 
 _BLANKS: Final = b"\r\n"
 _WHOLE: Final = re.compile(rb"(?:[A-Za-z0-9_-]{4})*(?:[A-Za-z0-9_-]{2}==|[A-Za-z0-9_-]{3}=)?")

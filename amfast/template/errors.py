@@ -5,8 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from amfast.model.errors import AmfastError
-
-from . import nodes, quoting
+from amfast.template import nodes, quoting
 
 _SHOWN_MAX: Final = 4_000
 

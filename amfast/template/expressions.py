@@ -7,15 +7,15 @@ from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, fields, is_dataclass, replace
 from typing import Any
 
-from . import nodes
-from .access import Chain, find_field, find_method, is_unexported
-from .builtin import AND, CALL, EQ, GE, GT, LE, LEN, LT, NE, NOT, OR
-from .conversions import VALUE, constant, conversion, is_assignable, parameter_type, wrong_call
-from .errors import TemplateError, at
-from .meter import Meter
-from .nodes import Command, Node, Pipe, Tree
-from .sites import Argument, Method, Place, calling, failing
-from .values import ANY, BOOL, INT, STRING, Function, Kind, Type, Value, type_of
+from amfast.template import nodes
+from amfast.template.access import AccessChain, find_field, find_method, is_unexported
+from amfast.template.builtin import AND, CALL, EQ, GE, GT, LE, LEN, LT, NE, NOT, OR
+from amfast.template.conversions import VALUE, constant, conversion, is_assignable, parameter_type, wrong_call
+from amfast.template.errors import TemplateError, at
+from amfast.template.meter import Meter
+from amfast.template.nodes import CommandNode, Node, PipeNode, Tree
+from amfast.template.sites import Argument, ExecutedNode, Method, calling, failing
+from amfast.template.values import ANY, BOOL, INT, STRING, Function, GoKind, Type, Value, type_of
 
 _WALKED_MIN = 5
 """A chain of this many names is walked by a loop and not written out."""
@@ -84,7 +84,7 @@ class Expressions:
     ) -> None:
         self.tree = tree
         self.meter = meter
-        self.node: Node = nodes.Dot(0)
+        self.node: Node = nodes.DotNode(0)
         self.dot = Dot("d0", static=dot_type)
         self.assigned = _assigned(tree.root)
         self.variables = [Variable("$", "v0")]
@@ -101,9 +101,9 @@ class Expressions:
 
     # Names.
 
-    def place(self) -> Place:
+    def place(self) -> ExecutedNode:
         """Return the position that an error would have here."""
-        return Place(self.tree, self.node, self.meter)
+        return ExecutedNode(self.tree, self.node, self.meter)
 
     def name(self, letter: str, value: object) -> str:
         """Put an object into the code's namespace, and return its name."""
@@ -154,7 +154,7 @@ class Expressions:
 
     # Pipelines and commands.
 
-    def pipe(self, pipe: Pipe, stands_at: Pipe | None = None) -> Code:
+    def pipe(self, pipe: PipeNode, stands_at: PipeNode | None = None) -> Code:
         """Return the code for the value of a pipeline, which also sets the pipeline's variables."""
         self.node = stands_at or pipe
         first, *rest = pipe.commands
@@ -200,30 +200,30 @@ class Expressions:
             code = Code(f"({local} if {local} is not UNSET else {code.text})")
         return code, container
 
-    def _command(self, command: Command, final: Code | None) -> Code:  # noqa: PLR0911 - a case for each operand
+    def _command(self, command: CommandNode, final: Code | None) -> Code:  # noqa: PLR0911 - a case for each operand
         first = command.arguments[0]
         self.steps += 1
         match first:
-            case nodes.Field():
+            case nodes.FieldNode():
                 self.node = first
                 root = Code(self.dot.local, self.dot.static, is_local=True)
                 return self._chain(first, root, first.names, command.arguments, final, self.dot.container)
-            case nodes.Chain():
+            case nodes.ChainNode():
                 return self._chained(first, command.arguments, final)
-            case nodes.Identifier():
+            case nodes.IdentifierNode():
                 return self._function(first, command, command.arguments, final)
-            case nodes.Variable():
+            case nodes.VariableNode():
                 return self._of_variable(first, command.arguments, final)
-            case nodes.Pipe():
+            case nodes.PipeNode():
                 return self._not_a_function(command.arguments, final) or self.pipe(first)
         self.node = first
         wrong = self._not_a_function(command.arguments, final)
         if wrong is not None:
             return wrong
         match first:
-            case nodes.Dot():
+            case nodes.DotNode():
                 return Code(self.dot.local, self.dot.static, is_local=True)
-            case nodes.Nil():
+            case nodes.NilNode():
                 return self.fail("nil is not a command")
         return self._constant_of(first, ANY)
 
@@ -241,7 +241,7 @@ class Expressions:
 
     # Fields.
 
-    def _of_variable(self, node: nodes.Variable, arguments: list[Node], final: Code | None) -> Code:
+    def _of_variable(self, node: nodes.VariableNode, arguments: list[Node], final: Code | None) -> Code:
         self.node = node
         value, container = self._variable(node.names[0])
         if len(node.names) > 1:
@@ -249,9 +249,9 @@ class Expressions:
         wrong = self._not_a_function(arguments or [node], final)
         return wrong or replace(value, in_interface=_YES if container else _NO)
 
-    def _chained(self, node: nodes.Chain, arguments: list[Node], final: Code | None) -> Code:
+    def _chained(self, node: nodes.ChainNode, arguments: list[Node], final: Code | None) -> Code:
         self.node = node
-        if isinstance(node.node, nodes.Nil):
+        if isinstance(node.node, nodes.NilNode):
             return self._after(final, self.fail(f"indirection through explicit nil in {node}"))
         final_first, final = (None, None) if final is None else self.saved(final)
         root = self._argument(node.node, VALUE)
@@ -272,7 +272,7 @@ class Expressions:
         """Return the code for ``root.A.B``, where B may be a method that takes arguments."""
         self.steps += len(names)
         first, root = (root.text, root) if root.is_local else self._kept(root)
-        chain = Chain(self.tree, self.node, node, self.meter, names, root.text, container)
+        chain = AccessChain(self.tree, self.node, node, self.meter, names, root.text, container)
         if len(arguments) > 1 or final is not None:
             return self._method(chain, first, root, arguments, final)
         in_interface = _YES if container else f"{root.text} is not None"
@@ -282,7 +282,7 @@ class Expressions:
         name = self.temporary()
         return f"({name} := {code.text})", Code(name, code.static, is_local=True)
 
-    def _fields_of(self, chain: Chain, first: str, root: Code, count: int) -> Code:
+    def _fields_of(self, chain: AccessChain, first: str, root: Code, count: int) -> Code:
         """Return the code for the first ``count`` names of a chain, as fields or methods without arguments."""
         code = Code(first, root.static, is_read=first == root.text)
         known = 0
@@ -302,7 +302,7 @@ class Expressions:
             text = f"{self._getter(chain, index)}[type({held})]({value})"
         return Code(f"({text} if {first} is not None else None)" if is_checked else text)
 
-    def _known(self, chain: Chain, index: int, code: Code) -> Code | None:
+    def _known(self, chain: AccessChain, index: int, code: Code) -> Code | None:
         """Return the code for a field, or a method without arguments, of a value whose type is known, or None."""
         name, owner = chain.names[index], code.static
         if owner is None:
@@ -316,18 +316,18 @@ class Expressions:
         known = None
         if field is not None and not is_unexported(field):
             known = Code(f"{code.text}.{field.attribute}", field.type, is_read=code.is_read)
-        elif owner.kind is Kind.MAP and owner.key is owner.elem is STRING:
+        elif owner.kind is GoKind.MAP and owner.key is owner.elem is STRING:
             text = f"{code.text}.get({self.constant(name)}, {self.constant('')})"
             known = Code(text, STRING, is_read=code.is_read)
         if known is not None:
             chain.field(index)
         return known
 
-    def _getter(self, chain: Chain, index: int) -> str:
+    def _getter(self, chain: AccessChain, index: int) -> str:
         return self.name("g", chain.field(index))
 
     def _method(
-        self, chain: Chain, first: str, root: Code, arguments: list[Node], final: Code | None
+        self, chain: AccessChain, first: str, root: Code, arguments: list[Node], final: Code | None
     ) -> Code:
         if chain.container is not None or root.static is not None:
             return self._of_receiver(chain, first, root, arguments, final)
@@ -340,7 +340,7 @@ class Expressions:
         return Code(f"({final_first}, {text})[1]")
 
     def _of_receiver(
-        self, chain: Chain, first: str, root: Code, arguments: list[Node], final: Code | None
+        self, chain: AccessChain, first: str, root: Code, arguments: list[Node], final: Code | None
     ) -> Code:
         name = chain.names[-1]
         receiver = self._fields_of(chain, first, root, len(chain.names) - 1)
@@ -348,7 +348,7 @@ class Expressions:
             known = self._called_on(receiver, chain, arguments[1:])
             if known is not None:
                 return known
-        place, called = self.place(), Place(self.tree, chain.called_at, self.meter)
+        place, called = self.place(), ExecutedNode(self.tree, chain.called_at, self.meter)
         specs: list[Argument] = []
         codes: list[Code] = []
         for node in arguments[1:]:
@@ -360,14 +360,14 @@ class Expressions:
         method = Method(place, called, chain.field(len(chain.names) - 1), name, specs, len(codes))
         return self._invoked(f"{self.name('m', method)}({receiver.text})", codes, final, None)
 
-    def _called_on(self, receiver: Code, chain: Chain, arguments: list[Node]) -> Code | None:
+    def _called_on(self, receiver: Code, chain: AccessChain, arguments: list[Node]) -> Code | None:
         """Return the code for a method call on a value whose type is known, or None if the call does not fit."""
         name, owner = chain.names[-1], receiver.static
         method = None if owner is None else find_method(owner, name)
         if owner is None or method is None or wrong_call(name, method, len(arguments), len(arguments)):
             return None
         chain.field(len(chain.names) - 1)
-        call = self.name("k", calling(Place(self.tree, chain.called_at, self.meter), name, method))
+        call = self.name("k", calling(ExecutedNode(self.tree, chain.called_at, self.meter), name, method))
         codes = [self._argument(one, parameter_type(method, index)) for index, one in enumerate(arguments)]
         text = ", ".join(code.text for code in (receiver, *codes))
         return Code(f"{call}({text})", _given(owner, method.result))
@@ -383,7 +383,7 @@ class Expressions:
 
     def _untyped(self, node: Node) -> tuple[Code, Argument]:
         """Compile an argument whose parameter type is known only at run time, with the method."""
-        if isinstance(node, nodes.Bool | nodes.Number | nodes.String | nodes.Nil):
+        if isinstance(node, nodes.BoolNode | nodes.NumberNode | nodes.StringNode | nodes.NilNode):
             self.node = node
             return NIL, Argument(node, is_constant=True)
         code = self._argument(node, VALUE)
@@ -403,7 +403,7 @@ class Expressions:
     # Functions.
 
     def _function(
-        self, node: nodes.Identifier, command: Node, arguments: list[Node], final: Code | None
+        self, node: nodes.IdentifierNode, command: Node, arguments: list[Node], final: Code | None
     ) -> Code:
         self.node = node
         name = node.name
@@ -437,12 +437,12 @@ class Expressions:
         if function is CALL:
             callee = str(written[0]) if written else "value"
             codes = [Code(self.constant(callee), STRING, is_constant=True), *codes]
-        place = Place(self.tree, command, self.meter)
+        place = ExecutedNode(self.tree, command, self.meter)
         compared = self._compared(function, codes)
         if compared is not None:
             return compared
         if function is LEN:
-            if codes[0].static is not None and codes[0].static.kind in (Kind.SLICE, Kind.MAP):
+            if codes[0].static is not None and codes[0].static.kind in (GoKind.SLICE, GoKind.MAP):
                 return Code(f"len({codes[0].text})", INT)
             codes = [*codes, Code(codes[0].in_interface)]
         call = self.name("k", calling(place, name, function))
@@ -489,19 +489,19 @@ class Expressions:
         self.node = node
         self.steps += 1
         match node:
-            case nodes.Dot():
+            case nodes.DotNode():
                 in_interface = _YES if self.dot.container else _NO
                 code = Code(self.dot.local, self.dot.static, is_local=True, in_interface=in_interface)
-            case nodes.Field():
+            case nodes.FieldNode():
                 root = Code(self.dot.local, self.dot.static, is_local=True)
                 code = self._chain(node, root, node.names, [], None, self.dot.container)
-            case nodes.Variable():
+            case nodes.VariableNode():
                 code = self._of_variable(node, [], None)
-            case nodes.Pipe():
+            case nodes.PipeNode():
                 code = self.pipe(node)
-            case nodes.Identifier():
+            case nodes.IdentifierNode():
                 code = self._function(node, node, [], None)
-            case nodes.Chain():
+            case nodes.ChainNode():
                 code = self._chained(node, [], None)
             case _:
                 return self._constant_of(node, target)
@@ -536,7 +536,7 @@ def _assigned(root: Any) -> frozenset[str]:  # noqa: ANN401 - any part of a tree
         if isinstance(part, list):
             waiting += part
         elif is_dataclass(part):
-            if isinstance(part, Pipe) and part.assigns:
+            if isinstance(part, PipeNode) and part.assigns:
                 found.update(variable.names[0] for variable in part.variables)
             waiting += [getattr(part, field.name) for field in fields(part)]
     return frozenset(found)

@@ -12,7 +12,7 @@ from typing import Final
 
 from amfast.template import nodes
 from amfast.template.data import ALERT, DATA, POINTER
-from amfast.template.values import Kind, Type
+from amfast.template.values import GoKind, Type
 
 _CALLS_MAX: Final = 20
 """Calls of templates are followed to this depth."""
@@ -57,23 +57,23 @@ class _Check:
     def run(self, dot: Type | None) -> None:
         self._listing(self._tree.root, dot, {"$": dot})
 
-    def _listing(self, listing: nodes.Listing | None, dot: Type | None, outer: Variables) -> None:
+    def _listing(self, listing: nodes.ListNode | None, dot: Type | None, outer: Variables) -> None:
         variables = dict(outer)
         for node in listing.nodes if listing else ():
-            if isinstance(node, nodes.Action):
+            if isinstance(node, nodes.ActionNode):
                 self._pipe(node.pipe, dot, variables)
-            elif isinstance(node, nodes.Call):
+            elif isinstance(node, nodes.CallNode):
                 self._call(node.name, self._pipe(node.pipe, dot, variables) if node.pipe else None)
-            elif isinstance(node, nodes.If | nodes.With | nodes.Range):
+            elif isinstance(node, nodes.IfNode | nodes.WithNode | nodes.RangeNode):
                 inner = dict(variables)
                 value = self._pipe(node.pipe, dot, inner)
-                if isinstance(node, nodes.Range):
-                    value = value.elem if value and value.kind in (Kind.SLICE, Kind.MAP) else None
+                if isinstance(node, nodes.RangeNode):
+                    value = value.elem if value and value.kind in (GoKind.SLICE, GoKind.MAP) else None
                     inner |= {one.names[0]: None for one in node.pipe.variables}
                 self._listing(node.otherwise, dot, inner)
-                if isinstance(node, nodes.Range) and node.pipe.variables:
+                if isinstance(node, nodes.RangeNode) and node.pipe.variables:
                     inner[node.pipe.variables[-1].names[0]] = value
-                self._listing(node.body, dot if isinstance(node, nodes.If) else value, inner)
+                self._listing(node.body, dot if isinstance(node, nodes.IfNode) else value, inner)
 
     def _call(self, name: str, dot: Type | None) -> None:
         tree = self._tree_of(name)
@@ -81,7 +81,7 @@ class _Check:
             self._seen.add((name, dot))
             _Check(tree, self._tree_of, self._seen, self._depth + 1).run(dot)
 
-    def _pipe(self, pipe: nodes.Pipe, dot: Type | None, variables: Variables) -> Type | None:
+    def _pipe(self, pipe: nodes.PipeNode, dot: Type | None, variables: Variables) -> Type | None:
         value = None
         for command in pipe.commands:
             value, *_ = [self._operand(one, dot, variables) for one in command.arguments]
@@ -89,25 +89,25 @@ class _Check:
         return value
 
     def _operand(self, node: nodes.Node, dot: Type | None, variables: Variables) -> Type | None:
-        if isinstance(node, nodes.Dot):
+        if isinstance(node, nodes.DotNode):
             return dot
-        if isinstance(node, nodes.Pipe):
+        if isinstance(node, nodes.PipeNode):
             return self._pipe(node, dot, variables)
-        if isinstance(node, nodes.Field):
+        if isinstance(node, nodes.FieldNode):
             return self._follow(node, dot, node.names)
-        if isinstance(node, nodes.Chain):
+        if isinstance(node, nodes.ChainNode):
             return self._follow(node, self._operand(node.node, dot, variables), node.names)
-        if isinstance(node, nodes.Variable) and node.names[0] not in self._reassigned:
+        if isinstance(node, nodes.VariableNode) and node.names[0] not in self._reassigned:
             return self._follow(node, variables.get(node.names[0]), node.names[1:])
         return None
 
     def _follow(self, node: nodes.Node, value: Type | None, names: Sequence[str]) -> Type | None:
         for name in names:
             owner = DATA if value is POINTER else value
-            if owner is None or not (owner.is_exact or owner.kind is Kind.STRING):
+            if owner is None or not (owner.is_exact or owner.kind is GoKind.STRING):
                 return None
             members = _members(owner)
-            if name not in members and owner.kind is not Kind.MAP:
+            if name not in members and owner.kind is not GoKind.MAP:
                 raise _MistakeError(f"{self._where(node)}{_advice(owner, name)}")
             value = members.get(name, owner.elem)
         return value

@@ -7,17 +7,16 @@ from typing import Any, Final
 
 from amfast._ext.template.template_text import joined
 from amfast.model.duration import DurationError, parse_go_duration
-
-from . import casing, content, encodings, gojson, gotime, regexes, timeparsing, zones
-from .conversions import typed
-from .durations import DURATION, MILLISECOND, duration
-from .gotime import TIME, Time
-from .humanize import humanize_duration
-from .meter import STEPS_MAX
-from .printf import sprint
-from .printing import OUTPUT_MAX
-from .quoting import whole
-from .values import (
+from amfast.template import casing, content, encodings, gojson, gotime, regexes, timeparsing, zones
+from amfast.template.conversions import typed
+from amfast.template.durations import DURATION, MILLISECOND, duration
+from amfast.template.gotime import TIME, GoTime
+from amfast.template.humanize import humanize_duration
+from amfast.template.meter import STEPS_MAX
+from amfast.template.printf import sprint
+from amfast.template.printing import OUTPUT_MAX
+from amfast.template.quoting import whole
+from amfast.template.values import (
     ANY,
     ANYS,
     BOOL,
@@ -27,12 +26,12 @@ from .values import (
     STRINGS,
     Function,
     FunctionError,
+    GoKind,
     Integer,
-    Kind,
-    Sequence,
     Type,
+    TypedSlice,
+    TypedString,
     Value,
-    Word,
     type_of,
 )
 
@@ -57,7 +56,7 @@ class _Join:
 
     def call(self, separator: str, items: Value) -> str:
         go_type = type_of(items)
-        if go_type.elem is not STRING or go_type.kind is not Kind.SLICE:
+        if go_type.elem is not STRING or go_type.kind is not GoKind.SLICE:
             items = () if items is None else self._printed(items, go_type)
         text = joined(separator, items, OUTPUT_MAX)
         if text is None:
@@ -65,7 +64,7 @@ class _Join:
         return text if text.isascii() else whole(text)
 
     def _printed(self, items: Value, go_type: Type) -> list[str]:
-        if go_type.kind is not Kind.SLICE:
+        if go_type.kind is not GoKind.SLICE:
             raise FunctionError(f"join expects a slice or array, got {go_type}")
         texts = []
         for item in items:
@@ -92,8 +91,8 @@ def _add_duration(first: Value, second: Value) -> Integer:
         raise FunctionError(str(error)) from None
 
 
-def _strings(*items: str) -> Sequence:
-    return Sequence(items, STRINGS, nil=not items)
+def _strings(*items: str) -> TypedSlice:
+    return TypedSlice(items, STRINGS, nil=not items)
 
 
 def _list(*items: Value) -> list[Value]:
@@ -113,7 +112,7 @@ def _dict(*items: Value) -> dict[str, Value]:
     return dict(zip(keys, items[1::2], strict=True))
 
 
-def _date_or_zero(layout: str, text: str) -> Time:
+def _date_or_zero(layout: str, text: str) -> GoTime:
     try:
         return timeparsing.parse(layout, text)
     except FunctionError:
@@ -150,8 +149,8 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
         ("toLower", (STRING,), STRING, casing.lower),
         ("title", (STRING,), STRING, casing.title),
         ("trimSpace", (STRING,), STRING, lambda text: text.strip(_SPACE)),
-        ("safeHtml", (STRING,), content.HTML, lambda text: Word(text, content.HTML)),
-        ("safeUrl", (STRING,), content.URL, lambda text: Word(text, content.URL)),
+        ("safeHtml", (STRING,), content.HTML, lambda text: TypedString(text, content.HTML)),
+        ("safeUrl", (STRING,), content.URL, lambda text: TypedString(text, content.URL)),
         ("urlUnescape", (STRING,), STRING, encodings.query_unescape),
         ("date", (STRING, TIME), STRING, lambda layout, time: time.format(layout)),
         ("tz", (STRING, TIME), TIME, lambda name, time: time.within(zones.load(name))),
@@ -178,7 +177,7 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
 }
 
 
-def timed(now: Callable[[], Time]) -> Mapping[str, Function]:
+def timed(now: Callable[[], GoTime]) -> Mapping[str, Function]:
     """Return the functions ``now`` and ``since``. The argument gives the time in the zone to be shown."""
     return _table(
         ("now", (), TIME, now),

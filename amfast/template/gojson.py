@@ -10,11 +10,11 @@ from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Any, Final
 
-from .floats import format_float
-from .gotime import TIME, Time
-from .printing import DEPTH_MAX, OUTPUT_MAX, is_nil
-from .quoting import bytes_of, whole
-from .values import INTS, STRING, UINTS, FunctionError, Kind, Type, Value, type_of
+from amfast.template.floats import format_float
+from amfast.template.gotime import TIME, GoTime
+from amfast.template.printing import DEPTH_MAX, OUTPUT_MAX, is_nil
+from amfast.template.quoting import bytes_of, whole
+from amfast.template.values import INTS, STRING, UINTS, FunctionError, GoKind, Type, Value, type_of
 
 _encode: Final = json.JSONEncoder(
     ensure_ascii=False, separators=(",", ":"), check_circular=False, allow_nan=False
@@ -82,25 +82,25 @@ class _Writer:
     def value(self, value: Value, go_type: Type, depth: int) -> None:
         if depth > DEPTH_MAX:
             raise FunctionError(f"values are nested too deeply for JSON (at most {DEPTH_MAX} levels)")
-        if go_type.kind is Kind.INTERFACE:
+        if go_type.kind is GoKind.INTERFACE:
             go_type = type_of(value)
         kind = go_type.kind
-        if value is None or (kind in (Kind.SLICE, Kind.MAP) and is_nil(value, go_type)):
+        if value is None or (kind in (GoKind.SLICE, GoKind.MAP) and is_nil(value, go_type)):
             self._write("null")
         elif go_type is TIME:
             self._time(value)
-        elif kind is Kind.SLICE:
+        elif kind is GoKind.SLICE:
             self._slice(value, go_type, depth)
-        elif kind is Kind.MAP:
+        elif kind is GoKind.MAP:
             self._map(value, go_type, depth)
-        elif kind is Kind.STRUCT:
+        elif kind is GoKind.STRUCT:
             self._struct(value, go_type, depth)
-        elif kind is Kind.POINTER:
+        elif kind is GoKind.POINTER:
             self._pointer(value, go_type, depth)
         else:
             self._write(_scalar(value, go_type))
 
-    def _time(self, value: Time) -> None:
+    def _time(self, value: GoTime) -> None:
         self._write(f'"{_time_text(value)}"')
 
     def _pointer(self, value: Value, go_type: Type, depth: int) -> None:
@@ -111,7 +111,7 @@ class _Writer:
 
     def _slice(self, value: Value, go_type: Type, depth: int) -> None:
         elem = go_type.elem
-        if elem is not None and elem.kind is Kind.UINT8:
+        if elem is not None and elem.kind is GoKind.UINT8:
             self._write(f'"{base64.b64encode(bytes(value)).decode()}"')
             return
         self._write("[")
@@ -123,7 +123,7 @@ class _Writer:
 
     def _map(self, value: Value, go_type: Type, depth: int) -> None:
         key_type, elem = go_type.key, go_type.elem
-        if key_type is None or not (key_type.kind is Kind.STRING or key_type.kind in INTS | UINTS):
+        if key_type is None or not (key_type.kind is GoKind.STRING or key_type.kind in INTS | UINTS):
             raise FunctionError(f"json: unsupported type: {go_type.name}")
         keys = sorted((bytes_of(str(key)), str(key), key) for key in value)
         self._members(((text, value[key], elem or type_of(value[key])) for _, text, key in keys), depth)
@@ -142,7 +142,7 @@ class _Writer:
         self._write("}")
 
 
-def _time_text(value: Time) -> str:
+def _time_text(value: GoTime) -> str:
     try:
         return value.rfc3339("Time.MarshalJSON")
     except FunctionError as error:
@@ -163,17 +163,17 @@ def _simple(go_type: Type, depth: int = 0) -> Simple | None:  # noqa: PLR0911 - 
         return str if go_type is STRING else _time_text
     if depth > _SIMPLE_DEPTH_MAX:
         return None
-    if go_type.kind is Kind.STRUCT:
+    if go_type.kind is GoKind.STRUCT:
         return _simple_struct(go_type, depth)
     inner = None if go_type.elem is None else _simple(go_type.elem, depth + 1)
     match go_type.kind:
-        case Kind.SLICE if inner is not None:
+        case GoKind.SLICE if inner is not None:
             return lambda value: None if is_nil(value, go_type) else [inner(one) for one in value]
-        case Kind.MAP if go_type.key is go_type.elem is STRING:
+        case GoKind.MAP if go_type.key is go_type.elem is STRING:
             return lambda value: (
                 None if is_nil(value, go_type) else {key: value[key] for key in sorted(value)}
             )
-        case Kind.POINTER if depth == 0:
+        case GoKind.POINTER if depth == 0:
             return inner
     return None
 
@@ -202,12 +202,12 @@ def _shown(go_type: Type) -> tuple[tuple[str, str, Type], ...]:
 
 def _scalar(value: Value, go_type: Type) -> str:
     kind = go_type.kind
-    if kind is Kind.STRING:
+    if kind is GoKind.STRING:
         return quote(value)
-    if kind is Kind.BOOL:
+    if kind is GoKind.BOOL:
         return "true" if value else "false"
     if kind in INTS or kind in UINTS:
         return str(int(value))
-    if kind in (Kind.FLOAT32, Kind.FLOAT64):
-        return number(value, 32 if kind is Kind.FLOAT32 else 64)
+    if kind in (GoKind.FLOAT32, GoKind.FLOAT64):
+        return number(value, 32 if kind is GoKind.FLOAT32 else 64)
     raise FunctionError(f"json: unsupported type: {go_type.name}")

@@ -12,11 +12,10 @@ from typing import ClassVar, Final
 
 from amfast.model import timestamp
 from amfast.model.timestamp import DAY_S, NS, ZERO_NS, civil_from_days, days_from_civil
-
-from .durations import DURATION, MONTH, MONTHS, WEEKDAY, duration, wrapped
-from .layouts import Clock, format_clock
-from .quoting import bytes_of
-from .values import (
+from amfast.template.durations import DURATION, MONTH, MONTHS, WEEKDAY, duration, wrapped
+from amfast.template.layouts import CivilTime, format_clock
+from amfast.template.quoting import bytes_of
+from amfast.template.values import (
     BOOL,
     BYTES,
     INT,
@@ -24,14 +23,14 @@ from .values import (
     STRING,
     Function,
     FunctionError,
+    GoKind,
     Integer,
-    Kind,
-    Sequence,
     Type,
+    TypedSlice,
 )
-from .zones import LOCAL, LOCATION, UTC, Zone, offset_zone
+from amfast.template.zones import LOCAL, LOCATION, UTC, Zone, offset_zone
 
-TIME: Final = Type("time.Time", Kind.STRUCT)
+TIME: Final = Type("time.Time", GoKind.STRUCT)
 
 RFC3339_NANO: Final = "2006-01-02T15:04:05.999999999Z07:00"
 _STRING_LAYOUT: Final = "2006-01-02 15:04:05.999999999 -0700 MST"
@@ -57,7 +56,7 @@ def _calendar(days: int) -> tuple[int, int, int, int, int]:
 
 
 @dataclass(slots=True, unsafe_hash=True)
-class Time:
+class GoTime:
     """A moment in nanoseconds since the Unix epoch, and the zone in which it is shown. It must not be changed."""
 
     ns: int
@@ -66,31 +65,31 @@ class Time:
     go_type: ClassVar[Type] = TIME
 
     @staticmethod
-    def of(ns: int, offset_s: int = 0) -> Time:
+    def of(ns: int, offset_s: int = 0) -> GoTime:
         """Return a time that was written with an offset from UTC."""
-        return Time(ns, offset_zone(offset_s))
+        return GoTime(ns, offset_zone(offset_s))
 
     @staticmethod
-    def date(year: int, month: int, day: int, second_of_day: int, ns: int, zone: Zone = UTC) -> Time:
+    def date(year: int, month: int, day: int, second_of_day: int, ns: int, zone: Zone = UTC) -> GoTime:
         """Return the time of a date and clock reading in a zone. Months and days out of range carry over."""
         year, month = year + (month - 1) // 12, (month - 1) % 12 + 1
         shown = (days_from_civil(year, month, 1) + day - 1) * DAY_S + second_of_day
         offset = zone.at(shown - zone.at(shown).offset_s).offset_s
-        return Time(_within((shown - offset) * NS + ns), zone)
+        return GoTime(_within((shown - offset) * NS + ns), zone)
 
-    def within(self, zone: Zone) -> Time:
+    def within(self, zone: Zone) -> GoTime:
         """Return this moment in another zone."""
-        return Time(self.ns, zone)
+        return GoTime(self.ns, zone)
 
-    def plus(self, ns: int) -> Time:
-        return Time(_within(self.ns + ns), self.zone)
+    def plus(self, ns: int) -> GoTime:
+        return GoTime(_within(self.ns + ns), self.zone)
 
-    def clock(self) -> Clock:
+    def clock(self) -> CivilTime:
         """Return the date and the clock reading in the time's zone."""
         seconds, ns = divmod(self.ns, NS)
         moment = self.zone.at(seconds)
         days, rest = divmod(seconds + moment.offset_s, DAY_S)
-        return Clock(
+        return CivilTime(
             *_calendar(days),
             hour=rest // 3600,
             minute=rest // 60 % 60,
@@ -119,10 +118,10 @@ class Time:
         return self.format(_STRING_LAYOUT)
 
 
-ZERO: Final = Time(ZERO_NS)
+ZERO: Final = GoTime(ZERO_NS)
 
 
-def _go_string(time: Time) -> str:
+def _go_string(time: GoTime) -> str:
     clock = time.clock()
     if time.zone is UTC or time.zone is LOCAL:
         zone = f"time.{time.zone.name}"
@@ -141,23 +140,25 @@ def quote(text: str) -> str:
     return f'"{"".join(parts)}"'
 
 
-def _add_date(time: Time, years: int, months: int, days: int) -> Time:
+def _add_date(time: GoTime, years: int, months: int, days: int) -> GoTime:
     clock = time.clock()
     second = (clock.hour * 60 + clock.minute) * 60 + clock.second
-    return Time.date(clock.year + years, clock.month + months, clock.day + days, second, clock.ns, time.zone)
+    return GoTime.date(
+        clock.year + years, clock.month + months, clock.day + days, second, clock.ns, time.zone
+    )
 
 
-def _in(time: Time, zone: Zone | None) -> Time:
+def _in(time: GoTime, zone: Zone | None) -> GoTime:
     if zone is None:
         raise FunctionError("time: missing Location in call to Time.In")
     return time.within(zone)
 
 
-def _truncate(time: Time, unit: int) -> Time:
+def _truncate(time: GoTime, unit: int) -> GoTime:
     return time.plus(-((time.ns - ZERO_NS) % unit)) if unit > 0 else time
 
 
-def _round(time: Time, unit: int) -> Time:
+def _round(time: GoTime, unit: int) -> GoTime:
     """Round to the nearest multiple of ``unit`` since the zero time, halves upwards."""
     if unit <= 0:
         return time
@@ -165,22 +166,22 @@ def _round(time: Time, unit: int) -> Time:
     return time.plus(-rest if 2 * rest < unit else unit - rest)
 
 
-def _compare(time: Time, other: Time) -> int:
+def _compare(time: GoTime, other: GoTime) -> int:
     return (time.ns > other.ns) - (time.ns < other.ns)
 
 
-def _unix(time: Time, per_second: int) -> Integer:
+def _unix(time: GoTime, per_second: int) -> Integer:
     return Integer(wrapped(time.ns // (NS // per_second)), INT64)
 
 
-def _bytes(text: str) -> Sequence:
-    return Sequence(bytes_of(text), BYTES)
+def _bytes(text: str) -> TypedSlice:
+    return TypedSlice(bytes_of(text), BYTES)
 
 
 TIME.methods.update(
     (name, Function(name, parameters, result, call, cost=250, rate=100))
     for name, parameters, result, call in (
-        ("Format", (STRING,), STRING, Time.format),
+        ("Format", (STRING,), STRING, GoTime.format),
         ("String", (), STRING, str),
         ("GoString", (), STRING, _go_string),
         ("Year", (), INT, lambda time: time.clock().year),

@@ -5,11 +5,22 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from .durations import DURATION, MAX, MIN
-from .floats import format_float
-from .numbers import parse_float
-from .quoting import quote
-from .values import FLOAT64, INT, INT64, STRING, UINT, UINT64, FunctionError, Type, Value, type_of
+from amfast.template.durations import DURATION, MAX, MIN
+from amfast.template.floats import format_float
+from amfast.template.numbers import parse_float
+from amfast.template.quoting import quote
+from amfast.template.values import (
+    FLOAT64,
+    INT,
+    INT64,
+    STRING,
+    UINT,
+    UINT64,
+    FunctionError,
+    Type,
+    Value,
+    type_of,
+)
 
 _NUMBERS: Final[tuple[Type, ...]] = (FLOAT64, INT, UINT, INT64, UINT64)
 _SMALL: Final = "munpfazy"

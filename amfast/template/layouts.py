@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
 from typing import Final, NamedTuple
 
-from .durations import DAYS, MONTHS
-from .values import FunctionError
+from amfast.template.durations import DAYS, MONTHS
+from amfast.template.values import FunctionError
 
 TEXT_MAX: Final = 1 << 20
 """A formatted time may have this many characters."""
@@ -30,7 +30,7 @@ ZONES: Final = frozenset(
 """The elements that print an offset."""
 
 
-class Clock(NamedTuple):
+class CivilTime(NamedTuple):
     """A time as calendar and clocks of its zone show it."""
 
     year: int
@@ -46,7 +46,7 @@ class Clock(NamedTuple):
     offset_s: int
 
 
-Show = Callable[[Clock], str]
+Show = Callable[[CivilTime], str]
 
 
 def elements(layout: str) -> Iterator[tuple[str, str]]:
@@ -67,7 +67,7 @@ def fraction_digits(element: str) -> int:
     return (len(element) - 1) & 0xFFF
 
 
-def format_clock(clock: Clock, layout: str) -> str:
+def format_clock(clock: CivilTime, layout: str) -> str:
     """Format ``clock`` by a layout. Raises FunctionError if the result is longer than TEXT_MAX."""
     if len(layout) <= _KEPT_CHARS:
         return "".join([literal + show(clock) for literal, show in _kept_pieces(layout)])
@@ -98,7 +98,7 @@ def _kept_pieces(layout: str) -> tuple[tuple[str, Show], ...]:
     return tuple(_pieces(layout))
 
 
-def _nothing(_: Clock) -> str:
+def _nothing(_: CivilTime) -> str:
     return ""
 
 
@@ -107,11 +107,11 @@ def padded(number: int, width: int) -> str:
     return f"{number:0{width}d}" if number >= 0 else f"-{-number:0{width}d}"
 
 
-def _hour12(clock: Clock) -> int:
+def _hour12(clock: CivilTime) -> int:
     return clock.hour % 12 or 12
 
 
-def _zone_name(clock: Clock) -> str:
+def _zone_name(clock: CivilTime) -> str:
     return clock.zone or _offset(clock.offset_s, "-0700")
 
 
@@ -142,7 +142,7 @@ _SHOWN: Final[dict[str, Show]] = {
 }
 
 
-def _zone_offset(element: str, clock: Clock) -> str:
+def _zone_offset(element: str, clock: CivilTime) -> str:
     return _offset(clock.offset_s, element)
 
 
@@ -161,7 +161,7 @@ def _offset(offset_s: int, element: str) -> str:
     return text
 
 
-def _fraction(element: str, clock: Clock) -> str:
+def _fraction(element: str, clock: CivilTime) -> str:
     digits = f"{clock.ns:09d}"[: fraction_digits(element)]
     if element[1] == "9":
         digits = digits.rstrip("0")

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-from .quoting import bytes_of, is_printable, quote, valid
+from amfast.template.quoting import bytes_of, is_printable, quote, valid
 
 
-class Word(Enum):
+class TokenKind(Enum):
     """The kind of a token."""
 
     ERROR = auto()
@@ -48,23 +48,25 @@ class Word(Enum):
     WITH = "with"
 
 
-_KEYWORDS: Final = {word.value: word for word in Word if isinstance(word.value, str) and word is not Word.DOT}
+_KEYWORDS: Final = {
+    word.value: word for word in TokenKind if isinstance(word.value, str) and word is not TokenKind.DOT
+}
 _SHOWN_MAX: Final = 10
 
 
 class Token(NamedTuple):
     """A token, with the offset in characters at which it starts, and its line."""
 
-    word: Word
+    word: TokenKind
     position: int
     text: str
     line: int
 
     def __str__(self) -> str:
         """Return the token as errors name it."""
-        if self.word is Word.EOF:
+        if self.word is TokenKind.EOF:
             return "EOF"
-        if self.word is Word.ERROR:
+        if self.word is TokenKind.ERROR:
             return self.text
         if isinstance(self.word.value, str):
             return f"<{self.text}>"
@@ -81,9 +83,13 @@ _RIGHT: Final = re.compile(r"(?P<trim>[ \t\r\n]-)?\}\}")
 _SPACE_RUN: Final = re.compile(r"[ \t\r\n]+")
 _NAME: Final = re.compile(r"\w*")
 _QUOTED: Final = {
-    '"': (Word.STRING, re.compile(r'"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"'), "unterminated quoted string"),
-    "`": (Word.RAW_STRING, re.compile(r"`[^`]*`"), "unterminated raw quoted string"),
-    "'": (Word.CHARACTER, re.compile(r"'[^'\\\n]*(?:\\[^\n][^'\\\n]*)*'"), "unterminated character constant"),
+    '"': (TokenKind.STRING, re.compile(r'"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"'), "unterminated quoted string"),
+    "`": (TokenKind.RAW_STRING, re.compile(r"`[^`]*`"), "unterminated raw quoted string"),
+    "'": (
+        TokenKind.CHARACTER,
+        re.compile(r"'[^'\\\n]*(?:\\[^\n][^'\\\n]*)*'"),
+        "unterminated character constant",
+    ),
 }
 _NUMBER: Final = re.compile(
     r"""[+-]?(?:
@@ -93,7 +99,12 @@ _NUMBER: Final = re.compile(
     )i?""",
     re.VERBOSE,
 )
-_SINGLE: Final = {"=": Word.ASSIGN, "|": Word.PIPE, "(": Word.LEFT_PAREN, ")": Word.RIGHT_PAREN}
+_SINGLE: Final = {
+    "=": TokenKind.ASSIGN,
+    "|": TokenKind.PIPE,
+    "(": TokenKind.LEFT_PAREN,
+    ")": TokenKind.RIGHT_PAREN,
+}
 
 
 class _LexError(Exception):
@@ -119,9 +130,9 @@ class _Lexer:
         try:
             yield from self._texts()
         except _LexError as error:
-            yield self._token(Word.ERROR, self._start, str(error))
+            yield self._token(TokenKind.ERROR, self._start, str(error))
 
-    def _token(self, word: Word, start: int, text: str) -> Token:
+    def _token(self, word: TokenKind, start: int, text: str) -> Token:
         self._line += self._source.count("\n", self._line_known_to, start)
         self._line_known_to = start
         return Token(word, start, text, self._line)
@@ -139,18 +150,18 @@ class _Lexer:
             if trims:
                 text = text.rstrip(_SPACES)
             if text:
-                yield self._token(Word.TEXT, start, text)
+                yield self._token(TokenKind.TEXT, start, text)
             after = self._position + 2 * trims
             if source.startswith("/*", after):
                 self._start = after
                 self._comment(after)
                 continue
-            yield self._token(Word.LEFT, end, LEFT)
+            yield self._token(TokenKind.LEFT, end, LEFT)
             self._position = after
             yield from self._action()
         if start < len(source):
-            yield self._token(Word.TEXT, start, source[start:])
-        yield self._token(Word.EOF, len(source), "")
+            yield self._token(TokenKind.TEXT, start, source[start:])
+        yield self._token(TokenKind.EOF, len(source), "")
 
     def _comment(self, start: int) -> None:
         end = self._source.find("*/", start + 2)
@@ -176,11 +187,11 @@ class _Lexer:
             if right is not None:
                 if depth:
                     raise _LexError("unclosed left paren")
-                yield self._token(Word.RIGHT, right.end() - len(RIGHT), RIGHT)
+                yield self._token(TokenKind.RIGHT, right.end() - len(RIGHT), RIGHT)
                 self._leave(right)
                 return
             token = self._next()
-            depth += (token.word is Word.LEFT_PAREN) - (token.word is Word.RIGHT_PAREN)
+            depth += (token.word is TokenKind.LEFT_PAREN) - (token.word is TokenKind.RIGHT_PAREN)
             if depth < 0:
                 raise _LexError("unexpected right paren")
             yield token
@@ -194,7 +205,7 @@ class _Lexer:
         if spaces is not None:
             # The last space may belong to the delimiter.
             return self._taken(
-                Word.SPACE, spaces.end() - (_RIGHT.match(source, spaces.end() - 1) is not None)
+                TokenKind.SPACE, spaces.end() - (_RIGHT.match(source, spaces.end() - 1) is not None)
             )
         if char in _QUOTED:
             word, pattern, error = _QUOTED[char]
@@ -207,25 +218,25 @@ class _Lexer:
         if char == ":":
             if not source.startswith(":=", start):
                 raise _LexError("expected :=")
-            return self._taken(Word.DECLARE, start + 2)
+            return self._taken(TokenKind.DECLARE, start + 2)
         if char == "$":
-            return self._name(Word.VARIABLE, start + 1)
+            return self._name(TokenKind.VARIABLE, start + 1)
         following = source[start + 1 : start + 2]
         if char == "." and following and following not in "0123456789":
-            return self._name(Word.FIELD, start + 1)
+            return self._name(TokenKind.FIELD, start + 1)
         if char in ".+-0123456789":
             return self._number()
         if _is_alphanumeric(char):
-            return self._name(Word.IDENTIFIER, start)
+            return self._name(TokenKind.IDENTIFIER, start)
         if char.isascii() and char.isprintable():
-            return self._taken(Word.CHAR, start + 1)
+            return self._taken(TokenKind.CHAR, start + 1)
         raise _LexError(f"unrecognized character in action: {_named(char)}")
 
-    def _taken(self, word: Word, end: int) -> Token:
+    def _taken(self, word: TokenKind, end: int) -> Token:
         start, self._position = self._position, end
         return self._token(word, start, self._source[start:end])
 
-    def _name(self, word: Word, start: int) -> Token:
+    def _name(self, word: TokenKind, start: int) -> Token:
         """Read a name that continues at ``start``. It may turn out to be a keyword, a boolean or the dot."""
         end = start
         match = _NAME.match(self._source, start)
@@ -236,11 +247,11 @@ class _Lexer:
         if not self._ends(end):
             raise _LexError(f"bad character {_named(self._source[end])}")
         token = self._taken(word, end)
-        if word is Word.FIELD and token.text == ".":
-            return token._replace(word=Word.DOT)
-        if word is Word.IDENTIFIER:
+        if word is TokenKind.FIELD and token.text == ".":
+            return token._replace(word=TokenKind.DOT)
+        if word is TokenKind.IDENTIFIER:
             if token.text in ("true", "false"):
-                return token._replace(word=Word.BOOL)
+                return token._replace(word=TokenKind.BOOL)
             return token._replace(word=_KEYWORDS.get(token.text, word))
         return token
 
@@ -255,8 +266,8 @@ class _Lexer:
             end = self._number_end(end)
             if self._source[end - 1] != "i":
                 raise self._bad_number(end)
-            return self._taken(Word.COMPLEX, end)
-        return self._taken(Word.NUMBER, end)
+            return self._taken(TokenKind.COMPLEX, end)
+        return self._taken(TokenKind.NUMBER, end)
 
     def _number_end(self, start: int) -> int:
         found = _NUMBER.match(self._source, start)

@@ -33,7 +33,7 @@ class _File(NamedTuple):
         return self.path.rpartition("/")[2]
 
 
-def load_templates(globs: Sequence[str], now: Callable[[], gotime.Time]) -> Renderer:
+def load_templates(globs: Sequence[str], now: Callable[[], gotime.GoTime]) -> Renderer:
     """Read and parse the files of the patterns in their order, and those of one pattern by name.
 
     ``now`` is the clock of the functions ``now`` and ``since``. Raises ConfigError with one line for each wrong file,

@@ -10,9 +10,8 @@ from __future__ import annotations
 from typing import Final
 
 from amfast._ext.template.render_budget import RenderBudget
-
-from .errors import at
-from .nodes import Node, Tree
+from amfast.template.errors import at
+from amfast.template.nodes import Node, Tree
 
 STEPS_MAX: Final = 10_000_000
 """One rendering may take this many steps, including the renderings that it starts."""

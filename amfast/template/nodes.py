@@ -18,7 +18,7 @@ class Node:
 
 
 @dataclass(slots=True)
-class Text(Node):
+class TextNode(Node):
     """Text outside actions, which is copied to the output."""
 
     text: str
@@ -28,7 +28,7 @@ class Text(Node):
 
 
 @dataclass(slots=True)
-class Listing:
+class ListNode:
     """The sequence of nodes between two keywords."""
 
     nodes: list[Node] = field(default_factory=list)
@@ -41,7 +41,7 @@ class Listing:
 
 
 @dataclass(slots=True)
-class Dot(Node):
+class DotNode(Node):
     """The operand ``.``."""
 
     def __str__(self) -> str:
@@ -49,7 +49,7 @@ class Dot(Node):
 
 
 @dataclass(slots=True)
-class Nil(Node):
+class NilNode(Node):
     """The operand ``nil``."""
 
     def __str__(self) -> str:
@@ -57,7 +57,7 @@ class Nil(Node):
 
 
 @dataclass(slots=True)
-class Bool(Node):
+class BoolNode(Node):
     """The operand ``true`` or ``false``."""
 
     value: bool
@@ -67,7 +67,7 @@ class Bool(Node):
 
 
 @dataclass(slots=True)
-class Number(Node):
+class NumberNode(Node):
     """A number constant, with its value as each kind of number, or None for a kind that cannot hold it."""
 
     text: str
@@ -81,7 +81,7 @@ class Number(Node):
 
 
 @dataclass(slots=True)
-class String(Node):
+class StringNode(Node):
     """A string constant, as written and unquoted."""
 
     quoted: str
@@ -92,7 +92,7 @@ class String(Node):
 
 
 @dataclass(slots=True)
-class Identifier(Node):
+class IdentifierNode(Node):
     """The name of a function."""
 
     name: str
@@ -102,7 +102,7 @@ class Identifier(Node):
 
 
 @dataclass(slots=True)
-class Variable(Node):
+class VariableNode(Node):
     """``$x.Field``: the variable with its dollar, then names of fields."""
 
     names: list[str]
@@ -112,7 +112,7 @@ class Variable(Node):
 
 
 @dataclass(slots=True)
-class Field(Node):
+class FieldNode(Node):
     """The operand ``.A.B``."""
 
     names: list[str]
@@ -122,14 +122,14 @@ class Field(Node):
 
 
 @dataclass(slots=True)
-class Chain(Node):
+class ChainNode(Node):
     """``(pipeline).A.B``, or fields of another operand."""
 
     node: Node
     names: list[str]
 
     def __str__(self) -> str:
-        head = f"({self.node})" if isinstance(self.node, Pipe) else str(self.node)
+        head = f"({self.node})" if isinstance(self.node, PipeNode) else str(self.node)
         return head + "".join(f".{name}" for name in self.names)
 
 
@@ -137,22 +137,22 @@ class Chain(Node):
 
 
 @dataclass(slots=True)
-class Command(Node):
+class CommandNode(Node):
     """A list of operands. The first may be a function or a method that takes the others."""
 
     arguments: list[Node]
 
     def __str__(self) -> str:
-        return " ".join(f"({node})" if isinstance(node, Pipe) else str(node) for node in self.arguments)
+        return " ".join(f"({node})" if isinstance(node, PipeNode) else str(node) for node in self.arguments)
 
 
 @dataclass(slots=True)
-class Pipe(Node):
+class PipeNode(Node):
     """Commands, and the variables that are declared (or, with ``assigns``, set) to what the last one gives."""
 
     assigns: bool
-    variables: list[Variable]
-    commands: list[Command]
+    variables: list[VariableNode]
+    commands: list[CommandNode]
 
     def __str__(self) -> str:
         head = ""
@@ -165,10 +165,10 @@ class Pipe(Node):
 
 
 @dataclass(slots=True)
-class Action(Node):
+class ActionNode(Node):
     """``{{pipeline}}``."""
 
-    pipe: Pipe
+    pipe: PipeNode
 
     def __str__(self) -> str:
         return f"{{{{{self.pipe}}}}}"
@@ -176,9 +176,9 @@ class Action(Node):
 
 @dataclass(slots=True)
 class _Branch(Node):
-    pipe: Pipe
-    body: Listing
-    otherwise: Listing | None
+    pipe: PipeNode
+    body: ListNode
+    otherwise: ListNode | None
 
     keyword = ""
 
@@ -187,21 +187,21 @@ class _Branch(Node):
         return f"{{{{{self.keyword} {self.pipe}}}}}{self.body}{other}{{{{end}}}}"
 
 
-class If(_Branch):
+class IfNode(_Branch):
     """``{{if pipeline}} … {{else}} … {{end}}``."""
 
     __slots__ = ()
     keyword = "if"
 
 
-class With(_Branch):
+class WithNode(_Branch):
     """``{{with pipeline}} … {{else}} … {{end}}``."""
 
     __slots__ = ()
     keyword = "with"
 
 
-class Range(_Branch):
+class RangeNode(_Branch):
     """``{{range pipeline}} … {{else}} … {{end}}``."""
 
     __slots__ = ()
@@ -209,7 +209,7 @@ class Range(_Branch):
 
 
 @dataclass(slots=True)
-class Break(Node):
+class BreakNode(Node):
     """``{{break}}``."""
 
     def __str__(self) -> str:
@@ -217,7 +217,7 @@ class Break(Node):
 
 
 @dataclass(slots=True)
-class Continue(Node):
+class ContinueNode(Node):
     """``{{continue}}``."""
 
     def __str__(self) -> str:
@@ -225,26 +225,26 @@ class Continue(Node):
 
 
 @dataclass(slots=True)
-class Call(Node):
+class CallNode(Node):
     """``{{template "name" pipeline}}``."""
 
     quoted: str
     name: str
-    pipe: Pipe | None
+    pipe: PipeNode | None
 
     def __str__(self) -> str:
         argument = "" if self.pipe is None else f" {self.pipe}"
         return f"{{{{template {self.quoted}{argument}}}}}"
 
 
-def called(nodes: Listing) -> Iterator[str]:
+def called(nodes: ListNode) -> Iterator[str]:
     """The names of the templates that ``template`` runs, at any depth of branches."""
     for node in nodes.nodes:
-        if isinstance(node, Call):
+        if isinstance(node, CallNode):
             yield node.name
         elif isinstance(node, _Branch):
             yield from called(node.body)
-            yield from called(node.otherwise or Listing())
+            yield from called(node.otherwise or ListNode())
 
 
 @dataclass(slots=True)
@@ -254,4 +254,4 @@ class Tree:
     name: str
     parse_name: str
     source: str
-    root: Listing
+    root: ListNode

@@ -6,8 +6,8 @@ import math
 import re
 from typing import Final
 
-from .nodes import Number
-from .quoting import quote, unquote_rune
+from amfast.template.nodes import NumberNode
+from amfast.template.quoting import quote, unquote_rune
 
 INT_MIN: Final = -(1 << 63)
 INT_MAX: Final = (1 << 63) - 1
@@ -33,7 +33,7 @@ _SPECIAL_FLOAT: Final = re.compile("[+-]?inf(?:inity)?|nan", re.IGNORECASE)
 _COMPLEX: Final = re.compile(r"(?P<real>.+?)(?P<imaginary>(?<![eEpP])[+-].*)i")
 
 
-def character(position: int, text: str) -> Number:
+def character(position: int, text: str) -> NumberNode:
     """Return the number of a character constant. Raises ValueError."""
     if len(text) == len("''"):
         raise ValueError("invalid syntax")
@@ -43,7 +43,7 @@ def character(position: int, text: str) -> Number:
         if _is_one_character(text):
             raise
         raise ValueError(f"malformed character constant: {text}") from None
-    return Number(position, text, code, code, float(code), None)
+    return NumberNode(position, text, code, code, float(code), None)
 
 
 def _is_one_character(text: str) -> bool:
@@ -57,7 +57,7 @@ def _is_one_character(text: str) -> bool:
     return True
 
 
-def number(position: int, text: str) -> Number:
+def number(position: int, text: str) -> NumberNode:
     """Parse a number constant that is not a character. Raises ValueError."""
     parts = _COMPLEX.fullmatch(text)
     if parts is not None:
@@ -72,7 +72,7 @@ def number(position: int, text: str) -> Number:
         return _from_complex(position, text, complex(0, imaginary))
     whole = _integer(text)
     if whole is not None:
-        return Number(
+        return NumberNode(
             position,
             text,
             whole if INT_MIN <= whole <= INT_MAX else None,
@@ -85,17 +85,17 @@ def number(position: int, text: str) -> Number:
         raise _illegal(text)
     if not any(char in ".eEpP" for char in text):
         raise ValueError(f"integer overflow: {quote(text)}")
-    return Number(position, text, as_int(value), as_uint(value), value, None)
+    return NumberNode(position, text, as_int(value), as_uint(value), value, None)
 
 
 def _illegal(text: str) -> ValueError:
     return ValueError(f"illegal number syntax: {quote(text)}")
 
 
-def _from_complex(position: int, text: str, value: complex) -> Number:
+def _from_complex(position: int, text: str, value: complex) -> NumberNode:
     if value.imag:
-        return Number(position, text, None, None, None, value)
-    return Number(position, text, as_int(value.real), as_uint(value.real), value.real, value)
+        return NumberNode(position, text, None, None, None, value)
+    return NumberNode(position, text, as_int(value.real), as_uint(value.real), value.real, value)
 
 
 def as_int(value: float) -> int | None:

@@ -6,12 +6,12 @@ from collections.abc import Container
 from dataclasses import dataclass, field
 from typing import Final, NoReturn
 
-from . import nodes
-from .errors import TemplateError
-from .lexer import Token, Word, tokens
-from .nodes import Listing, Node, Pipe, Tree
-from .numbers import character, number
-from .quoting import quote, unquote
+from amfast.template import nodes
+from amfast.template.errors import TemplateError
+from amfast.template.lexer import Token, TokenKind, tokens
+from amfast.template.nodes import ListNode, Node, PipeNode, Tree
+from amfast.template.numbers import character, number
+from amfast.template.quoting import quote, unquote
 
 SOURCE_MAX: Final = 1_000_000
 """One source may have this many characters."""
@@ -28,14 +28,18 @@ CHAIN_MAX: Final = 100
 
 _OPERANDS: Final = frozenset(
     {
-        Word.BOOL, Word.CHARACTER, Word.COMPLEX, Word.DOT, Word.FIELD, Word.IDENTIFIER, Word.NUMBER, Word.NIL,
-        Word.RAW_STRING, Word.STRING, Word.VARIABLE, Word.LEFT_PAREN,
+        TokenKind.BOOL, TokenKind.CHARACTER, TokenKind.COMPLEX, TokenKind.DOT, TokenKind.FIELD, TokenKind.IDENTIFIER, TokenKind.NUMBER, TokenKind.NIL,
+        TokenKind.RAW_STRING, TokenKind.STRING, TokenKind.VARIABLE, TokenKind.LEFT_PAREN,
     }
 )  # fmt: skip
 _SPACES: Final = " \t\n\v\f\r\x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(
     map(chr, range(0x2000, 0x200B))
 )
-_CONTROLS: Final = {Word.IF: nodes.If, Word.WITH: nodes.With, Word.RANGE: nodes.Range}
+_CONTROLS: Final = {
+    TokenKind.IF: nodes.IfNode,
+    TokenKind.WITH: nodes.WithNode,
+    TokenKind.RANGE: nodes.RangeNode,
+}
 
 
 def parse(name: str, text: str, functions: Container[str]) -> dict[str, Tree]:
@@ -51,9 +55,9 @@ def parse(name: str, text: str, functions: Container[str]) -> dict[str, Tree]:
         raise TemplateError(f"template: {name}: nested too deeply") from None
 
 
-def is_empty(listing: Listing) -> bool:
+def is_empty(listing: ListNode) -> bool:
     """Return whether a template has nothing but white space. Such a template does not replace another one."""
-    return all(isinstance(node, nodes.Text) and not node.text.strip(_SPACES) for node in listing.nodes)
+    return all(isinstance(node, nodes.TextNode) and not node.text.strip(_SPACES) for node in listing.nodes)
 
 
 @dataclass(slots=True)
@@ -82,14 +86,14 @@ class _Parser:
         self._nodes = 0
 
     def run(self) -> dict[str, Tree]:
-        root = Listing()
+        root = ListNode()
         while True:
             token = self._peek()
-            if token.word is Word.EOF:
+            if token.word is TokenKind.EOF:
                 break
-            if token.word is Word.LEFT:
+            if token.word is TokenKind.LEFT:
                 self._next()
-                if self._next_word().word is Word.DEFINE:
+                if self._next_word().word is TokenKind.DEFINE:
                     self._definition()
                     continue
                 self._back_to(token)
@@ -105,7 +109,7 @@ class _Parser:
     def _peek(self) -> Token:
         if self._at == len(self._seen):
             last = self._seen[-1] if self._seen else None
-            self._seen.append(next(self._tokens, last) or Token(Word.EOF, 0, "", 1))
+            self._seen.append(next(self._tokens, last) or Token(TokenKind.EOF, 0, "", 1))
         return self._seen[self._at]
 
     def _next(self) -> Token:
@@ -121,7 +125,7 @@ class _Parser:
 
     def _next_word(self) -> Token:
         token = self._next()
-        while token.word is Word.SPACE:
+        while token.word is TokenKind.SPACE:
             token = self._next()
         return token
 
@@ -130,7 +134,7 @@ class _Parser:
             self._at -= 1
         self._at -= 1
 
-    def _expect(self, context: str, *words: Word) -> Token:
+    def _expect(self, context: str, *words: TokenKind) -> Token:
         token = self._next_word()
         if token.word not in words:
             self._unexpected(token, context)
@@ -143,7 +147,7 @@ class _Parser:
         raise TemplateError(f"template: {self._name}:{line}: {message}")
 
     def _unexpected(self, token: Token, context: str) -> NoReturn:
-        if token.word is not Word.ERROR:
+        if token.word is not TokenKind.ERROR:
             self._fail(f"unexpected {token} in {context}")
         started = ""
         if self._place.action_line not in (0, token.line):
@@ -164,7 +168,7 @@ class _Parser:
 
     # Definitions.
 
-    def _add(self, name: str, root: Listing) -> None:
+    def _add(self, name: str, root: ListNode) -> None:
         old = self._trees.get(name)
         if old is None or is_empty(old.root):
             self._trees[name] = Tree(name, self._name, self._source, root)
@@ -173,24 +177,24 @@ class _Parser:
 
     def _definition(self) -> None:
         outer, self._place = self._place, _Place()
-        token = self._expect("define clause", Word.STRING, Word.RAW_STRING)
+        token = self._expect("define clause", TokenKind.STRING, TokenKind.RAW_STRING)
         name = self._meant(token.text)
-        self._expect("define clause", Word.RIGHT)
+        self._expect("define clause", TokenKind.RIGHT)
         self._body_of_definition(name, "define clause")
         self._place = outer
 
     def _body_of_definition(self, name: str, context: str) -> None:
         body, end = self._list()
-        if end.word is not Word.END:
+        if end.word is not TokenKind.END:
             self._fail(f"unexpected {_shown(end)} in {context}")
         self._add(name, body)
 
     # Lists and actions.
 
-    def _list(self) -> tuple[Listing, Token]:
+    def _list(self) -> tuple[ListNode, Token]:
         """Parse nodes up to ``end`` or ``else``, and return them with that token."""
-        found = Listing()
-        while self._peek_word().word is not Word.EOF:
+        found = ListNode()
+        while self._peek_word().word is not TokenKind.EOF:
             node = self._text_or_action()
             if isinstance(node, Token):
                 return found, node
@@ -201,9 +205,9 @@ class _Parser:
         """Parse one node, or return the token ``end`` or ``else`` that is there instead."""
         self._count()
         token = self._next_word()
-        if token.word is Word.TEXT:
-            return nodes.Text(token.position, token.text)
-        if token.word is not Word.LEFT:
+        if token.word is TokenKind.TEXT:
+            return nodes.TextNode(token.position, token.text)
+        if token.word is not TokenKind.LEFT:
             self._unexpected(token, "input")
         self._place.action_line = token.line
         node = self._action()
@@ -215,46 +219,46 @@ class _Parser:
         if token.word in _CONTROLS:
             return self._control(token.word)
         match token.word:
-            case Word.BLOCK:
+            case TokenKind.BLOCK:
                 return self._block()
-            case Word.BREAK | Word.CONTINUE:
+            case TokenKind.BREAK | TokenKind.CONTINUE:
                 return self._jump(token)
-            case Word.ELSE:
-                if self._peek_word().word not in (Word.IF, Word.WITH):
-                    self._expect("else", Word.RIGHT)
+            case TokenKind.ELSE:
+                if self._peek_word().word not in (TokenKind.IF, TokenKind.WITH):
+                    self._expect("else", TokenKind.RIGHT)
                 return token
-            case Word.END:
-                self._expect("end", Word.RIGHT)
+            case TokenKind.END:
+                self._expect("end", TokenKind.RIGHT)
                 return token
-            case Word.TEMPLATE:
+            case TokenKind.TEMPLATE:
                 return self._call()
         self._at -= 1
-        return nodes.Action(token.position, self._pipeline("command", Word.RIGHT))
+        return nodes.ActionNode(token.position, self._pipeline("command", TokenKind.RIGHT))
 
     def _jump(self, token: Token) -> Node:
         written = f"{{{{{token.text}}}}}"
-        self._expect(written, Word.RIGHT)
+        self._expect(written, TokenKind.RIGHT)
         if not self._place.ranges:
             self._fail(f"{written} outside {{{{range}}}}")
-        return (nodes.Break if token.word is Word.BREAK else nodes.Continue)(token.position)
+        return (nodes.BreakNode if token.word is TokenKind.BREAK else nodes.ContinueNode)(token.position)
 
-    def _control(self, word: Word) -> Node:
+    def _control(self, word: TokenKind) -> Node:
         """Parse a control structure. Its ``else if`` branches become a tree in its ``else``."""
         known = len(self._place.variables)
         self._depth += 1
         if self._depth > NESTING_MAX:
             self._fail(f"more than {NESTING_MAX} controls in each other")
         branches = [self._branch(word)]
-        otherwise: Listing | None = None
-        while branches[-1][2].word is Word.ELSE:
-            if word is not Word.RANGE and self._peek().word is word:
+        otherwise: ListNode | None = None
+        while branches[-1][2].word is TokenKind.ELSE:
+            if word is not TokenKind.RANGE and self._peek().word is word:
                 self._next()
                 branches.append(self._branch(word))
                 if len(branches) > CHAIN_MAX:
                     self._fail(f"more than {CHAIN_MAX} branches")
                 continue
             otherwise, end = self._list()
-            if end.word is not Word.END:
+            if end.word is not TokenKind.END:
                 self._fail(f"expected end; found {_shown(end)}")
             break
         self._depth -= 1
@@ -264,12 +268,12 @@ class _Parser:
             node = _CONTROLS[word](pipe.position, pipe, body, otherwise)
             if not branches:
                 return node
-            otherwise = Listing([node])
+            otherwise = ListNode([node])
 
-    def _branch(self, word: Word) -> tuple[Pipe, Listing, Token]:
+    def _branch(self, word: TokenKind) -> tuple[PipeNode, ListNode, Token]:
         """Parse a condition and its body, and return them with the token that ends the body."""
-        pipe = self._pipeline(word.value, Word.RIGHT)
-        in_range = word is Word.RANGE
+        pipe = self._pipeline(word.value, TokenKind.RIGHT)
+        in_range = word is TokenKind.RANGE
         self._place.ranges += in_range
         if self._place.ranges > RANGES_MAX:
             self._fail(f"more than {RANGES_MAX} ranges in each other")
@@ -280,7 +284,7 @@ class _Parser:
     def _block(self) -> Node:
         token = self._next_word()
         name = self._template_name(token, "block clause")
-        pipe = self._pipeline("block clause", Word.RIGHT)
+        pipe = self._pipeline("block clause", TokenKind.RIGHT)
         outer, self._place = self._place, _Place()
         self._depth += 1
         if self._depth > NESTING_MAX:
@@ -288,29 +292,29 @@ class _Parser:
         self._body_of_definition(name, "block clause")
         self._depth -= 1
         self._place = outer
-        return nodes.Call(token.position, quote(name), name, pipe)
+        return nodes.CallNode(token.position, quote(name), name, pipe)
 
     def _call(self) -> Node:
         token = self._next_word()
         name = self._template_name(token, "template clause")
         pipe = None
-        if self._next_word().word is not Word.RIGHT:
+        if self._next_word().word is not TokenKind.RIGHT:
             self._at -= 1
-            pipe = self._pipeline("template clause", Word.RIGHT)
-        return nodes.Call(token.position, quote(name), name, pipe)
+            pipe = self._pipeline("template clause", TokenKind.RIGHT)
+        return nodes.CallNode(token.position, quote(name), name, pipe)
 
     def _template_name(self, token: Token, context: str) -> str:
-        if token.word not in (Word.STRING, Word.RAW_STRING):
+        if token.word not in (TokenKind.STRING, TokenKind.RAW_STRING):
             self._unexpected(token, context)
         return self._meant(token.text)
 
     # Pipelines.
 
-    def _pipeline(self, context: str, end: Word) -> Pipe:
-        if end is Word.RIGHT:
+    def _pipeline(self, context: str, end: TokenKind) -> PipeNode:
+        if end is TokenKind.RIGHT:
             del self._seen[: self._at]
             self._at = 0
-        pipe = Pipe(self._peek_word().position, False, [], [])
+        pipe = PipeNode(self._peek_word().position, False, [], [])
         self._declarations(pipe, context)
         while True:
             token = self._next_word()
@@ -324,43 +328,44 @@ class _Parser:
             self._fail(f"missing value for {context}")
         for stage, command in enumerate(pipe.commands[1:], 2):
             if isinstance(
-                command.arguments[0], nodes.Bool | nodes.Dot | nodes.Nil | nodes.Number | nodes.String
+                command.arguments[0],
+                nodes.BoolNode | nodes.DotNode | nodes.NilNode | nodes.NumberNode | nodes.StringNode,
             ):
                 self._fail(f"non executable command in pipeline stage {stage}")
         return pipe
 
-    def _declarations(self, pipe: Pipe, context: str) -> None:
-        while (token := self._peek_word()).word is Word.VARIABLE:
+    def _declarations(self, pipe: PipeNode, context: str) -> None:
+        while (token := self._peek_word()).word is TokenKind.VARIABLE:
             self._next()
             following = self._peek_word()
-            is_first_of_two = following.word is Word.CHAR and following.text == ","
-            if following.word not in (Word.ASSIGN, Word.DECLARE) and not is_first_of_two:
+            is_first_of_two = following.word is TokenKind.CHAR and following.text == ","
+            if following.word not in (TokenKind.ASSIGN, TokenKind.DECLARE) and not is_first_of_two:
                 self._back_to(token)
                 return
             self._next()
-            pipe.variables.append(nodes.Variable(token.position, [token.text]))
+            pipe.variables.append(nodes.VariableNode(token.position, [token.text]))
             self._place.variables.append(token.text)
             if not is_first_of_two:
-                pipe.assigns = following.word is Word.ASSIGN
+                pipe.assigns = following.word is TokenKind.ASSIGN
                 return
             if context != "range" or len(pipe.variables) > 1:
                 self._fail(f"too many declarations in {context}")
-            if self._peek_word().word not in (Word.VARIABLE, Word.RIGHT, Word.RIGHT_PAREN):
+            if self._peek_word().word not in (TokenKind.VARIABLE, TokenKind.RIGHT, TokenKind.RIGHT_PAREN):
                 self._fail("range can only initialize variables")
 
-    def _command(self) -> nodes.Command:
-        command = nodes.Command(self._peek_word().position, [])
+    def _command(self) -> nodes.CommandNode:
+        command = nodes.CommandNode(self._peek_word().position, [])
         while True:
             self._peek_word()
             operand = self._operand()
             if operand is not None:
                 command.arguments.append(operand)
             token = self._next()
-            if token.word is Word.SPACE:
+            if token.word is TokenKind.SPACE:
                 continue
-            if token.word in (Word.RIGHT, Word.RIGHT_PAREN):
+            if token.word in (TokenKind.RIGHT, TokenKind.RIGHT_PAREN):
                 self._at -= 1
-            elif token.word is not Word.PIPE:
+            elif token.word is not TokenKind.PIPE:
                 self._unexpected(token, "operand")
             break
         if not command.arguments:
@@ -370,53 +375,55 @@ class _Parser:
     def _operand(self) -> Node | None:
         node = self._term()
         following = self._peek()
-        if node is None or following.word is not Word.FIELD:
+        if node is None or following.word is not TokenKind.FIELD:
             return node
         names: list[str] = []
-        while self._peek().word is Word.FIELD:
+        while self._peek().word is TokenKind.FIELD:
             self._count()
             names.append(self._next().text[1:])
         match node:
-            case nodes.Field(names=before):
-                return nodes.Field(following.position, before + names)
-            case nodes.Variable(names=before):
-                return nodes.Variable(following.position, before + names)
-            case nodes.Bool() | nodes.String() | nodes.Number() | nodes.Nil() | nodes.Dot():
+            case nodes.FieldNode(names=before):
+                return nodes.FieldNode(following.position, before + names)
+            case nodes.VariableNode(names=before):
+                return nodes.VariableNode(following.position, before + names)
+            case (
+                nodes.BoolNode() | nodes.StringNode() | nodes.NumberNode() | nodes.NilNode() | nodes.DotNode()
+            ):
                 self._fail(f"unexpected . after term {quote(str(node))}")
-        return nodes.Chain(following.position, node, names)
+        return nodes.ChainNode(following.position, node, names)
 
     def _term(self) -> Node | None:  # noqa: C901, PLR0911 - a case for each kind of word
         self._count()
         word, position, text, _ = token = self._next_word()
         match word:
-            case Word.IDENTIFIER:
+            case TokenKind.IDENTIFIER:
                 if text not in self._functions:
                     self._fail(f"function {quote(text)} not defined")
-                return nodes.Identifier(position, text)
-            case Word.DOT:
-                return nodes.Dot(position)
-            case Word.NIL:
-                return nodes.Nil(position)
-            case Word.VARIABLE:
+                return nodes.IdentifierNode(position, text)
+            case TokenKind.DOT:
+                return nodes.DotNode(position)
+            case TokenKind.NIL:
+                return nodes.NilNode(position)
+            case TokenKind.VARIABLE:
                 if text not in self._place.variables:
                     self._fail(f"undefined variable {quote(text)}")
-                return nodes.Variable(position, [text])
-            case Word.FIELD:
-                return nodes.Field(position, [text[1:]])
-            case Word.BOOL:
-                return nodes.Bool(position, text == "true")
-            case Word.CHARACTER | Word.COMPLEX | Word.NUMBER:
+                return nodes.VariableNode(position, [text])
+            case TokenKind.FIELD:
+                return nodes.FieldNode(position, [text[1:]])
+            case TokenKind.BOOL:
+                return nodes.BoolNode(position, text == "true")
+            case TokenKind.CHARACTER | TokenKind.COMPLEX | TokenKind.NUMBER:
                 return self._constant(token)
-            case Word.LEFT_PAREN:
+            case TokenKind.LEFT_PAREN:
                 return self._parenthesised()
-            case Word.STRING | Word.RAW_STRING:
-                return nodes.String(position, text, self._meant(text))
+            case TokenKind.STRING | TokenKind.RAW_STRING:
+                return nodes.StringNode(position, text, self._meant(text))
         self._at -= 1
         return None
 
     def _constant(self, token: Token) -> Node:
         try:
-            read = character if token.word is Word.CHARACTER else number
+            read = character if token.word is TokenKind.CHARACTER else number
             return read(token.position, token.text)
         except ValueError as error:
             self._fail(str(error))
@@ -425,7 +432,7 @@ class _Parser:
         if self._place.parentheses >= PARENTHESES_MAX:
             self._fail("max expression depth exceeded")
         self._place.parentheses += 1
-        pipe = self._pipeline("parenthesized pipeline", Word.RIGHT_PAREN)
+        pipe = self._pipeline("parenthesized pipeline", TokenKind.RIGHT_PAREN)
         self._place.parentheses -= 1
         return pipe
 

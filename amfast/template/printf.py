@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final
 
-from .printing import NIL, Printer
-from .quoting import REPLACEMENT
-from .values import INTS, UINTS, Kind, Value, type_of
-from .verbs import Flags
+from amfast.template.printing import NIL, Printer
+from amfast.template.quoting import REPLACEMENT
+from amfast.template.values import INTS, UINTS, GoKind, Value, type_of
+from amfast.template.verbs import Flags
 
 _SIZE_MAX: Final = 1_000_000
 """No width or precision may be larger."""
@@ -38,7 +38,7 @@ def text(value: Value) -> str:
         return "<no value>"
     go_type = type_of(value)
     printer = Printer()
-    if go_type.kind is Kind.POINTER and go_type.elem is not None and "String" not in go_type.methods:
+    if go_type.kind is GoKind.POINTER and go_type.elem is not None and "String" not in go_type.methods:
         printer.argument(value, "v", go_type.elem)
     else:
         printer.argument(value, "v")
@@ -264,7 +264,7 @@ class _Format:
             return None
         value = self._arguments[self._next]
         self._next += 1
-        kind = Kind.INVALID if value is None else type_of(value).kind
+        kind = GoKind.INVALID if value is None else type_of(value).kind
         if kind not in INTS and kind not in UINTS:
             return None
         return int(value) if abs(int(value)) <= _SIZE_MAX else None

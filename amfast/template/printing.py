@@ -5,21 +5,21 @@ from __future__ import annotations
 import math
 from typing import Final
 
-from . import verbs
-from .quoting import bytes_of, text_of, whole
-from .values import (
+from amfast.template import verbs
+from amfast.template.quoting import bytes_of, text_of, whole
+from amfast.template.values import (
     BYTES,
     INTS,
     UINT8,
     UINTS,
     Function,
     FunctionError,
-    Kind,
+    GoKind,
     Type,
     Value,
     type_of,
 )
-from .verbs import Flags
+from amfast.template.verbs import Flags
 
 OUTPUT_MAX: Final = 1 << 20
 """One call may print this many characters."""
@@ -32,12 +32,12 @@ _ADDRESS: Final = 0xC0_0001_2000
 _TEXT_VERBS: Final = "vsxXq"
 _INTEGER_BASES: Final = {"v": 10, "d": 10, "b": 2, "o": 8, "O": 8, "x": 16, "X": 16}
 _FLOAT_VERBS: Final = "vbgGxXfFeE"
-_POINTERS: Final = (Kind.POINTER, Kind.FUNC, Kind.MAP, Kind.SLICE)
+_POINTERS: Final = (GoKind.POINTER, GoKind.FUNC, GoKind.MAP, GoKind.SLICE)
 
 
 def is_nil(value: Value, go_type: Type) -> bool:
     """Return whether ``value`` is a nil slice, map or pointer."""
-    return value is None or (go_type.kind in (Kind.SLICE, Kind.MAP) and getattr(value, "nil", False))
+    return value is None or (go_type.kind in (GoKind.SLICE, GoKind.MAP) and getattr(value, "nil", False))
 
 
 def sorted_keys(mapping: dict[Value, Value]) -> list[Value]:
@@ -104,7 +104,7 @@ class Printer:
         """Print an element of a slice, map, struct or interface. ``go_type`` is its declared type."""
         if depth > DEPTH_MAX:
             raise FunctionError(f"values are nested too deeply to be printed (at most {DEPTH_MAX} levels)")
-        if go_type.kind is Kind.INTERFACE:
+        if go_type.kind is GoKind.INTERFACE:
             if value is None:
                 self.write(f"{go_type.name}(nil)" if self.flags.sharp_v else NIL)
                 return
@@ -114,16 +114,16 @@ class Printer:
 
     def _value(self, value: Value, go_type: Type, verb: str, depth: int) -> None:
         kind = go_type.kind
-        if kind is Kind.SLICE:
+        if kind is GoKind.SLICE:
             self._slice(value, go_type, verb, depth)
-        elif kind is Kind.MAP:
+        elif kind is GoKind.MAP:
             self._map(value, go_type, verb, depth)
-        elif kind is Kind.STRUCT:
+        elif kind is GoKind.STRUCT:
             self._struct(value, go_type, verb, depth)
-        elif kind is Kind.POINTER and depth == 0 and value is not None and go_type.elem is not None:
+        elif kind is GoKind.POINTER and depth == 0 and value is not None and go_type.elem is not None:
             self.write("&")
             self._nested(value, go_type.elem, verb, depth + 1)
-        elif kind in (Kind.POINTER, Kind.FUNC):
+        elif kind in (GoKind.POINTER, GoKind.FUNC):
             self._pointer(value, go_type, verb)
         else:
             text = self._scalar(value, kind, verb)
@@ -132,17 +132,17 @@ class Printer:
             else:
                 self.write(text)
 
-    def _scalar(self, value: Value, kind: Kind, verb: str) -> str | None:
+    def _scalar(self, value: Value, kind: GoKind, verb: str) -> str | None:
         """Format a scalar value, or return None if the verb does not apply to its kind."""
         flags = self.flags
-        if kind is Kind.STRING:
+        if kind is GoKind.STRING:
             return self._string(value, verb)
-        if kind is Kind.BOOL:
+        if kind is GoKind.BOOL:
             return verbs.boolean(value, flags) if verb in "tv" else None
         if kind in INTS or kind in UINTS:
             return self._integer(value, verb, signed=kind in INTS)
-        if kind in (Kind.FLOAT32, Kind.FLOAT64):
-            bits = 32 if kind is Kind.FLOAT32 else 64
+        if kind in (GoKind.FLOAT32, GoKind.FLOAT64):
+            bits = 32 if kind is GoKind.FLOAT32 else 64
             name = "g" if verb == "v" else verb
             return verbs.floating(value, name, flags, bits=bits) if verb in _FLOAT_VERBS else None
         name = "g" if verb == "v" else verb
@@ -173,7 +173,7 @@ class Printer:
 
     def _slice(self, value: Value, go_type: Type, verb: str, depth: int) -> None:
         elem = go_type.elem or UINT8
-        if verb in "sqxX" and elem.kind is Kind.UINT8:
+        if verb in "sqxX" and elem.kind is GoKind.UINT8:
             self.write(self._string(text_of(bytes(value or ())), verb) or "")
             return
         if self.flags.sharp_v and is_nil(value, go_type):

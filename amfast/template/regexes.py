@@ -10,11 +10,10 @@ from typing import Final, TypeVar
 import re2
 
 from amfast.matching.regex import PatternError
-
-from .printing import OUTPUT_MAX
-from .quoting import bytes_of, can_backquote, quote, text_of, valid, whole
-from .re2_patterns import compiled
-from .values import FunctionError
+from amfast.template.printing import OUTPUT_MAX
+from amfast.template.quoting import bytes_of, can_backquote, quote, text_of, valid, whole
+from amfast.template.re2_patterns import compiled
+from amfast.template.values import FunctionError
 
 T = TypeVar("T")
 

@@ -60,7 +60,7 @@ class Renderer:
     def __init__(
         self,
         sources: Sequence[tuple[str, str]],
-        now: Callable[[], gotime.Time],
+        now: Callable[[], gotime.GoTime],
         built_in: Sequence[tuple[str, str]] = (),
     ) -> None:
         """Parse definitions from pairs of a file's name and its text, in order. Raises TemplateError.
@@ -147,7 +147,7 @@ class Renderer:
         finally:
             self._rendering = self._labels = None
 
-    def _now(self) -> gotime.Time:
+    def _now(self) -> gotime.GoTime:
         self._templates.vary()
         return self.now()
 
@@ -205,7 +205,7 @@ def check(name: str, text: str) -> None:
 
 
 def _functions(
-    now: Callable[[], gotime.Time], route_label: Callable[[str], str]
+    now: Callable[[], gotime.GoTime], route_label: Callable[[str], str]
 ) -> dict[str, values.Function]:
     """Return the functions that templates may call besides the built-in ones of the language."""
     route_labels = values.Function("routeLabels", (values.STRING,), values.STRING, route_label)

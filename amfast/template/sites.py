@@ -7,24 +7,42 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, Final, NoReturn
 
-from amfast._ext.template.render_budget import Call, Entry
-
-from .access import Fields, find_field, find_method, is_keyed_by_strings, nil_receiver, no_field
-from .conversions import constant, conversion, needs_typing, parameter_type, typed, wrong_call
-from .errors import TemplateError, at
-from .meter import Meter
-from .nodes import Action, Node, Tree
-from .printf import text
-from .printing import sorted_keys
-from .quoting import quote
-from .values import ANY, INT, INTS, STRING, UINTS, Function, FunctionError, Sequence, Type, Value, type_of
+from amfast._ext.template.render_budget import FunctionCallSite, TemplateCallSite
+from amfast.template.access import (
+    Fields,
+    find_field,
+    find_method,
+    is_keyed_by_strings,
+    nil_receiver,
+    no_field,
+)
+from amfast.template.conversions import constant, conversion, needs_typing, parameter_type, typed, wrong_call
+from amfast.template.errors import TemplateError, at
+from amfast.template.meter import Meter
+from amfast.template.nodes import ActionNode, Node, Tree
+from amfast.template.printf import text
+from amfast.template.printing import sorted_keys
+from amfast.template.quoting import quote
+from amfast.template.values import (
+    ANY,
+    INT,
+    INTS,
+    STRING,
+    UINTS,
+    Function,
+    FunctionError,
+    Type,
+    TypedSlice,
+    Value,
+    type_of,
+)
 
 _STEPS_PER_PART: Final = 8
 """Each printed character of a list, map or struct costs this many steps, as every element is visited."""
 
 
 @dataclass(slots=True)
-class Place:
+class ExecutedNode:
     """A node that is executed."""
 
     tree: Tree
@@ -49,7 +67,9 @@ def failing(error: TemplateError) -> Callable[[], NoReturn]:
     return fail
 
 
-def calling(place: Place, name: str, function: Function, rate: int | None = None) -> Callable[..., Value]:
+def calling(
+    place: ExecutedNode, name: str, function: Function, rate: int | None = None
+) -> Callable[..., Value]:
     """Return a metered call of a function or method, for arguments that were checked before."""
     call = function.call if function.work is None else _working(function.call, function.work, place.meter)
     shows = function.work is None and function.result is STRING and ANY in function.parameters
@@ -57,7 +77,9 @@ def calling(place: Place, name: str, function: Function, rate: int | None = None
     def failure(error: Exception) -> Exception:
         return place.error(f"error calling {name}: {error}") if isinstance(error, FunctionError) else error
 
-    return Call(place.meter, call, place.look, failure, function.cost, rate or function.rate, shows)
+    return FunctionCallSite(
+        place.meter, call, place.look, failure, function.cost, rate or function.rate, shows
+    )
 
 
 def _has_parts(value: Value) -> bool:
@@ -74,7 +96,7 @@ def _working(call: Callable[..., Value], work: Callable[[], int], meter: Meter) 
     return invoke
 
 
-def printing(place: Place, action: Action) -> Callable[[Value], str]:
+def printing(place: ExecutedNode, action: ActionNode) -> Callable[[Value], str]:
     """Return a function that prints a value other than a ``string``."""
     meter = place.meter
 
@@ -91,14 +113,14 @@ def printing(place: Place, action: Action) -> Callable[[Value], str]:
     return show
 
 
-def entering(place: Place, name: str, depth_max: int) -> Entry:
+def entering(place: ExecutedNode, name: str, depth_max: int) -> TemplateCallSite:
     """Return a call of a template, which is looked up in the set that is being rendered."""
     missing = failing(place.error(f"template {quote(name)} not defined"))
     too_deep = failing(place.error(f"exceeded maximum template depth ({depth_max})"))
-    return Entry(place.meter, name, missing, place.look, too_deep, depth_max)
+    return TemplateCallSite(place.meter, name, missing, place.look, too_deep, depth_max)
 
 
-def looping(place: Place, *, pairs: bool) -> Callable[[Value], Iterable[Any] | None]:
+def looping(place: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[Any] | None]:
     """Return a function that gives the items of a range, or None if it is empty.
 
     With ``pairs``, each item comes with its index or key.
@@ -106,7 +128,7 @@ def looping(place: Place, *, pairs: bool) -> Callable[[Value], Iterable[Any] | N
     typed_items: dict[Type, bool] = {}
 
     def items(value: Value) -> Iterable[Any] | None:
-        if type(value) is Sequence and not pairs:
+        if type(value) is TypedSlice and not pairs:
             needs = typed_items.get(value.go_type)
             if needs is None:
                 needs = typed_items[value.go_type] = needs_typing(value.go_type.elem or ANY)
@@ -161,7 +183,13 @@ class Method:
     """Evaluates ``X.Name arguments``. Called with X, it returns the function that takes the arguments."""
 
     def __init__(
-        self, place: Place, called: Place, field: Fields, name: str, arguments: list[Argument], written: int
+        self,
+        place: ExecutedNode,
+        called: ExecutedNode,
+        field: Fields,
+        name: str,
+        arguments: list[Argument],
+        written: int,
     ) -> None:
         self._place = place
         self._called = called

@@ -6,21 +6,20 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import Final, NamedTuple, Self, TypeAlias
 
-from amfast._ext.template.render_budget import Run
+from amfast._ext.template.render_budget import RenderRun
+from amfast.template import html
+from amfast.template.access import type_of_all
+from amfast.template.builtin import BUILTINS
+from amfast.template.compiler import compiled
+from amfast.template.errors import TemplateError
+from amfast.template.fields import mistake
+from amfast.template.meter import DEPTH_MAX, OUTPUT_MAX, Meter
+from amfast.template.nodes import CallNode, DotNode, TextNode, Tree, called
+from amfast.template.parser import is_empty, parse
+from amfast.template.quoting import whole
+from amfast.template.values import Function, Value
 
-from . import html
-from .access import type_of_all
-from .builtin import BUILTINS
-from .compiler import compiled
-from .errors import TemplateError
-from .fields import mistake
-from .meter import DEPTH_MAX, OUTPUT_MAX, Meter
-from .nodes import Call, Dot, Text, Tree, called
-from .parser import is_empty, parse
-from .quoting import whole
-from .values import Function, Value
-
-_NOWHERE: Final = Dot(0)
+_NOWHERE: Final = DotNode(0)
 _KEPT_MAX: Final = 2_000
 """The cache holds this many compiled texts, which is more than a configuration has."""
 _FIXED_DEPTH_MAX: Final = 3
@@ -170,7 +169,7 @@ class Templates:
 
     def _rendered(self, prepared: _Prepared, data: Value) -> str:
         mark = None if prepared.is_apart else getattr(data, "mark", None)
-        main, run, meter = prepared.main, Run(prepared.definitions, data, mark), self._meter
+        main, run, meter = prepared.main, RenderRun(prepared.definitions, data, mark), self._meter
         outer = meter.enter(run.output)
         try:
             main[type(data)](run, data)
@@ -204,7 +203,7 @@ def _keep(known: _Known, text: str, prepared: _Prepared) -> _Prepared:
 def _direct(prepared: _Prepared) -> _Prepared:
     """Skip the outer call of a text that only calls a template, as most default texts do."""
     match prepared.main.tree.root.nodes:
-        case [Call(name=name, pipe=pipe)] if name in prepared.definitions and str(pipe) == ".":
+        case [CallNode(name=name, pipe=pipe)] if name in prepared.definitions and str(pipe) == ".":
             return prepared._replace(main=prepared.definitions[name])
     return prepared
 
@@ -213,8 +212,8 @@ def _fixed(tree: Tree, definitions: Mapping[str, _Definition], depth: int = 0) -
     """Return the output of a template if it does not depend on the data, and otherwise None."""
     parts: list[str] = []
     for node in tree.root.nodes:
-        part = node.text if isinstance(node, Text) else None
-        if isinstance(node, Call) and depth < _FIXED_DEPTH_MAX and node.name in definitions:
+        part = node.text if isinstance(node, TextNode) else None
+        if isinstance(node, CallNode) and depth < _FIXED_DEPTH_MAX and node.name in definitions:
             takes_dot = node.pipe is None or str(node.pipe) == "."
             part = _fixed(definitions[node.name].tree, definitions, depth + 1) if takes_dot else None
         if part is None:

@@ -6,12 +6,12 @@ import re
 from collections.abc import Callable
 from typing import Final
 
-from .durations import DAYS, MONTHS
-from .gotime import Time, quote
-from .layouts import ZONES, elements, fraction_digits, is_fraction
-from .quoting import bytes_of, text_of
-from .values import FunctionError
-from .zones import UTC, fixed
+from amfast.template.durations import DAYS, MONTHS
+from amfast.template.gotime import GoTime, quote
+from amfast.template.layouts import ZONES, elements, fraction_digits, is_fraction
+from amfast.template.quoting import bytes_of, text_of
+from amfast.template.values import FunctionError
+from amfast.template.zones import UTC, fixed
 
 _INTEGER: Final = re.compile(r"([+-]?)([0-9]*)")
 _DIGITS: Final = re.compile(r"[0-9]+")
@@ -50,7 +50,7 @@ class _RangeError(Exception):
     """A value is out of range; the text names it."""
 
 
-def parse(layout: str, value: str) -> Time:
+def parse(layout: str, value: str) -> GoTime:
     """Parse ``value`` by ``layout``, in UTC if it names no zone. Raises FunctionError with Go's text.
 
     A zone that is named by letters other than UTC is kept as a name without an offset, because it is ambiguous.
@@ -83,7 +83,7 @@ class _Reader:
         self._offset_s: int | None = None
         self._zone = ""
 
-    def read(self) -> Time:
+    def read(self) -> GoTime:
         pieces = list(elements(self._layout))
         for number, (literal, element) in enumerate(pieces):
             self._skip(literal)
@@ -267,7 +267,7 @@ class _Reader:
             raise _BadError
         self._zone = self._value[start : self._at]
 
-    def _time(self) -> Time:
+    def _time(self) -> GoTime:
         month, day = self._month_and_day()
         hour = self._hour
         if self._half == "PM" and hour < _NOON:
@@ -275,7 +275,7 @@ class _Reader:
         elif self._half == "AM" and hour == _NOON:
             hour = 0
         second = (hour * 60 + self._minute) * 60 + self._second
-        time = Time.date(self._year, month, day, second, self._ns)
+        time = GoTime.date(self._year, month, day, second, self._ns)
         if self._utc:
             return time
         zone = text_of(self._zone.encode("latin-1"))

@@ -29,7 +29,7 @@ Value = Any
 """A Go value, represented as the docstring of this module describes."""
 
 
-class Kind(Enum):
+class GoKind(Enum):
     """The kinds of Go's ``reflect`` that occur here; the values are Go's words."""
 
     INVALID = "invalid"
@@ -59,8 +59,10 @@ class Kind(Enum):
     __hash__ = object.__hash__  # Enum's own hash takes a tenth of the time of a rendering.
 
 
-INTS: Final = frozenset({Kind.INT, Kind.INT8, Kind.INT16, Kind.INT32, Kind.INT64})
-UINTS: Final = frozenset({Kind.UINT, Kind.UINT8, Kind.UINT16, Kind.UINT32, Kind.UINT64, Kind.UINTPTR})
+INTS: Final = frozenset({GoKind.INT, GoKind.INT8, GoKind.INT16, GoKind.INT32, GoKind.INT64})
+UINTS: Final = frozenset(
+    {GoKind.UINT, GoKind.UINT8, GoKind.UINT16, GoKind.UINT32, GoKind.UINT64, GoKind.UINTPTR}
+)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -69,12 +71,12 @@ class Type:
 
     name: str
     """This is the name as ``%T`` prints it: ``string``, ``[]string``, ``template.KV``."""
-    kind: Kind
+    kind: GoKind
     key: Type | None = None
     """The type of the keys of a map."""
     elem: Type | None = None
     """The type of the elements of a slice, map or pointer."""
-    fields: tuple[Field, ...] = ()
+    fields: tuple[StructField, ...] = ()
     """The fields of a struct, in order."""
     methods: dict[str, Function] = field(default_factory=dict)
     """The ``call`` of a method takes the receiver first, which its ``parameters`` leave out."""
@@ -89,7 +91,7 @@ class Type:
 
 
 @dataclass(frozen=True, slots=True)
-class Field:
+class StructField:
     """A field of a struct: its Go name, its type, the attribute that holds it, and its JSON name."""
 
     name: str
@@ -130,36 +132,36 @@ def _function_type(parameters: tuple[Type, ...], result: Type, variadic: bool) -
     names = [parameter.name for parameter in parameters]
     if variadic:
         names[-1] = f"...{names[-1]}"
-    return Type(f"func({', '.join(names)}) {result.name}", Kind.FUNC)
+    return Type(f"func({', '.join(names)}) {result.name}", GoKind.FUNC)
 
 
 class FunctionError(Exception):
     """The error that a Go function returned, as its text alone."""
 
 
-INVALID: Final = Type("<nil>", Kind.INVALID)
-BOOL: Final = Type("bool", Kind.BOOL)
-INT: Final = Type("int", Kind.INT)
-INT8: Final = Type("int8", Kind.INT8)
-INT16: Final = Type("int16", Kind.INT16)
-INT32: Final = Type("int32", Kind.INT32)
-INT64: Final = Type("int64", Kind.INT64)
-UINT: Final = Type("uint", Kind.UINT)
-UINT8: Final = Type("uint8", Kind.UINT8)
-UINT16: Final = Type("uint16", Kind.UINT16)
-UINT32: Final = Type("uint32", Kind.UINT32)
-UINT64: Final = Type("uint64", Kind.UINT64)
-UINTPTR: Final = Type("uintptr", Kind.UINTPTR)
-FLOAT32: Final = Type("float32", Kind.FLOAT32)
-FLOAT64: Final = Type("float64", Kind.FLOAT64)
-COMPLEX128: Final = Type("complex128", Kind.COMPLEX128)
-STRING: Final = Type("string", Kind.STRING)
-ANY: Final = Type("interface {}", Kind.INTERFACE)
-FUNC: Final = Type("func", Kind.FUNC)
-STRINGS: Final = Type("[]string", Kind.SLICE, elem=STRING)
-ANYS: Final = Type("[]interface {}", Kind.SLICE, elem=ANY)
-BYTES: Final = Type("[]uint8", Kind.SLICE, elem=UINT8)
-MAP: Final = Type("map[string]interface {}", Kind.MAP, key=STRING, elem=ANY)
+INVALID: Final = Type("<nil>", GoKind.INVALID)
+BOOL: Final = Type("bool", GoKind.BOOL)
+INT: Final = Type("int", GoKind.INT)
+INT8: Final = Type("int8", GoKind.INT8)
+INT16: Final = Type("int16", GoKind.INT16)
+INT32: Final = Type("int32", GoKind.INT32)
+INT64: Final = Type("int64", GoKind.INT64)
+UINT: Final = Type("uint", GoKind.UINT)
+UINT8: Final = Type("uint8", GoKind.UINT8)
+UINT16: Final = Type("uint16", GoKind.UINT16)
+UINT32: Final = Type("uint32", GoKind.UINT32)
+UINT64: Final = Type("uint64", GoKind.UINT64)
+UINTPTR: Final = Type("uintptr", GoKind.UINTPTR)
+FLOAT32: Final = Type("float32", GoKind.FLOAT32)
+FLOAT64: Final = Type("float64", GoKind.FLOAT64)
+COMPLEX128: Final = Type("complex128", GoKind.COMPLEX128)
+STRING: Final = Type("string", GoKind.STRING)
+ANY: Final = Type("interface {}", GoKind.INTERFACE)
+FUNC: Final = Type("func", GoKind.FUNC)
+STRINGS: Final = Type("[]string", GoKind.SLICE, elem=STRING)
+ANYS: Final = Type("[]interface {}", GoKind.SLICE, elem=ANY)
+BYTES: Final = Type("[]uint8", GoKind.SLICE, elem=UINT8)
+MAP: Final = Type("map[string]interface {}", GoKind.MAP, key=STRING, elem=ANY)
 
 TYPES: Final[dict[type, Type]] = {
     type(None): INVALID,
@@ -186,7 +188,7 @@ class Integer(int):
         return new
 
 
-class Word(str):
+class TypedString(str):
     """A string of another type than ``string``."""
 
     __slots__ = ("go_type",)
@@ -199,7 +201,7 @@ class Word(str):
         return new
 
 
-class Sequence(list[Any]):
+class TypedSlice(list[Any]):
     """A slice of another type than ``[]interface {}``, or a nil one (which is empty, but ``null`` in JSON)."""
 
     def __init__(self, items: Iterable[Value], go_type: Type, *, nil: bool = False) -> None:
@@ -208,7 +210,7 @@ class Sequence(list[Any]):
         self.nil = nil
 
 
-class Mapping(dict[Any, Any]):
+class TypedMap(dict[Any, Any]):
     """A map of another type than ``map[string]interface {}``, or a nil one."""
 
     def __init__(self, items: MappingLike[Value, Value], go_type: Type, *, nil: bool = False) -> None:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from .floats import format_float
-from .quoting import RUNE_MAX, bytes_of, can_backquote, is_printable, quote, quote_rune, rune
+from amfast.template.floats import format_float
+from amfast.template.quoting import RUNE_MAX, bytes_of, can_backquote, is_printable, quote, quote_rune, rune
 
 _LETTERS: Final = {2: "b", 8: "o", 10: "d", 16: "x"}
 _WORD: Final = 1 << 64

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import ClassVar, Final, NamedTuple
 
-from .values import STRING, Function, FunctionError, Kind, Type
+from amfast.template.values import STRING, Function, FunctionError, GoKind, Type
 
 _CYCLE_S: Final = 146_097 * 86_400
 """After 400 years the calendar, and with it every rule of a zone, begins anew."""
@@ -20,7 +20,7 @@ _END_S: Final = 253_339_228_800
 """This is the year 9998. Later times are mapped back by whole cycles."""
 _NAME: Final = re.compile(r"[A-Za-z0-9_+\-/]+")
 
-LOCATION: Final = Type("*time.Location", Kind.POINTER)
+LOCATION: Final = Type("*time.Location", GoKind.POINTER)
 
 
 class Moment(NamedTuple):

@@ -19,7 +19,7 @@ from amfast.tool.api import ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import command
 from amfast.tool.post_silence import author
-from amfast.tool.typed_times import Side, parse_time
+from amfast.tool.typed_times import Tense, parse_time
 
 _ABOUT: Final = """\
 Acknowledge the alerts that fire now: repeats and escalation stop, and the resolution is still notified.
@@ -34,7 +34,7 @@ _NOT_CONFIRMED: Final = 409
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Options:
+class AckOptions:
     """The flags of ``ack``."""
 
     author: str = flag("author", "string", None, "Who acknowledges; the user's name by default.", short="a")
@@ -47,7 +47,7 @@ class Options:
     matchers: tuple[str, ...] = words("matcher", "What the labels of the alerts must fulfil.")
 
 
-def run(options: Options, call: Call) -> None:
+def run(options: AckOptions, call: Call) -> None:
     """Acknowledge, and say what is covered. Raises AmfastError."""
     path = path_for(options.matchers, options.receiver, call) + ("&confirm=true" if options.confirm else "")
     wish = {
@@ -67,7 +67,7 @@ def run(options: Options, call: Call) -> None:
 def _at_most(text: str) -> str:
     """The duration for the API, from a duration or from the time at which it ends. Raises AmfastError."""
     now = times.now()
-    length_ns = parse_time(text, Side.LENGTH, now.ns).ns - now.ns
+    length_ns = parse_time(text, Tense.LENGTH, now.ns).ns - now.ns
     if length_ns <= 0:
         raise AmfastError("--at-most must end in the future: write it like 2h or 'until 09:00'")
     return format_duration(length_ns)
@@ -148,4 +148,4 @@ def _alerts(count: int) -> str:
     return f"{count} alert{'' if count == 1 else 's'}"
 
 
-COMMAND: Final = command("ack", _ABOUT, Options, run)
+COMMAND: Final = command("ack", _ABOUT, AckOptions, run)

@@ -13,7 +13,7 @@ from amfast.model.timestamp import ZERO
 from amfast.tool import formats, times
 from amfast.tool.call import Call, Common
 from amfast.tool.commands import command, group
-from amfast.tool.typed_times import Side
+from amfast.tool.typed_times import Tense
 
 _QUERY: Final = """\
 List alerts, those that are active or acknowledged unless flags say otherwise.
@@ -28,7 +28,7 @@ Post an alert, as Prometheus would. A first word without = is the alertname.
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class QueryOptions:
+class AlertQueryOptions:
     """The flags of ``alert query``."""
 
     inhibited: bool = flag("inhibited", "switch", None, "List alerts that others inhibit.", short="i")
@@ -43,7 +43,7 @@ class QueryOptions:
     matchers: tuple[str, ...] = words("matcher", "What the labels must fulfil.")
 
 
-def query(options: QueryOptions, call: Call) -> None:
+def query(options: AlertQueryOptions, call: Call) -> None:
     """List alerts. Raises AmfastError."""
     api = call.api
     states = {
@@ -110,7 +110,7 @@ def _columns(common: Common) -> formats.Columns:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AddOptions:
+class AlertAddOptions:
     """The flags of ``alert add``."""
 
     generator_url: str = flag("generator-url", "string", None, "Where the alert comes from.")
@@ -122,11 +122,11 @@ class AddOptions:
     labels: tuple[str, ...] = words("label", "The labels, as name=value.")
 
 
-def add(options: AddOptions, call: Call) -> None:
+def add(options: AlertAddOptions, call: Call) -> None:
     """Post an alert. Raises AmfastError."""
     api = call.api
-    start = times.given(options.start, Side.PAST) if options.start else None
-    end = times.given(options.end, Side.FUTURE, start) if options.end else None
+    start = times.given(options.start, Tense.PAST) if options.start else None
+    end = times.given(options.end, Tense.FUTURE, start) if options.end else None
     alert = {
         "labels": call.words.labels(call.words.matchers(options.labels), "labels"),
         "startsAt": times.written(start or ZERO),
@@ -142,7 +142,7 @@ def add(options: AddOptions, call: Call) -> None:
 COMMAND: Final = group(
     "alert",
     "See which alerts there are, or add one.",
-    command("query", _QUERY, QueryOptions, query),
-    command("add", _ADD, AddOptions, add),
+    command("query", _QUERY, AlertQueryOptions, query),
+    command("add", _ADD, AlertAddOptions, add),
     default="query",
 )

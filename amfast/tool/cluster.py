@@ -23,11 +23,11 @@ way, `amfast-tool receivers retest NAME` has the node send it a test alert, and 
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ShowOptions:
+class ClusterShowOptions:
     """The flags of ``cluster show`` and ``cluster check``."""
 
 
-def show(_options: ShowOptions, call: Call) -> None:
+def show(_options: ClusterShowOptions, call: Call) -> None:
     """Print the state of the cluster, as the node sees it. Raises AmfastError."""
     status = call.api.status
     with formats.expected():
@@ -43,7 +43,7 @@ def show(_options: ShowOptions, call: Call) -> None:
         call.write(formats.aligned(text))
 
 
-def check(options: ShowOptions, call: Call) -> int:
+def check(options: ClusterShowOptions, call: Call) -> int:
     """Print whether all is well in the whole cluster, and return that as the exit status. Raises AmfastError.
 
     Scripts that were written for amtool or Alertmanager get what ``show`` prints.
@@ -125,11 +125,14 @@ COMMAND: Final = group(
     command(
         "check",
         "Ask all nodes whether all is well. The exit status is 2 if not, and 3 if that is not known.",
-        ShowOptions,
+        ClusterShowOptions,
         check,
     ),
     command(
-        "show", "Print the state of the cluster; with --output=extended also its nodes.", ShowOptions, show
+        "show",
+        "Print the state of the cluster; with --output=extended also its nodes.",
+        ClusterShowOptions,
+        show,
     ),
     default="check",
 )

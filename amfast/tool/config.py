@@ -19,11 +19,11 @@ Print the receivers that an alert with these labels goes to, in the order of the
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ShowOptions:
+class ConfigShowOptions:
     """The flags of ``config show``."""
 
 
-def show(_options: ShowOptions, call: Call) -> None:
+def show(_options: ConfigShowOptions, call: Call) -> None:
     """Print the configuration of the node. Raises AmfastError."""
     status = call.api.status
     if call.common.output == "json":
@@ -64,7 +64,7 @@ def show_routes(options: TreeOptions, call: Call) -> None:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TestOptions:
+class RoutesTestOptions:
     """The flags of ``config routes test``."""
 
     config_file: str = ""
@@ -79,7 +79,7 @@ class TestOptions:
     labels: tuple[str, ...] = words("label", "The labels, as name=value.")
 
 
-def test_routes(options: TestOptions, call: Call) -> int:
+def test_routes(options: RoutesTestOptions, call: Call) -> int:
     """Print where an alert goes; fails when that is not as expected. Raises AmfastError."""
     from amfast.tool import routes  # noqa: PLC0415 - slow to load
 
@@ -101,12 +101,14 @@ def test_routes(options: TestOptions, call: Call) -> int:
 COMMAND: Final = group(
     "config",
     "See the configuration of a node, and where it sends alerts.",
-    command("show", "Print the configuration; with --output=extended also the version.", ShowOptions, show),
+    command(
+        "show", "Print the configuration; with --output=extended also the version.", ConfigShowOptions, show
+    ),
     group(
         "routes",
         "See where alerts go, by the configuration of a file or of a node.",
         command("show", "Print the routing tree.", TreeOptions, show_routes),
-        command("test", _TEST, TestOptions, test_routes),
+        command("test", _TEST, RoutesTestOptions, test_routes),
         default="show",
         options=RoutesOptions,
     ),

@@ -64,7 +64,7 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
         return False
     call.write(f"  SUCCESS\nFound:\n{_found(config)}")
     try:
-        templates, fault = load_templates(config.templates, lambda: gotime.Time(0)), ""
+        templates, fault = load_templates(config.templates, lambda: gotime.GoTime(0)), ""
     except AmfastError as error:
         templates, fault = None, str(error)
     if config.templates:

@@ -15,7 +15,7 @@ from amfast.client.tls import make_context
 from amfast.config.files import read_bytes
 from amfast.config.http import HttpConfig, OAuth2
 from amfast.config.lines import document, lines_of
-from amfast.config.schema import Place, Walk, read_block
+from amfast.config.schema import ConfigWalk, YamlCursor, read_block
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.runtime.host_names import ascii_if_international
@@ -31,9 +31,9 @@ def load(path: str) -> HttpConfig:
     """
     if not path:
         return _DEFAULT
-    walk = Walk(MatcherMode.FALLBACK, str(Path(path).parent))
+    walk = ConfigWalk(MatcherMode.FALLBACK, str(Path(path).parent))
     root = document(read_bytes(path, "the file of --http.config.file"), path)
-    config = read_block(HttpConfig, Place(walk, root).based())
+    config = read_block(HttpConfig, YamlCursor(walk, root).based())
     if walk.problems:
         raise ConfigError("\n".join(lines_of(path, walk.problems)))
     if needed := next(config.references(), None):

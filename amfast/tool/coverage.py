@@ -9,7 +9,7 @@ from amfast.tool import formats
 from amfast.tool.call import Call
 
 
-class Coverage:
+class CoverageWatch:
     """Follows the member ``cluster`` of a command's answers, and warns once of each node that could not be asked."""
 
     def __init__(self, call: Call, *, is_quiet: bool = False) -> None:

@@ -12,7 +12,7 @@ from typing import Any, Final, NoReturn
 from amfast.model.errors import AmfastError
 from amfast.model.labels import make_labels
 from amfast.template import gotime
-from amfast.template.data import Alert, Alerts, Data, DataItself, KeyValues
+from amfast.template.data import Data, DataItself, KeyValues, TemplateAlert, TemplateAlerts
 from amfast.template.timeparsing import parse
 from amfast.template.values import FunctionError
 
@@ -85,7 +85,7 @@ def _labels(value: object, path: str) -> Any:  # noqa: ANN401 - as Read
     return KeyValues(make_labels(texts))
 
 
-def _time(value: object, path: str) -> gotime.Time:
+def _time(value: object, path: str) -> gotime.GoTime:
     text = _text(value, path)
     try:
         return parse(_RFC3339, text)
@@ -93,13 +93,13 @@ def _time(value: object, path: str) -> gotime.Time:
         raise AmfastError(f"the data does not fit: {path}: {error}") from None
 
 
-def _alerts(value: object, path: str) -> Alerts:
+def _alerts(value: object, path: str) -> TemplateAlerts:
     if not isinstance(value, list):
         raise _wrong(value, path, "a list")
-    return Alerts(_alert(one, f"{path}[{index}]") for index, one in enumerate(value))
+    return TemplateAlerts(_alert(one, f"{path}[{index}]") for index, one in enumerate(value))
 
 
-def _alert(value: object, path: str) -> Alert:
+def _alert(value: object, path: str) -> TemplateAlert:
     empty: dict[str, Any] = {
         "status": "",
         "labels": KeyValues({}),
@@ -109,7 +109,7 @@ def _alert(value: object, path: str) -> Alert:
         "generator_url": "",
         "fingerprint": "",
     }
-    return Alert(**(empty | _fields(value, path, _ALERT)))
+    return TemplateAlert(**(empty | _fields(value, path, _ALERT)))
 
 
 def _both_cases(known: dict[str, tuple[str, Read]]) -> dict[str, tuple[str, Read]]:

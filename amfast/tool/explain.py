@@ -19,8 +19,8 @@ from amfast.tool import formats, times
 from amfast.tool.api import Api, ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import command
-from amfast.tool.coverage import Coverage
-from amfast.tool.typed_times import Side
+from amfast.tool.coverage import CoverageWatch
+from amfast.tool.typed_times import Tense
 
 _ABOUT: Final = """\
 Say when the receivers of an alert were notified, when they will be next, and what holds that back.
@@ -62,9 +62,9 @@ def run(options: ExplainOptions, call: Call) -> int:
         raise AmfastError("which alert? Give its labels, such as HostDown instance=a")
     query = [*call.filters(options.matchers), ("limit", str(options.limit))]
     if options.at:
-        query.append(("at", times.written(times.given(options.at, Side.FUTURE))))
+        query.append(("at", times.written(times.given(options.at, Tense.FUTURE))))
     nodes = [(_without_user(call.common.alertmanager_url), call.api), *_others(options, call)]
-    coverage = Coverage(call)
+    coverage = CoverageWatch(call)
     if len(nodes) == 1:
         answer = coverage.take(_ask(call.api, query))
         _show(answer, options.limit, call)

@@ -20,8 +20,8 @@ from amfast.tool import folding, formats, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import command
-from amfast.tool.coverage import Coverage
-from amfast.tool.typed_times import Side
+from amfast.tool.coverage import CoverageWatch
+from amfast.tool.typed_times import Tense
 
 _PAGE: Final = 1000
 ALERTS_MAX: Final = 10_000
@@ -58,7 +58,7 @@ class NoHistoryError(AmfastError):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Options:
+class HistoryOptions:
     """The flags of ``history``."""
 
     since: str = flag("since", "string", _DAY, "From when on, as 2h, 03:00, 'yesterday 22:00' or 2026-12-18.")
@@ -82,9 +82,9 @@ class Options:
     matchers: tuple[str, ...] = words("matcher", "What the labels of alerts must fulfil.")
 
 
-def run(options: Options, call: Call) -> None:
+def run(options: HistoryOptions, call: Call) -> None:
     """Print what happened. Raises AmfastError."""
-    coverage, options = Coverage(call), _with_time_of_day(options, call)
+    coverage, options = CoverageWatch(call), _with_time_of_day(options, call)
     if call.common.output == "json":
         _export(options, coverage, call)
         return
@@ -116,14 +116,14 @@ def run(options: Options, call: Call) -> None:
         not count
         and stated
         and options.since
-        and stated.since_ns < times.given(_since(options), Side.SINCE).ns - 60 * NS
+        and stated.since_ns < times.given(_since(options), Tense.SINCE).ns - 60 * NS
     ):
         call.write("The history goes further back: --since=30d asks for more.\n")
     if not count:
         _help_with_nothing(options, call)
 
 
-def _with_time_of_day(options: Options, call: Call) -> Options:
+def _with_time_of_day(options: HistoryOptions, call: Call) -> HistoryOptions:
     """A date alone could mean either end of its day. Scripts rely on its beginning."""
     if not re.fullmatch(r"\d{4}-\d\d-\d\d", options.until):
         return options
@@ -131,7 +131,7 @@ def _with_time_of_day(options: Options, call: Call) -> Options:
     return replace(options, until=f"{options.until} 00:00")
 
 
-def _nothing(options: Options, coverage: Coverage) -> str:
+def _nothing(options: HistoryOptions, coverage: CoverageWatch) -> str:
     """That nothing has happened is said only of a time that the history covers."""
     if not coverage.is_complete:
         return "The nodes that could be asked remember nothing of that kind."
@@ -142,7 +142,7 @@ def _nothing(options: Options, coverage: Coverage) -> str:
     return f"Nothing of that kind has happened {when}, as far as {who} remembers."
 
 
-def _help_with_nothing(options: Options, call: Call) -> None:
+def _help_with_nothing(options: HistoryOptions, call: Call) -> None:
     """Say what else than a quiet time may have left the answer empty."""
     from amfast.tool.uncovered import why_no_alert, why_no_receiver  # noqa: PLC0415 - slow to load
 
@@ -159,13 +159,15 @@ def _help_with_nothing(options: Options, call: Call) -> None:
     call.warn(formats.lines(reasons))
 
 
-def _export(options: Options, coverage: Coverage, call: Call) -> None:
+def _export(options: HistoryOptions, coverage: CoverageWatch, call: Call) -> None:
     """Print entries as they come, because all of them together may not fit into memory."""
-    count, since = 0, times.given(options.since, Side.SINCE) if options.since else ZERO
+    count, since = 0, times.given(options.since, Tense.SINCE) if options.since else ZERO
     for count, entry in enumerate(entries(options, call, ALERTS_MAX, coverage), 1):
         call.write(('{"entries":[' if count == 1 else ",") + encode_for_html(entry))
     stated = f',"coverage":{encode_for_html(coverage.of_history.as_json())}' if coverage.of_history else ""
-    if options == Options(since=options.since, limit=0):  # Only such a whole export can be replayed in full.
+    if options == HistoryOptions(
+        since=options.since, limit=0
+    ):  # Only such a whole export can be replayed in full.
         try:
             stated += f',"snapshot":{encode_for_html(snapshot(since, call) | _templates(call))}'
         except AmfastError as error:
@@ -205,13 +207,13 @@ def _earlier_silences(since: Time, call: Call) -> list[Any]:
     """The silences that were made before a time and held beyond it. The node forgets each some days after its end."""
     last_versions: dict[str, Any] = {}
     with formats.expected():
-        asked = Options(since="", until=format_nano(since), events=("silence",), limit=0)
-        for entry in entries_if_kept(asked, call, Coverage(call, is_quiet=True)):
+        asked = HistoryOptions(since="", until=format_nano(since), events=("silence",), limit=0)
+        for entry in entries_if_kept(asked, call, CoverageWatch(call, is_quiet=True)):
             last_versions.setdefault(entry["silence"]["id"], entry["silence"])
     return [silence for silence in last_versions.values() if times.order(silence["endsAt"]) > since.ns]
 
 
-def entries_if_kept(options: Options, call: Call, coverage: Coverage) -> Iterator[Any]:
+def entries_if_kept(options: HistoryOptions, call: Call, coverage: CoverageWatch) -> Iterator[Any]:
     """Entries with one alert each; none if the node has no history or lacks their kind. Raises AmfastError."""
     try:
         yield from entries(options, call, 1, coverage)
@@ -222,9 +224,11 @@ def entries_if_kept(options: Options, call: Call, coverage: Coverage) -> Iterato
             raise
 
 
-def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None = None) -> Iterator[Any]:
+def entries(
+    options: HistoryOptions, call: Call, alerts: int, coverage: CoverageWatch | None = None
+) -> Iterator[Any]:
     """The entries of the cluster's history, each with at most ``alerts`` alerts. Raises AmfastError."""
-    coverage = coverage or Coverage(call)
+    coverage = coverage or CoverageWatch(call)
     asked = {
         **times.period(_since(options), options.until),
         "receiver": options.receiver,
@@ -257,10 +261,10 @@ def entries(options: Options, call: Call, alerts: int, coverage: Coverage | None
             return
 
 
-def _since(options: Options) -> str:
+def _since(options: HistoryOptions) -> str:
     """The default is the last day, or the day before ``--until`` if that lies further back."""
     if options.until and options.since == _DAY:
-        until_ns, day_ns = times.given(options.until, Side.PAST).ns, 24 * 3600 * NS
+        until_ns, day_ns = times.given(options.until, Tense.PAST).ns, 24 * 3600 * NS
         if until_ns <= times.now().ns - day_ns:
             return format_nano(Time(until_ns - day_ns))
     return options.since
@@ -308,7 +312,7 @@ def _older_start(entry: Mapping[str, Any]) -> str:
     return f" ({which}had begun by {_clock(latest, entry)})"
 
 
-def _node(entry: Mapping[str, Any], coverage: Coverage) -> str:
+def _node(entry: Mapping[str, Any], coverage: CoverageWatch) -> str:
     """Name the node that acted, unless there is only one. Every node sees alerts begin, end and be muted."""
     if entry.get("fromLog"):
         return f"  [{entry['node'] or 'another node'}, from the notification log]"
@@ -490,4 +494,4 @@ def _short(value: str) -> str:
     return value if len(value) <= _VALUE_MAX else f"{value[:_VALUE_MAX]}…"
 
 
-COMMAND: Final = command("history", _ABOUT, Options, run)
+COMMAND: Final = command("history", _ABOUT, HistoryOptions, run)

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import DAY_S, NS, Time
 from amfast.tool import times
-from amfast.tool.typed_times import Side, days_between_occurrences
+from amfast.tool.typed_times import Tense, days_between_occurrences
 
 _DAY_NS: Final = DAY_S * NS
 _WEEK_NS: Final = 7 * _DAY_NS
@@ -42,7 +42,7 @@ def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tupl
         if new_end.ns > times.now().ns or not (typed.start and (typed.end or typed.duration)):
             return new_start, new_end
     # A whole span that has passed near the window is its next occurrence, as when work is put off until the morning.
-    new_start = times.given(typed.start, Side.FUTURE) if typed.start else start
+    new_start = times.given(typed.start, Tense.FUTURE) if typed.start else start
     if typed.end:
         return new_start, times.end_after(typed.end, new_start)
     return new_start, times.later(new_start, typed.duration) if typed.duration else end
@@ -60,18 +60,18 @@ def is_stretched(typed: TypedTimes, old_length_ns: int, new_length_ns: int) -> b
 def _nearest_start(text: str, old: Time) -> Time:
     period_ns, now_ns = days_between_occurrences(text) * _DAY_NS, times.now().ns
     if not period_ns:
-        return times.given(text, Side.FUTURE)
+        return times.given(text, Tense.FUTURE)
     if period_ns > _DAY_NS:
-        return times.given(text, Side.FUTURE, Time(_weekdays_from_ns(old.ns, now_ns)))
-    start = times.given(text, Side.FUTURE, Time(old.ns - _HALF_DAY_NS))
+        return times.given(text, Tense.FUTURE, Time(_weekdays_from_ns(old.ns, now_ns)))
+    start = times.given(text, Tense.FUTURE, Time(old.ns - _HALF_DAY_NS))
     offset_ns = start.offset_s * NS
     days_apart = (old.ns + offset_ns) // _DAY_NS - (start.ns + offset_ns) // _DAY_NS
     if days_apart > 0 and old.ns <= now_ns:
-        return times.given(text, Side.FUTURE)  # Nobody moves what has begun to the evening before.
+        return times.given(text, Tense.FUTURE)  # Nobody moves what has begun to the evening before.
     if not days_apart or abs(start.ns - old.ns) <= _SAME_NIGHT_NS:
         return start
     # For Tuesday 02:00, 23:00 is Monday night, but 18:00 may be on either day. From Monday on it is the next one.
-    next_start = times.given(text, Side.FUTURE, Time(now_ns - _JUST_NOW_NS))
+    next_start = times.given(text, Tense.FUTURE, Time(now_ns - _JUST_NOW_NS))
     if next_start.ns > min(start.ns, start.ns + days_apart * _DAY_NS) - _HALF_DAY_NS:
         return next_start
     raise AmfastError(
@@ -101,7 +101,7 @@ def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) ->
         from_ns = now_ns - _JUST_NOW_NS
         if length_ns <= _HALF_DAY_NS or days > 1:
             from_ns = min(from_ns, start.ns)
-        end = max(times.given(typed.end, Side.FUTURE, Time(from_ns)), start)
+        end = max(times.given(typed.end, Tense.FUTURE, Time(from_ns)), start)
     # "fri 04:00" for the night from Friday to Saturday would come round to the next Friday.
     has_come_round = days > 1 and end.ns - start.ns > max(length_ns + _HALF_DAY_NS, _WEEK_NS - _DAY_NS)
     if has_come_round or (days == 1 and length_ns > _ONE_DAY_MAX_NS):

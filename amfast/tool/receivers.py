@@ -17,7 +17,7 @@ from amfast.tool.commands import EXPAND_ENV, command, group
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class TestOptions:
+class ReceiversTestOptions:
     """The flags of ``receivers test``."""
 
     names: tuple[str, ...] = words("receiver", "Receivers to try; all by default.")
@@ -44,7 +44,7 @@ class TestOptions:
     timeout_s: float = flag("timeout", "duration", "10s", "How long to wait for answers.")
 
 
-def test(options: TestOptions, call: Call) -> None:
+def test(options: ReceiversTestOptions, call: Call) -> None:
     """Try receivers. Raises AmfastError."""
     import asyncio  # noqa: PLC0415 - slow to load
 
@@ -149,7 +149,7 @@ def _outcome(tried: Mapping[str, str]) -> str:
 COMMAND: Final = group(
     "receivers",
     "Work with receivers.",
-    command("test", "Send an alert through receivers, and say what came of it.", TestOptions, test),
+    command("test", "Send an alert through receivers, and say what came of it.", ReceiversTestOptions, test),
     command(
         "retest",
         "Have the node send a test alert to the integrations that are failing.",

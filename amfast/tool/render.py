@@ -37,9 +37,9 @@ def _data(file: str) -> Data:
     return decode(read_data(file))
 
 
-def now() -> gotime.Time:
+def now() -> gotime.GoTime:
     """The time of this machine, in its zone."""
-    return gotime.Time(time.time_ns(), LOCAL)
+    return gotime.GoTime(time.time_ns(), LOCAL)
 
 
 def read_data(path: str) -> bytes:

@@ -18,14 +18,14 @@ from amfast.tool import formats, history, times
 from amfast.tool.api import ApiError
 from amfast.tool.call import Call
 from amfast.tool.commands import command
-from amfast.tool.coverage import Coverage
-from amfast.tool.typed_times import Side
+from amfast.tool.coverage import CoverageWatch
+from amfast.tool.typed_times import Tense
 
 if TYPE_CHECKING:
     from amfast.config.types import Config, Receiver
     from amfast.replay.past import Past
-    from amfast.replay.verdict import Verdict
-    from amfast.tool.replay_templates import Comparison
+    from amfast.replay.verdict import ReplayVerdict
+    from amfast.tool.replay_templates import TemplateComparison
 
 _EXIT_STATUS: Final = {"unchanged": 0, "changes": 2, "unknown": 3}
 _BAR: Final = 30
@@ -53,7 +53,7 @@ and 3 if no change was found but one cannot be ruled out, as when the history is
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Options:
+class ReplayOptions:
     """The flags of ``replay``."""
 
     config_file: str = flag("config.file", "file", None, "The configuration to try.")
@@ -87,7 +87,7 @@ class Options:
     json: bool = flag("json", "switch", None, "Print JSON, with all alerts and not only their names.")
 
 
-def run(options: Options, call: Call) -> int:
+def run(options: ReplayOptions, call: Call) -> int:
     """Replay with both configurations, and print the differences. Raises AmfastError."""
     if not options.config_file:
         raise AmfastError("required flag --config.file not provided")
@@ -101,11 +101,11 @@ def run(options: Options, call: Call) -> int:
     return _EXIT_STATUS[verdict.outcome]
 
 
-def _verdict(options: Options, call: Call) -> Verdict:
+def _verdict(options: ReplayOptions, call: Call) -> ReplayVerdict:
     from amfast.config.extra import Extra  # noqa: PLC0415 - slow to load
     from amfast.replay.compare import compare  # noqa: PLC0415
     from amfast.replay.printed import UnreadableError  # noqa: PLC0415
-    from amfast.replay.verdict import Outcome, judge, without_present  # noqa: PLC0415
+    from amfast.replay.verdict import ReplayOutcome, judge, without_present  # noqa: PLC0415
 
     try:
         old, new = _configurations(options, call)
@@ -128,7 +128,7 @@ def _verdict(options: Options, call: Call) -> Verdict:
         flaws=[*flaws, *_new_holes(old, new)],
         are_templates_changed=are_templates_changed,
     )
-    if not options.present and verdict.outcome is not Outcome.CHANGES:
+    if not options.present and verdict.outcome is not ReplayOutcome.CHANGES:
         verdict = replace(verdict, unknown=[*verdict.unknown, *_doubts_about_node(new, call)])
     has_changes = verdict.changes_secret or any(finding.settings for finding in verdict.findings)
     if not options.config_extra and new.extra != Extra():
@@ -165,8 +165,8 @@ def _failing(call: Call) -> list[str]:
 
 
 def _templates(
-    options: Options, call: Call, present: Config | None = None, exported_digest: str | None = None
-) -> Comparison:
+    options: ReplayOptions, call: Call, present: Config | None = None, exported_digest: str | None = None
+) -> TemplateComparison:
     """Check the new templates, and compare their files with the present ones. Raises AmfastError."""
     from amfast.tool.replay_templates import compare_templates, read_templates  # noqa: PLC0415 - slow to load
 
@@ -197,7 +197,7 @@ def _digests(call: Call) -> dict[str, str]:
         return {name: str(answer[name]) for name in _DIGESTS if name in answer}
 
 
-def _configurations(options: Options, call: Call) -> tuple[Config, Config]:
+def _configurations(options: ReplayOptions, call: Call) -> tuple[Config, Config]:
     """The present configuration and the one to try, which keeps the present ``amfast.yml`` unless it has its own."""
     if options.present:
         extra = options.config_extra or options.present_extra
@@ -247,7 +247,7 @@ def _means_the_same(new: Config, printed: str, call: Call) -> bool:
     return secret_digests.is_first_file(new, digests)
 
 
-def _load(path: str, extra_path: str, nodes_extra: str | None, options: Options, call: Call) -> Config:
+def _load(path: str, extra_path: str, nodes_extra: str | None, options: ReplayOptions, call: Call) -> Config:
     """Check files as a node does. In the result, relative file names stay as they are, to be compared."""
     from amfast.config.files import read_bytes  # noqa: PLC0415 - slow to load
     from amfast.config.load import loads, read_extra_bytes  # noqa: PLC0415
@@ -270,7 +270,7 @@ def _has_read(metric: str, its_hash: int, call: Call) -> bool:
     return False
 
 
-def _past(options: Options, call: Call) -> Past:
+def _past(options: ReplayOptions, call: Call) -> Past:
     """Read the past alerts to replay. Raises AmfastError."""
     from amfast.replay import sources  # noqa: PLC0415 - slow to load
 
@@ -282,8 +282,8 @@ def _past(options: Options, call: Call) -> Past:
             return sources.of_file(Path(options.events).read_bytes(), warn)
         except (OSError, AmfastError) as error:
             raise AmfastError(f"{options.events}: {getattr(error, 'strerror', error)}") from None
-    asked = history.Options(since=options.since, events=("fired", "ended", "silence"), limit=0)
-    since, coverage = times.given(options.since, Side.SINCE), Coverage(call)
+    asked = history.HistoryOptions(since=options.since, events=("fired", "ended", "silence"), limit=0)
+    since, coverage = times.given(options.since, Tense.SINCE), CoverageWatch(call)
     try:
         entries = list(history.entries(asked, call, history.ALERTS_MAX, coverage))
     except history.NoHistoryError:
@@ -334,4 +334,4 @@ def _progress() -> Iterator[Callable[[float], None]]:
         sys.stderr.write("\r\033[K")
 
 
-COMMAND: Final = command("replay", _ABOUT, Options, run)
+COMMAND: Final = command("replay", _ABOUT, ReplayOptions, run)

@@ -11,7 +11,7 @@ from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.replay.compare import Case, Difference
 from amfast.replay.settings import INTEGRATION, REACHED, TEMPLATE_FILES, Setting
-from amfast.replay.verdict import Finding, Outcome, Verdict, keys_of
+from amfast.replay.verdict import IntegrationVerdict, ReplayOutcome, ReplayVerdict, keys_of
 from amfast.tool.formats import printable
 
 _WORDS: Final = {
@@ -38,12 +38,12 @@ _WHOLE: Final = {
 """The words for what is lost, and for what is gained."""
 
 
-def in_words(verdict: Verdict) -> str:
+def in_words(verdict: ReplayVerdict) -> str:
     """The report for people."""
     return "".join(f"{printable(line)}\n" for line in _report(verdict))
 
 
-def as_json(verdict: Verdict) -> object:
+def as_json(verdict: ReplayVerdict) -> object:
     """The report for programs."""
     return {
         "outcome": verdict.outcome.value,
@@ -59,7 +59,7 @@ def as_json(verdict: Verdict) -> object:
     }
 
 
-def _report(verdict: Verdict) -> Iterator[str]:
+def _report(verdict: ReplayVerdict) -> Iterator[str]:
     past = verdict.past
     fired = sum(change.ends_ns is None for change in past.changes)
     yield f"{_many(fired, 'alert')} fired between {_time(past.begin_ns)} and {_time(past.end_ns)}."
@@ -71,31 +71,31 @@ def _report(verdict: Verdict) -> Iterator[str]:
     for finding in verdict.findings:
         difference = finding.difference
         names[finding.outcome].append(difference.whom)
-        if finding.outcome is Outcome.CHANGES:
+        if finding.outcome is ReplayOutcome.CHANGES:
             before, after = difference.notifications
             yield from ("", f"{difference.whom}: {_many(before, 'notification')}, then {after}")
             yield from map(_setting, finding.settings)
             yield from _lines(difference, past.end_ns)
-    changes = [finding.difference for finding in verdict.findings if finding.outcome is Outcome.CHANGES]
-    if verdict.outcome is not Outcome.UNCHANGED and (estimates := list(_estimates(verdict, changes))):
+    changes = [finding.difference for finding in verdict.findings if finding.outcome is ReplayOutcome.CHANGES]
+    if verdict.outcome is not ReplayOutcome.UNCHANGED and (estimates := list(_estimates(verdict, changes))):
         yield from ("", *estimates)
     if verdict.general:
         yield from ("", "For all receivers:", *map(_setting, verdict.general))
-    if same := ", ".join(names[Outcome.UNCHANGED]):
+    if same := ", ".join(names[ReplayOutcome.UNCHANGED]):
         yield from ("", f"{'Nothing else' if verdict.general else 'Nothing'} changes for {same}.")
-    if same := ", ".join(names[Outcome.UNKNOWN]):
+    if same := ", ".join(names[ReplayOutcome.UNKNOWN]):
         yield from ("", f"These alerts would be notified at the same times to {same}.")
     if not verdict.findings and fired and verdict.is_replayed:
         yield from (
             "",
             "None of these alerts would be notified to these receivers, with either configuration.",
         )
-    if not verdict.findings and verdict.outcome is Outcome.UNCHANGED:
+    if not verdict.findings and verdict.outcome is ReplayOutcome.UNCHANGED:
         yield from ("", "Nothing changes.")
     yield from _open_questions(verdict)
 
 
-def _estimates(verdict: Verdict, changes: Sequence[Difference]) -> Iterator[str]:
+def _estimates(verdict: ReplayVerdict, changes: Sequence[Difference]) -> Iterator[str]:
     """Why the real reload may send something else than that of the replay."""
     past = verdict.past
     if past.reconfigured_ns and any(difference.caused for difference in changes):
@@ -107,7 +107,7 @@ def _estimates(verdict: Verdict, changes: Sequence[Difference]) -> Iterator[str]
         yield f"Failing now: {', '.join(failing)}. {_OVERDUE}"
 
 
-def _open_questions(verdict: Verdict) -> Iterator[str]:
+def _open_questions(verdict: ReplayVerdict) -> Iterator[str]:
     if verdict.unknown or verdict.hidden:
         yield ""
     yield from (f"Not known: {question}." for question in verdict.unknown)
@@ -202,7 +202,7 @@ def _moment(ns: int | None) -> str | None:
     return None if ns is None else format_ms(Time(ns))
 
 
-def _as_json(finding: Finding) -> object:
+def _as_json(finding: IntegrationVerdict) -> object:
     difference = finding.difference
     name, _, integration = difference.whom.rpartition("/")
     return {

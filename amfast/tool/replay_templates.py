@@ -21,7 +21,7 @@ from amfast.template import globs, gotime
 from amfast.template.loading import load_templates
 
 
-class Templates(NamedTuple):
+class LocalTemplates(NamedTuple):
     """What this machine has of the templates of a configuration."""
 
     digest: str
@@ -35,7 +35,7 @@ class Templates(NamedTuple):
     """The absolute patterns that match no file. They are meant for the node's machine, and this may be another."""
 
 
-class Comparison(NamedTuple):
+class TemplateComparison(NamedTuple):
     """What a replay has to say of the templates."""
 
     flaws: list[str]
@@ -43,20 +43,22 @@ class Comparison(NamedTuple):
     caveat: str = ""
 
 
-def read_templates(path: str, extra_path: str, mode: MatcherMode, present: Config | None = None) -> Templates:
+def read_templates(
+    path: str, extra_path: str, mode: MatcherMode, present: Config | None = None
+) -> LocalTemplates:
     """Raises AmfastError if a template file would fail a reload."""
     data = read_bytes(path, "the configuration file")
     extra = read_extra_bytes(extra_path) if extra_path else None
     read = partial(loads, data, mode=mode, extra=extra, keeps_variables=True)
     config = read(path, extra_name=extra_path)
-    templates = load_templates(config.templates, lambda: gotime.Time(0))
+    templates = load_templates(config.templates, lambda: gotime.GoTime(0))
     files = [realpath(file) for glob in config.templates for file in globs.expand(glob)]
     absent = [glob for glob in read("").templates if glob.startswith("/") and not globs.expand(glob)]
     known = set() if present is None else {one.text for one in present.placed_templates}
     added = replace(
         config, placed_templates=tuple(one for one in config.placed_templates if one.text not in known)
     )
-    return Templates(
+    return LocalTemplates(
         templates.digest,
         config.templates,
         files,
@@ -67,18 +69,18 @@ def read_templates(path: str, extra_path: str, mode: MatcherMode, present: Confi
 
 
 def compare_templates(
-    new: Templates,
+    new: LocalTemplates,
     present_path: str,
     mode: MatcherMode,
     ask_node: Callable[[], str | None],
     exported_digest: str | None,
-) -> Comparison:
+) -> TemplateComparison:
     """Compare with the files that ``present_path`` names, or else with those of the node, if it gives their digest.
 
     The digest in an export comes last. It may be older than the present files, so it cannot prove a change.
     """
     if new.absent and not new.files:
-        return Comparison(
+        return TemplateComparison(
             [], caveat=f"The templates are not checked, as this machine has no {', '.join(new.absent)}"
         )
     digest, is_missing = None, False
@@ -86,31 +88,41 @@ def compare_templates(
         try:
             present = read_templates(present_path, "", mode)
         except AmfastError:  # The new files mend a template that does not parse.
-            return Comparison(new.flaws, is_changed=True)
+            return TemplateComparison(new.flaws, is_changed=True)
         if present.files and present.files != new.files:
             digest = present.digest
         elif not new.patterns:
-            return Comparison(new.new_flaws)
+            return TemplateComparison(new.new_flaws)
         is_missing = bool(new.files and present.patterns and not present.files)
     if (digest := digest or ask_node()) is None:
         return _without_present_files(new, present_path if is_missing else "", exported_digest)
     if digest != new.digest and (new.absent or not new.files):
-        return Comparison([f"no template file is found for {', '.join(new.absent) or 'it'} on this machine"])
-    return Comparison(new.new_flaws) if digest == new.digest else Comparison(new.flaws, is_changed=True)
+        return TemplateComparison(
+            [f"no template file is found for {', '.join(new.absent) or 'it'} on this machine"]
+        )
+    return (
+        TemplateComparison(new.new_flaws)
+        if digest == new.digest
+        else TemplateComparison(new.flaws, is_changed=True)
+    )
 
 
-def _without_present_files(new: Templates, lone_path: str, exported_digest: str | None) -> Comparison:
+def _without_present_files(
+    new: LocalTemplates, lone_path: str, exported_digest: str | None
+) -> TemplateComparison:
     """What can be said without the present templates. ``lone_path`` is a present file that lacks those it names."""
     if exported_digest == new.digest:
         caveat = "The template files are those that the node had at the export; what it has loaded since is not known"
-        return Comparison(new.new_flaws, caveat=caveat if new.files else "")
+        return TemplateComparison(new.new_flaws, caveat=caveat if new.files else "")
     if lone_path:
-        return Comparison(
+        return TemplateComparison(
             [*new.flaws, f"no template file of {lone_path} is found; check its folder out whole"]
         )
     if not (new.files or exported_digest):
-        return Comparison(new.new_flaws)
+        return TemplateComparison(new.new_flaws)
     if exported_digest is not None:
-        return Comparison([*new.flaws, "its template files are not those that the node had at the export"])
+        return TemplateComparison(
+            [*new.flaws, "its template files are not those that the node had at the export"]
+        )
     caveat = "The template files are not compared, as those of the present configuration are not known"
-    return Comparison(new.flaws, caveat=caveat)
+    return TemplateComparison(new.flaws, caveat=caveat)

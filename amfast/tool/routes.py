@@ -18,11 +18,11 @@ _BELOW: Final = "│   "
 """The indentation below a node that has further siblings."""
 
 
-class Node(NamedTuple):
+class DrawnRoute(NamedTuple):
     """What is drawn of a route."""
 
     text: str
-    children: Sequence[Node]
+    children: Sequence[DrawnRoute]
 
 
 def root(config_file: str, call: Call, *, expand_env: bool = False) -> Route:
@@ -50,31 +50,31 @@ def matching_tree(route: Route, labels: Labels) -> str:
     return _drawn(_matching(route, labels))
 
 
-def _all(route: Route) -> Node:
+def _all(route: Route) -> DrawnRoute:
     goes_on = "  continue: true" if route.goes_on else ""
     text = f"{_name(route)}{goes_on}  receiver: {route.options.receiver}"
-    return Node(text, [_all(child) for child in route.children])
+    return DrawnRoute(text, [_all(child) for child in route.children])
 
 
-def _matching(route: Route, labels: Labels) -> Node:
+def _matching(route: Route, labels: Labels) -> DrawnRoute:
     children = []
     for child in route.children:
         if all(matcher.matches_labels(labels) for matcher in child.matchers):
             children.append(_matching(child, labels))
             if not child.goes_on:
                 break
-    return Node(_name(route) + ("" if children else f"  receiver: {route.options.receiver}"), children)
+    return DrawnRoute(_name(route) + ("" if children else f"  receiver: {route.options.receiver}"), children)
 
 
 def _name(route: Route) -> str:
     return format_matchers(route.matchers) if route.matchers else "default-route"
 
 
-def _drawn(node: Node) -> str:
+def _drawn(node: DrawnRoute) -> str:
     return lines((".", *_lines([node], "")))
 
 
-def _lines(nodes: Sequence[Node], margin: str) -> Iterator[str]:
+def _lines(nodes: Sequence[DrawnRoute], margin: str) -> Iterator[str]:
     for node in nodes:
         is_last = node is nodes[-1]
         yield f"{margin}{'└──' if is_last else '├──'} {node.text}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from amfast.template import gotime
-from amfast.template.data import Alert, Alerts, Data, DataItself, KeyValues
+from amfast.template.data import Data, DataItself, KeyValues, TemplateAlert, TemplateAlerts
 
 _MINUTE_NS: Final = 60_000_000_000
 _GENERATOR: Final = "https://generatorurl.com"
@@ -15,7 +15,7 @@ def _pairs(what: str) -> dict[str, str]:
     return {f"{what}key{number}": f"{what}value{number}" for number in (1, 2)}
 
 
-def sample(now: gotime.Time) -> Data:
+def sample(now: gotime.GoTime) -> Data:
     """The data at a time. No real group has its status."""
     labels, notes = _pairs("commonlabel"), _pairs("commonannotation")
     firing = {"label1": "value1", "label2": "value2", "instance": "foo.bar:1234"}
@@ -34,7 +34,7 @@ def sample(now: gotime.Time) -> Data:
     return DataItself(
         receiver="receiver",
         status="alertstatus",
-        alerts=Alerts(alerts),
+        alerts=TemplateAlerts(alerts),
         group_labels=KeyValues(_pairs("grouplabel")),
         common_labels=KeyValues(labels),
         common_annotations=KeyValues(notes),
@@ -43,7 +43,9 @@ def sample(now: gotime.Time) -> Data:
 
 
 def _alert(
-    status: str, labels: dict[str, str], notes: dict[str, str], minutes: int, now: gotime.Time, number: int
-) -> Alert:
+    status: str, labels: dict[str, str], notes: dict[str, str], minutes: int, now: gotime.GoTime, number: int
+) -> TemplateAlert:
     start = now.plus(-minutes * _MINUTE_NS)
-    return Alert(status, KeyValues(labels), KeyValues(notes), start, now, _GENERATOR, f"fingerprint{number}")
+    return TemplateAlert(
+        status, KeyValues(labels), KeyValues(notes), start, now, _GENERATOR, f"fingerprint{number}"
+    )

@@ -21,7 +21,7 @@ from amfast.tool.commands import command, group
 from amfast.tool.post_silence import author, naming_missing, naming_refused, post
 from amfast.tool.silence_tables import tables
 from amfast.tool.silence_update import UpdateOptions, update_named
-from amfast.tool.typed_times import Side, parse_length
+from amfast.tool.typed_times import Tense, parse_length
 
 _PREFIX: Final = re.compile(r"[0-9a-fA-F-]{4,35}")
 """A whole ID has 36 characters. Fewer than four would too easily name a silence by accident."""
@@ -51,7 +51,7 @@ Add silences from a file, and print their IDs.
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class QueryOptions:
+class SilenceQueryOptions:
     """The flags of ``silence query``."""
 
     expired: bool = flag("expired", "switch", None, "List silences that have ended instead.")
@@ -64,7 +64,7 @@ class QueryOptions:
     matchers: tuple[str, ...] = words("matcher", "What the matchers of the silence must fulfil.")
 
 
-def query(options: QueryOptions, call: Call) -> None:
+def query(options: SilenceQueryOptions, call: Call) -> None:
     """List silences. Raises AmfastError."""
     within_ns = _within_ns(options.within)
     found = call.api.get("/silences", call.filters(options.matchers))
@@ -89,7 +89,7 @@ def _within_ns(text: str) -> int:
     return parse_length(text)
 
 
-def _is_asked_for(silence: Any, options: QueryOptions, now_ns: int, within_ns: int) -> bool:  # noqa: ANN401 - JSON
+def _is_asked_for(silence: Any, options: SilenceQueryOptions, now_ns: int, within_ns: int) -> bool:  # noqa: ANN401 - JSON
     left_ns = times.order(silence["endsAt"]) - now_ns
     if options.expired:
         left_ns = -left_ns
@@ -112,7 +112,7 @@ def _show(silences: list[Any], call: Call, *, quiet: bool, is_whole: bool = Fals
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class AddOptions:
+class SilenceAddOptions:
     """The flags of ``silence add``."""
 
     author: str = flag("author", "string", None, "Who silences; the user's name by default.", short="a")
@@ -143,7 +143,7 @@ class AddOptions:
     matchers: tuple[str, ...] = words("matcher", "What the labels of alerts must fulfil.")
 
 
-def add(options: AddOptions, call: Call) -> None:
+def add(options: SilenceAddOptions, call: Call) -> None:
     """Add a silence, and print its ID. Raises AmfastError."""
     api = call.api
     from amfast.tool.arguments import in_json  # noqa: PLC0415 - slow to load
@@ -185,7 +185,7 @@ def _say_first_window(start: Time, end: Time, call: Call) -> None:
     call.warn(f"Its first window is from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
 
 
-def _times(options: AddOptions, call: Call) -> tuple[Time, Time, dict[str, str]]:
+def _times(options: SilenceAddOptions, call: Call) -> tuple[Time, Time, dict[str, str]]:
     """The start and the end of a new silence, and the annotations of a series. Raises AmfastError."""
     if options.repeat or options.until:
         if options.start or options.end or options.duration not in ("", _DURATION):
@@ -196,7 +196,7 @@ def _times(options: AddOptions, call: Call) -> tuple[Time, Time, dict[str, str]]
             # Scripts and files of defaults spell out the default, and must go on working.
             call.warn(formats.lines(["--duration has no effect beside --repeat, which gives the times."]))
         return series.first_window(options.repeat, options.until)
-    start = times.given(options.start, Side.FUTURE) if options.start else times.now()
+    start = times.given(options.start, Tense.FUTURE) if options.start else times.now()
     end = (
         times.end_after(options.end, start)
         if options.end
@@ -330,11 +330,11 @@ def add_all(options: ImportOptions, call: Call) -> None:
 COMMAND: Final = group(
     "silence",
     "Add, change, end or list silences.",
-    command("add", _ADD, AddOptions, add),
+    command("add", _ADD, SilenceAddOptions, add),
     command("expire", "End silences at once. Any ID of a series ends the series.", ExpireOptions, expire),
     command("finish", "End the running window of a series, which goes on.", WindowOptions, finish),
     command("import", _IMPORT, ImportOptions, add_all),
-    command("query", _QUERY, QueryOptions, query),
+    command("query", _QUERY, SilenceQueryOptions, query),
     command("skip", "Leave out the next window of a series, which goes on.", WindowOptions, skip),
     command("update", "Change silences, and print what became of them.", UpdateOptions, update),
     default="query",

@@ -36,7 +36,7 @@ The tests run on virtual time. Nothing is sent, and no secret has to exist. The 
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Options:
+class ConfigTestOptions:
     """The flags of ``test``."""
 
     paths: tuple[str, ...] = words("file", "Files of tests.")
@@ -45,7 +45,7 @@ class Options:
     schema: bool = flag("schema", "switch", None, "Print a JSON Schema of the files, for editors.")
 
 
-def run(options: Options, call: Call) -> int:
+def run(options: ConfigTestOptions, call: Call) -> int:
     """Run all tests, and print those that fail. Raises AmfastError."""
     from amfast.configtest.file import json_schema  # noqa: PLC0415 - slow to load
     from amfast.tool.test_report import Suite, junit  # noqa: PLC0415
@@ -114,4 +114,4 @@ def _wanted(text: str) -> Callable[[str], bool]:
         raise AmfastError(f"--run: {error}") from None
 
 
-COMMAND: Final = command("test", _ABOUT, Options, run)
+COMMAND: Final = command("test", _ABOUT, ConfigTestOptions, run)

@@ -10,8 +10,8 @@ from operator import attrgetter
 from typing import Final
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
-from amfast.configtest.run import Result
-from amfast.configtest.verdict import Sent, after
+from amfast.configtest.run import ConfigTestResult
+from amfast.configtest.verdict import SentNotification, after
 from amfast.model.labels import Labels, format_labels
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 from amfast.tool.formats import printable
@@ -26,7 +26,7 @@ class Suite:
     """The results of one file, with the seconds that each test took, or the errors that kept it from being run."""
 
     path: str
-    results: list[tuple[Result, float]] = field(default_factory=list)
+    results: list[tuple[ConfigTestResult, float]] = field(default_factory=list)
     error: str = ""
 
     @property
@@ -34,12 +34,12 @@ class Suite:
         return sum(bool(result.problems) for result, _ in self.results)
 
 
-def failure(path: str, result: Result) -> str:
+def failure(path: str, result: ConfigTestResult) -> str:
     """Why a test has failed, what was notified, and what explain says."""
     return "".join(f"{printable(line)}\n" for line in _failure(path, result))
 
 
-def _failure(path: str, result: Result) -> Iterator[str]:
+def _failure(path: str, result: ConfigTestResult) -> Iterator[str]:
     for problem in result.problems:
         yield f"{path}:{problem.line}: {problem.text}"
         yield from (f"  {line}" for line in problem.details)
@@ -67,7 +67,7 @@ def _moment(ns: int, begin: Time) -> str:
     return f"{day}{text[11:19]} ({after(max(ns - begin.ns, 0))})"
 
 
-def _sent(one: Sent) -> str:
+def _sent(one: SentNotification) -> str:
     states = ("firing", one.firing), ("resolved", one.resolved)
     parts = [f"{state} {_alerts(alerts)}" for state, alerts in states if alerts]
     return f"{after(one.at_ns):>8}  {one.whom}: {'; '.join(parts)}"

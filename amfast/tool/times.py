@@ -9,7 +9,7 @@ from typing import Final
 from amfast.model.errors import AmfastError
 from amfast.model.goquote import quote
 from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc3339
-from amfast.tool.typed_times import Side, parse_length, parse_time
+from amfast.tool.typed_times import Tense, parse_length, parse_time
 
 DATE_FORMAT: Final = "2006-01-02 15:04:05 MST"
 START_HELP: Final = "When it begins, as 22:00, 'sunday 03:00' or 2026-12-18T22:00:00Z."
@@ -23,7 +23,7 @@ def shown(text: str, layout: str) -> str:
     """A time of the API in a layout of Go, in the time zone that the node has sent. Raises ValueError."""
     if layout == DATE_FORMAT and _UTC.fullmatch(text):
         return f"{text[:10]} {text[11:19]} UTC"
-    from amfast.template.gotime import Time as GoTime  # noqa: PLC0415 - slow to load
+    from amfast.template.gotime import GoTime  # noqa: PLC0415 - slow to load
     from amfast.template.zones import LOCAL  # noqa: PLC0415
 
     parsed = parse_rfc3339(text)
@@ -43,7 +43,7 @@ def now() -> Time:
     return Time(time.time_ns())
 
 
-def given(text: str, side: Side, after: Time | None = None) -> Time:
+def given(text: str, side: Tense, after: Time | None = None) -> Time:
     """A time that was typed. ``side`` counts from now, or from ``after``. Raises AmfastError."""
     return parse_time(text, side, now().ns, from_ns=after and after.ns)
 
@@ -52,13 +52,13 @@ def later(start: Time, duration: str) -> Time:
     """The end of a silence, in UTC. Raises AmfastError."""
     if parse_length(duration) == 0:
         raise AmfastError("silence duration must be greater than 0")
-    return given(duration, Side.FUTURE, start)
+    return given(duration, Tense.FUTURE, start)
 
 
 def period(since: str, until: str) -> dict[str, str]:
     """The parameters of the API for a period of the past. Either end may be empty. Raises AmfastError."""
-    begin = given(since, Side.SINCE) if since else None
-    end = given(until, Side.PAST) if until else None
+    begin = given(since, Tense.SINCE) if since else None
+    end = given(until, Tense.PAST) if until else None
     if begin and begin.ns > now().ns:
         raise AmfastError(f"--since={quote(since)} lies in the future: it is {in_local_zone(begin)}")
     if begin and end and end.ns < begin.ns:
@@ -85,7 +85,7 @@ def written(moment: Time) -> str:
 
 def end_after(text: str, start: Time) -> Time:
     """An end such as 05:00 is the next one, and for a silence that begins later the next one after its start."""
-    return given(text, Side.FUTURE, max(start, now()))
+    return given(text, Tense.FUTURE, max(start, now()))
 
 
 def check_order(start: Time, end: Time) -> None:

@@ -50,7 +50,7 @@ _TIME: Final = (
 )
 
 
-class Side(Enum):
+class Tense(Enum):
     """Where a time lies whose text does not say so, such as ``03:00``, ``sunday 03:00`` or ``2h``."""
 
     PAST = "past"
@@ -63,7 +63,7 @@ class Side(Enum):
     @property
     def step(self) -> int:
         """1 for the future, and -1 for the past."""
-        return 1 if self in (Side.FUTURE, Side.LENGTH) else -1
+        return 1 if self in (Tense.FUTURE, Tense.LENGTH) else -1
 
 
 def parse_length(text: str) -> int:
@@ -75,7 +75,7 @@ def parse_length(text: str) -> int:
 
 
 def parse_time(
-    text: str, side: Side, now_ns: int, *, from_ns: int | None = None, zone: tzinfo | None = None
+    text: str, side: Tense, now_ns: int, *, from_ns: int | None = None, zone: tzinfo | None = None
 ) -> Time:
     """The time that a text names. Raises AmfastError if it names none, or several.
 
@@ -133,7 +133,7 @@ def _length(text: str) -> int | None:
     )
 
 
-def _relative(text: str, side: Side, now_ns: int, from_ns: int) -> Time | None:
+def _relative(text: str, side: Tense, now_ns: int, from_ns: int) -> Time | None:
     """The time of ``now``, ``2h``, ``2h ago``, ``in 2h`` or ``now-2h``; None for any other form."""
     if text.lower() == "now":
         return Time(now_ns)
@@ -148,12 +148,12 @@ def _relative(text: str, side: Side, now_ns: int, from_ns: int) -> Time | None:
     return Time(from_ns + side.step * length_ns)
 
 
-def _parts(text: str, side: Side) -> re.Match[str]:
+def _parts(text: str, side: Tense) -> re.Match[str]:
     """The day, the time of day and the zone in a text. Raises AmfastError if too many are missing."""
     found = re.fullmatch(_TIME, text, _FLAGS)
-    if side is Side.LENGTH and not (found and (found["day"] or found["hour"])):
+    if side is Tense.LENGTH and not (found and (found["day"] or found["hour"])):
         raise _refusal(text, _NO_DURATION)
-    if side is Side.LENGTH and re.fullmatch("[0-9:]+", text):
+    if side is Tense.LENGTH and re.fullmatch("[0-9:]+", text):
         raise _refusal(text, f"is ambiguous: write a duration like 1h30m, or a time like 'until {text}'")
     if not found or not (found["day"] or found["hour"]):
         raise _refusal(
@@ -161,12 +161,12 @@ def _parts(text: str, side: Side) -> re.Match[str]:
             "is no time: write it like 03:00, yesterday 22:00, sunday 03:00, 2026-12-26 13:44 or 2h ago, "
             "with UTC, +01:00 or Europe/Berlin behind it for another zone",
         )
-    if not found["hour"] and side is not Side.SINCE:
+    if not found["hour"] and side is not Tense.SINCE:
         raise _refusal(text, f"is ambiguous, as it is a whole day: add the time, as in {found['day']} 09:00")
     return found
 
 
-def _on_the_clock(text: str, side: Side, now_ns: int, from_ns: int, zone: tzinfo | None) -> Time:
+def _on_the_clock(text: str, side: Tense, now_ns: int, from_ns: int, zone: tzinfo | None) -> Time:
     """The time of a day, a time of day and a zone, each of which may be missing."""
     found = _parts(text, side)
     zone, abbreviation = _zone(found, zone)
@@ -231,7 +231,7 @@ def _clock_ns(found: re.Match[str]) -> int:
     return clock_ns
 
 
-def _nearest_day(weekday: str, clock_ns: int, side: Side, from_ns: int, zone: tzinfo | None) -> int:
+def _nearest_day(weekday: str, clock_ns: int, side: Tense, from_ns: int, zone: tzinfo | None) -> int:
     """The number of the nearest day on which this time of day lies on this side. Any weekday fits an empty one."""
     step = side.step
     from_wall_ns = _wall_ns(from_ns, zone)

@@ -24,7 +24,7 @@ Other alerts that were acknowledged with them stay so.
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Options:
+class UnackOptions:
     """The arguments of ``unack``."""
 
     author: str = flag("author", "string", None, "Who takes it back; the user's name by default.", short="a")
@@ -32,7 +32,7 @@ class Options:
     matchers: tuple[str, ...] = words("matcher", "What the labels of the alerts must fulfil.")
 
 
-def run(options: Options, call: Call) -> None:
+def run(options: UnackOptions, call: Call) -> None:
     """End the acknowledgements, and say whose they were. Raises AmfastError."""
     path = path_for(options.matchers, options.receiver, call)
     path += "&" + urlencode({"by": author(call, options.author)})
@@ -61,4 +61,4 @@ def run(options: Options, call: Call) -> None:
     )
 
 
-COMMAND: Final = command("unack", _ABOUT, Options, run)
+COMMAND: Final = command("unack", _ABOUT, UnackOptions, run)

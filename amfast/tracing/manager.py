@@ -10,7 +10,7 @@ from typing import Final
 
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.tls import TlsConfig
-from amfast.runtime.tracing import Tracing
+from amfast.runtime.tracing import CurrentTracer
 from amfast.tracing.exporters import MakeContext, make_exporter
 from amfast.tracing.tracer import OtelTracer
 
@@ -20,7 +20,7 @@ CLOSE_S: Final = 5.0
 class TracingManager:
     """Sets the tracer of ``tracing`` for each configuration."""
 
-    def __init__(self, tracing: Tracing, tls: MakeContext, log: logging.Logger) -> None:
+    def __init__(self, tracing: CurrentTracer, tls: MakeContext, log: logging.Logger) -> None:
         self._tracing = tracing
         self._tls = tls
         self._log = log

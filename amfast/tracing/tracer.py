@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from amfast.model.version import REFERENCE_VERSION
-from amfast.runtime.tracing import Attribute, Span, SpanKind
+from amfast.runtime.tracing import Attribute, SpanKind, TraceSpan
 
 if TYPE_CHECKING:
     from opentelemetry.sdk.trace.export import SpanExporter
@@ -56,7 +56,7 @@ class OtelTracer:
         caller: Mapping[str, str] | None,
         *,
         stays: bool,
-    ) -> Iterator[Span]:
+    ) -> Iterator[TraceSpan]:
         """Run a block in a new span, whose parent is the current span or the one that the headers ``caller`` name.
 
         With ``stays`` the span remains the current one after it has ended.

@@ -15,7 +15,7 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread
 from amfast.web.access_policy import AccessPolicy, token_digest
 from amfast.web.errors import RequestRefused
-from amfast.web.message import Request, Response, text_error
+from amfast.web.message import Response, WebRequest, text_error
 from amfast.web.refused_programs import RefusedPrograms
 
 _LOG_AGAIN_US: Final = 60_000_000
@@ -82,7 +82,7 @@ class AccessControl:
                 self._log.error("A token stays as it was", extra={"attrs": {"err": complaint}})
         self._complaints = complaints
 
-    def refuse(self, request: Request, permission: Permission, *, has_passwords: bool) -> Response:
+    def refuse(self, request: WebRequest, permission: Permission, *, has_passwords: bool) -> Response:
         """Answer a request whose client lacks a permission."""
         why = self._what_is_missing(request, permission)
         if self.policy is not None and (fault := self.policy.fault_of_proxy(request)):
@@ -94,7 +94,7 @@ class AccessControl:
         response.headers = (("WWW-Authenticate", "Basic" if has_passwords else "Bearer"), *response.headers)
         return response
 
-    def _what_is_missing(self, request: Request, permission: Permission) -> str:
+    def _what_is_missing(self, request: WebRequest, permission: Permission) -> str:
         user, policy = request.user, self.policy
         if user is None:
             cause = (
@@ -119,11 +119,11 @@ class AccessControl:
             why += "; behind the proxy, rules with the name of a token hold only for the token"
         return why
 
-    def forbid(self, request: Request, permission: Permission, why: str) -> Response:
+    def forbid(self, request: WebRequest, permission: Permission, why: str) -> Response:
         """Answer with status 403."""
         return self._refusal(403, request, permission, why)
 
-    def _refusal(self, status: int, request: Request, permission: Permission, why: str) -> Response:
+    def _refusal(self, status: int, request: WebRequest, permission: Permission, why: str) -> Response:
         labels = str(status), permission.value
         self._refusals[labels] = self._refusals.get(labels, 0) + 1
         if (now_us := self._clock.monotonic_us()) >= self._logged_until_us:
@@ -142,7 +142,7 @@ class AccessControl:
             return text_error(status, f"Access is refused: {why}.")
         return RequestRefused(status, status, why).response()
 
-    def note_admitted(self, request: Request) -> None:
+    def note_admitted(self, request: WebRequest) -> None:
         if request.method == "POST" and request.path.endswith("/alerts"):
             self._senders.note_admitted(request)
 

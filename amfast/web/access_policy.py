@@ -20,7 +20,7 @@ from typing import Final
 from amfast.config.access import Access, AccessProxy, AccessRule
 from amfast.model.labels import Labels
 from amfast.model.permission import Grants, Permission
-from amfast.web.message import Request
+from amfast.web.message import WebRequest
 
 _FORWARDING_HEADERS: Final = b"forwarded", b"x-forwarded-for", b"x-real-ip"
 
@@ -37,7 +37,7 @@ class AccessPolicy:
     access: Access
     users_by_token: Mapping[bytes, str]
 
-    def grants_of(self, request: Request, password_user: str | None) -> Grants:
+    def grants_of(self, request: WebRequest, password_user: str | None) -> Grants:
         """Return what a request may do. ``password_user`` is the user whose password it has, if any."""
         user = password_user or self.token_user(request)
         if user is None and request.client.is_verified:
@@ -68,7 +68,7 @@ class AccessPolicy:
     def _scopes_of_all(self) -> tuple[Labels, ...]:
         return tuple(dict(rule.only) for rule in self.access.rules if rule.only)
 
-    def fault_of_proxy(self, request: Request) -> str:
+    def fault_of_proxy(self, request: WebRequest) -> str:
         """Say why a refused request that seems to come through the proxy has no person; otherwise nothing."""
         if (proxy := self.access.proxy) is None:
             return ""
@@ -85,7 +85,7 @@ class AccessPolicy:
     def has_token(self, user: str | None) -> bool:
         return user in self.users_by_token.values()
 
-    def token_user(self, request: Request) -> str | None:
+    def token_user(self, request: WebRequest) -> str | None:
         scheme, _, token = (request.header(b"authorization") or "").partition(" ")
         return self.users_by_token.get(token_digest(token.strip())) if scheme.lower() == "bearer" else None
 
@@ -96,7 +96,7 @@ def _is_proxy(proxy: AccessProxy, user: str | None, address: str) -> bool:
     return not proxy.users or user in proxy.users
 
 
-def _values(request: Request, header: str) -> list[str]:
+def _values(request: WebRequest, header: str) -> list[str]:
     """The values of a header. Proxies write the names of people and groups in UTF-8."""
     wanted = header.lower().encode()
     return [value.decode(errors="replace").strip() for name, value in request.headers if name == wanted]

@@ -17,7 +17,7 @@ from amfast.web.errors import RequestRefused, body_unreadable, required, wrong_f
 from amfast.web.filters import OF_FILTER, read_filter, read_labels_asked, read_page
 from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
 from amfast.web.large_queries import Answer, LargeQueries
-from amfast.web.message import Part, Request, Response
+from amfast.web.message import Part, Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, AlertReader, AlertSink, StatusReader
 
@@ -55,7 +55,7 @@ class AlertsApi:
         self._resolved = 0
         self._invalid = 0
 
-    def post(self, request: Request) -> Response | Awaitable[Response]:
+    def post(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Store every valid alert, and report the invalid ones to the client. Raises RequestRefused."""
         timeout_ns = self._status.resolve_timeout_ns()
         try:
@@ -96,28 +96,28 @@ class AlertsApi:
         self._invalid += len(texts)
         return json_response(400, "\n".join(texts)) if texts else Response(200)
 
-    def get(self, request: Request) -> Response | Awaitable[Response]:
+    def get(self, request: WebRequest) -> Response | Awaitable[Response]:
         """List alerts by fingerprint."""
         return self._large.answer(
             partial(self.read_filter, request), partial(self._list, request, in_groups=False)
         )
 
-    def get_groups(self, request: Request) -> Response | Awaitable[Response]:
+    def get_groups(self, request: WebRequest) -> Response | Awaitable[Response]:
         """List aggregation groups with the alerts that the filters leave in them."""
         return self._large.answer(partial(self.read_filter, request), partial(self._groups, request))
 
-    def _groups(self, request: Request, wanted: AlertFilter) -> Answer:
+    def _groups(self, request: WebRequest, wanted: AlertFilter) -> Answer:
         if self._reader.is_loaded:
             return self._list(request, wanted, in_groups=True)
         return self._groups_once_loaded(request, wanted)
 
-    async def _groups_once_loaded(self, request: Request, wanted: AlertFilter) -> Response:
+    async def _groups_once_loaded(self, request: WebRequest, wanted: AlertFilter) -> Response:
         await self._reader.wait_loaded()
         response = self._list(request, wanted, in_groups=True)
         return response if isinstance(response, Response) else await response
 
     def _list(
-        self, request: Request, wanted: AlertFilter, *, in_groups: bool
+        self, request: WebRequest, wanted: AlertFilter, *, in_groups: bool
     ) -> Response | Awaitable[Response]:
         response = json_in_portions(self._portions(wanted, in_groups=in_groups))
         if response.parts is None or request.header(b"if-none-match") is None:
@@ -134,7 +134,7 @@ class AlertsApi:
     def _portions(self, wanted: AlertFilter, *, in_groups: bool) -> Iterator[Part]:
         return self._reader.groups(wanted) if in_groups else self._reader.alerts(wanted)
 
-    def get_summary(self, request: Request) -> Response | Awaitable[Response]:
+    def get_summary(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Return a page of the summary of groups, the worst first."""
         query = request.target.query
         summary = partial(
@@ -148,7 +148,7 @@ class AlertsApi:
             lambda asked: _as_json(summary(*asked)),
         )
 
-    def get_labels(self, request: Request) -> Response | Awaitable[Response]:
+    def get_labels(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Return the labels that alerts have, as suggestions for a matcher."""
         return self._large.answer(
             lambda budget: (
@@ -158,14 +158,14 @@ class AlertsApi:
             lambda asked: _as_json(self._reader.labels(*asked)),
         )
 
-    def get_silenced(self, request: Request) -> Response | Awaitable[Response]:
+    def get_silenced(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Return how many of the requested alerts each silence matches."""
         return self._large.answer(
             partial(self.read_filter, request, what=OF_FILTER),
             lambda wanted: _as_json(self._reader.silenced(wanted)),
         )
 
-    def read_filter(self, request: Request, budget: Budget | None, what: str = "") -> AlertFilter:
+    def read_filter(self, request: WebRequest, budget: Budget | None, what: str = "") -> AlertFilter:
         """The alerts that a query selects. Raises BadParameter."""
         if not request.target.query:
             return _EVERYTHING

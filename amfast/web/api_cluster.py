@@ -10,7 +10,7 @@ from amfast.model.cluster_health import AbsentPeer, ClusterHealth, Finding, Memb
 from amfast.model.timestamp import Time, format_ms
 from amfast.runtime.clock import Clock
 from amfast.web.json_out import JSON_HEADERS, json_response
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 
 RECENT_US: Final = 1_000_000
@@ -29,7 +29,7 @@ class ClusterApi:
         self._latest: tuple[int, bytes] | None = None
         self._asking: asyncio.Future[bytes] | None = None
 
-    async def get(self, request: Request) -> Response:
+    async def get(self, request: WebRequest) -> Response:
         """Answer anew, unless the client asks for what is ``recent``, as every open page does."""
         if params_of(request.target.query).last("recent") != "true":
             return Response(200, await self._ask(), JSON_HEADERS)

@@ -7,7 +7,7 @@ from typing import Final
 
 from amfast.model.timestamp import Time, format_ms
 from amfast.runtime.clock import Clock, Timer
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.ports import AlertReader, SilenceStore, StatusReader
 from amfast.web.streaming import Feed
 
@@ -48,7 +48,7 @@ class EventsApi:
         self._saved_looks = SAVED_LOOKS_MAX
         """This credit grows with each check, and shrinks when alerts are announced."""
 
-    def get(self, _request: Request) -> Response:
+    def get(self, _request: WebRequest) -> Response:
         """Open a stream that announces all kinds of data at once, and from then on those that change."""
         if self._timer is None:
             self._known = {}

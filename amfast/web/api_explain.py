@@ -10,7 +10,7 @@ from amfast.model.timestamp import DAY_S, NS, Time, format_ms, parse_rfc3339
 from amfast.runtime.clock import Clock
 from amfast.web.filters import OF_FILTER, BadParameter, parse_filter, read_limit
 from amfast.web.json_out import json_response
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import ClusterReader, Explain
 
@@ -33,7 +33,7 @@ class ExplainApi:
         self._clock = clock
         self._mode = mode
 
-    def get(self, request: Request) -> Response | Awaitable[Response]:
+    def get(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Explain the alerts that fit ``filter``, at most ``limit``, now or as of ``at``."""
         params = params_of(request.target.query)
         try:

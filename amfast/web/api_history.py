@@ -26,7 +26,7 @@ from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.runtime.clock import Clock
 from amfast.web.filters import OF_FILTER, BadParameter, parse_filter, read_limit, receiver_pattern
 from amfast.web.json_out import JSON_HEADERS, json_response
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.params import Params, params_of
 from amfast.web.ports import HistoryReader
 
@@ -48,7 +48,7 @@ class HistoryApi:
         self._clock = clock
         self._mode = mode
 
-    def get(self, request: Request) -> Response | Awaitable[Response]:
+    def get(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Return a page of entries."""
         if self._history is None:
             return json_response(404, _OFF)
@@ -63,7 +63,7 @@ class HistoryApi:
             question = replace(question, kinds=[kind for kind in KINDS if kind not in OF_NODES])
         return self._answer(self._history, question)
 
-    def get_counts(self, request: Request) -> Response | Awaitable[Response]:
+    def get_counts(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Return the numbers of entries in steps of time, and the noisiest alerts."""
         if self._history is None:
             return json_response(404, _OFF)

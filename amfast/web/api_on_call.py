@@ -19,7 +19,7 @@ from amfast.web.errors import RequestRefused, body_unreadable, required, short_b
 from amfast.web.filters import BadParameter
 from amfast.web.json_out import json_response
 from amfast.web.large_queries import Answer, LargeQueries
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, Decisions, SilenceStore
 
@@ -44,7 +44,7 @@ class OnCallApi:
         self,
         decisions: Decisions,
         silences: SilenceStore,
-        read_filter: Callable[[Request, Budget | None], AlertFilter],
+        read_filter: Callable[[WebRequest, Budget | None], AlertFilter],
         large: LargeQueries,
     ) -> None:
         self._decisions = decisions
@@ -54,7 +54,7 @@ class OnCallApi:
         self.post = large.wrap(self._post)
         self.delete = large.wrap(self._delete)
 
-    def _post(self, request: Request) -> Answer:
+    def _post(self, request: WebRequest) -> Answer:
         user = request.user or ""
         wish, params = _read_wish(short_body(request), user), params_of(request.target.query)
         wish = wish._replace(author=request.grants.author(wish.author))
@@ -72,7 +72,7 @@ class OnCallApi:
 
         return self._change(request, acknowledge)
 
-    def _delete(self, request: Request) -> Answer:
+    def _delete(self, request: WebRequest) -> Answer:
         async def unacknowledge(wanted: AlertFilter) -> Response:
             ended = await self._decisions.unacknowledge(wanted, _who_takes_back(request), request.grants)
             if not ended:
@@ -81,7 +81,7 @@ class OnCallApi:
 
         return self._change(request, unacknowledge)
 
-    def _change(self, request: Request, change: Callable[[AlertFilter], Awaitable[Response]]) -> Answer:
+    def _change(self, request: WebRequest, change: Callable[[AlertFilter], Awaitable[Response]]) -> Answer:
         async def once_kept(wanted: AlertFilter) -> Response:
             try:
                 response = await change(wanted)
@@ -100,14 +100,14 @@ class OnCallApi:
             partial(self._selection, request), lambda wanted: asyncio.shield(once_kept(wanted))
         )
 
-    def _selection(self, request: Request, budget: Budget | None) -> AlertFilter:
+    def _selection(self, request: WebRequest, budget: Budget | None) -> AlertFilter:
         wanted = self._read_filter(request, budget)
         if not (wanted.matchers or wanted.group_id or wanted.words or wanted.takes_receivers):
             raise BadParameter("name the alerts with filter, or their group with id")
         return replace(wanted, without=frozenset(params_of(request.target.query).many("without")))
 
 
-def _who_takes_back(request: Request) -> str:
+def _who_takes_back(request: WebRequest) -> str:
     """Whom the history names. That is always the user, with the person for whom a rule lets it act."""
     named = request.grants.author(params_of(request.target.query).last("by")[:_NAME_MAX])
     if request.granted is not None and request.user and named not in ("", request.user):
@@ -121,10 +121,10 @@ def _read_wish(body: bytes, user: str) -> _Wish:
     try:
         for name, value in json_in.pairs(json_in.first_value(body.strip() or b"{}"), "the body"):
             if name not in given:
-                raise json_in.BodyError(f"{name[:40]!r} is none of {', '.join(_FIELDS)}")  # noqa: TRY301
+                raise json_in.JsonBodyError(f"{name[:40]!r} is none of {', '.join(_FIELDS)}")  # noqa: TRY301
             given[name] = "" if value is None else json_in.text(value, name)
         at_most_ns = parse_duration(given["atMost"]) if given["atMost"] else AT_MOST_NS
-    except json_in.BodyError as error:
+    except json_in.JsonBodyError as error:
         raise body_unreadable("acknowledgement", str(error)) from None
     except DurationError as error:
         raise body_unreadable("acknowledgement", f"atMost: {error}") from None

@@ -19,7 +19,7 @@ from amfast.web.errors import body_unreadable, required, short_body
 from amfast.web.filters import read_limit
 from amfast.web.json_out import json_in_portions, json_response
 from amfast.web.large_queries import Answer, LargeQueries
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import Decisions, SilenceStore
 
@@ -36,7 +36,7 @@ class SeriesApi:
         self._decisions = decisions
         self._large = large
 
-    def get_series(self, request: Request) -> Answer:
+    def get_series(self, request: WebRequest) -> Answer:
         """List each series once, with the times of its next windows."""
         params = params_of(request.target.query)
         series = partial(self._series, params.last("id"))
@@ -55,16 +55,16 @@ class SeriesApi:
         ]
         return json_response(200, found)
 
-    def finish(self, request: Request) -> Awaitable[Response]:
+    def finish(self, request: WebRequest) -> Awaitable[Response]:
         """End the running window of a series. Raises RequestRefused."""
         return self._change(self._decisions.series_edits.finish, _id_in(request), request)
 
-    def skip(self, request: Request) -> Awaitable[Response]:
+    def skip(self, request: WebRequest) -> Awaitable[Response]:
         """Leave out the next window of a series. Raises RequestRefused."""
         return self._change(self._decisions.series_edits.skip, _id_in(request), request)
 
     async def _change(
-        self, act: Callable[[str, str], WindowChange], any_id: str, request: Request
+        self, act: Callable[[str, str], WindowChange], any_id: str, request: WebRequest
     ) -> Response:
         series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
         try:
@@ -83,15 +83,15 @@ class SeriesApi:
         return json_response(200, answer)
 
 
-def _id_in(request: Request) -> str:
+def _id_in(request: WebRequest) -> str:
     """The ID in the body of a request. Raises RequestRefused."""
     try:
         for name, value in json_in.pairs(json_in.first_value(short_body(request)), "the body"):
             if name == "id":
                 return json_in.text(value, "id")
-    except json_in.BodyEmpty:
+    except json_in.JsonBodyEmpty:
         raise required("id") from None
-    except json_in.BodyError as error:
+    except json_in.JsonBodyError as error:
         raise body_unreadable("series", str(error)) from None
     raise required("id")
 

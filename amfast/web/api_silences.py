@@ -27,7 +27,7 @@ from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, in_steps
 from amfast.web.errors import wrong_format
 from amfast.web.filters import BadParameter, parse_filter
 from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.parse_silence import parse_silence, patterns_in
 from amfast.web.ports import Decisions, SilenceStore
@@ -52,7 +52,7 @@ class SilencesApi:
         self._thread = SearchThread(clock)
         self._is_name = partial(valid_label_name, mode=mode)
 
-    def get(self, request: Request) -> Response | Awaitable[Response]:
+    def get(self, request: WebRequest) -> Response | Awaitable[Response]:
         """List the silences that the filter and the wanted states leave."""
         params = params_of(request.target.query)
         try:
@@ -94,7 +94,7 @@ class SilencesApi:
             await self._clock.pause()
         return _tagged(_listing(chosen, now_ns), digest)
 
-    def post(self, request: Request) -> Response | Awaitable[Response]:
+    def post(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Create or update a silence. Raises RequestRefused."""
         body, user = bytes(request.body), request.user or ""
         if len(body) > LARGE_BYTES or may_be_large(body.decode("latin-1")):
@@ -167,7 +167,7 @@ class SilencesApi:
             self._series.check_reach(posted, grants)
         return posted
 
-    def get_one(self, request: Request) -> Response:
+    def get_one(self, request: WebRequest) -> Response:
         """Show one silence. Raises RequestRefused."""
         silence_id = _id_in_path(request)
         silence = self._store.get(silence_id)
@@ -177,7 +177,7 @@ class SilencesApi:
             200, _shown(silence, self._clock.now_ns()) + b"\n", JSON_HEADERS
         )
 
-    def delete(self, request: Request) -> Response | Awaitable[Response]:
+    def delete(self, request: WebRequest) -> Response | Awaitable[Response]:
         """End one silence, or the series that has a window with this id. Raises RequestRefused."""
         silence_id = _id_in_path(request)
         if self._series is not None and self._series.may_name_series(silence_id):
@@ -192,12 +192,14 @@ class SilencesApi:
         is_known = self._store.expire(silence_id, request.user or "")
         return self._once_kept(Response(200)) if is_known else Response(404)
 
-    async def _end_acknowledgement(self, decisions: Decisions, silence_id: str, request: Request) -> Response:
+    async def _end_acknowledgement(
+        self, decisions: Decisions, silence_id: str, request: WebRequest
+    ) -> Response:
         await decisions.end_acknowledgement(silence_id, request.user or "", request.grants)
         answer = self._once_kept(Response(200))
         return answer if isinstance(answer, Response) else await answer
 
-    async def _end_series(self, series: SeriesEdits, any_id: str, request: Request) -> Response:
+    async def _end_series(self, series: SeriesEdits, any_id: str, request: WebRequest) -> Response:
         series_id = await in_steps(series.search(any_id), self._clock.pause)
         if series_id is None:
             return Response(404)
@@ -233,7 +235,7 @@ async def _after(settled: Awaitable[None], response: Response) -> Response:
     return response
 
 
-def _id_in_path(request: Request) -> str:
+def _id_in_path(request: WebRequest) -> str:
     """Raises RequestRefused."""
     silence_id = unquote(request.target.raw_path.rstrip("/").rpartition("/")[2])
     if not is_uuid(silence_id):

@@ -20,7 +20,7 @@ from amfast.model.timestamp import Time, format_ms
 from amfast.web.filters import OF_FILTER, BadParameter, parse_filter
 from amfast.web.json_out import json_response
 from amfast.web.large_queries import Answer, LargeQueries
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import BuildInfo, ClusterReader, IntegrationStatus, Retest, RouteStatus, StatusReader
 
@@ -44,7 +44,7 @@ class StatusApi:
         self._mode = mode
         self._large = large
 
-    def get(self, request: Request) -> Response:
+    def get(self, request: WebRequest) -> Response:
         """The state of the cluster, the configuration, the start of the API, who is signed in, and the version."""
         cluster = self._status.cluster()
         shown: dict[str, object] = {} if cluster.name is None else {"name": cluster.name}
@@ -72,15 +72,15 @@ class StatusApi:
             },
         )
 
-    async def get_digests(self, _request: Request) -> Response:
+    async def get_digests(self, _request: WebRequest) -> Response:
         """Return the digests by which the tool compares the secrets of a file with those in force."""
         return json_response(200, await self._status.secret_digests())
 
-    def get_receivers(self, request: Request) -> Answer:
+    def get_receivers(self, request: WebRequest) -> Answer:
         """Return the receivers whose labels satisfy ``receiver_matchers``, with the state of their deliveries."""
         return self._large.answer(partial(self._find_receivers, request), self._show_receivers)
 
-    def _find_receivers(self, request: Request, budget: Budget | None) -> Sequence[tuple[str, Labels]]:
+    def _find_receivers(self, request: WebRequest, budget: Budget | None) -> Sequence[tuple[str, Labels]]:
         texts = params_of(request.target.query).many("receiver_matchers")
         matchers = parse_filter(texts, self._mode, "failed to parse receiver_matchers param: ")
         return [
@@ -102,7 +102,7 @@ class StatusApi:
         more = {"unasked": [one.as_json() for one in unasked]} if unasked else {}
         return json_response(200, [_receiver(*one, integrations.get(one[0], ())) | more for one in receivers])
 
-    def get_routes(self, request: Request) -> Answer:
+    def get_routes(self, request: WebRequest) -> Answer:
         """Return the tree of routes. Given the labels of an alert as ``filter=name="value"``, mark those that match."""
         try:
             matchers = parse_filter(params_of(request.target.query).many("filter"), self._mode, OF_FILTER)
@@ -116,7 +116,7 @@ class StatusApi:
         )
 
 
-async def retest_receiver(status: StatusReader, retest: Retest, request: Request) -> Response:
+async def retest_receiver(status: StatusReader, retest: Retest, request: WebRequest) -> Response:
     """Send a test alert through the failing integrations of the receiver that the request names."""
     params = params_of(request.target.query)
     receiver, pairs = params.last("receiver"), [text.partition("=") for text in params.many("label")]
@@ -167,7 +167,7 @@ def _time(ns: int | None) -> str | None:
     return None if ns is None else format_ms(Time(ns))
 
 
-def version_1_gone(request: Request, log: logging.Logger) -> Response:
+def version_1_gone(request: WebRequest, log: logging.Logger) -> Response:
     """Version 1 of the API ended with release 0.27."""
     log.warning("%s %s: version 1 of the API no longer exists", request.method, request.target.raw_path)
     text = "version 1 of the API was removed in 0.27; use the same path below /api/v2"

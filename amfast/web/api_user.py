@@ -6,10 +6,10 @@ from amfast.model.permission import Permission
 from amfast.model.timestamp import Time, format_ms
 from amfast.runtime.clock import Clock
 from amfast.web.json_out import json_response
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 
 
-def get_user(clock: Clock, request: Request) -> Response:
+def get_user(clock: Clock, request: WebRequest) -> Response:
     """Say who is signed in, and what the rules grant them. The web UI sets its clock by this answer."""
     grants = request.grants
     name = {"name": request.user} if request.user else {}

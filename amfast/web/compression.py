@@ -10,7 +10,7 @@ from importlib import import_module
 from typing import Final, Protocol
 
 from amfast.runtime.slices import STEP_BYTES
-from amfast.web.message import Handler, Part, Request, Response
+from amfast.web.message import Handler, Part, Response, WebRequest
 
 GZIP: Final = 31
 """This value of ``wbits`` selects the gzip format in zlib."""
@@ -67,7 +67,7 @@ def _weights(accept_encoding: str) -> Mapping[str, float]:
 def compressing(handler: Handler, coding: str) -> Handler:
     """Wrap a handler so that its responses are compressed where that is worth it."""
 
-    def answer(request: Request) -> Response | Awaitable[Response]:
+    def answer(request: WebRequest) -> Response | Awaitable[Response]:
         result = handler(request)
         return _compressed(result, coding) if isinstance(result, Response) else awaited(result)
 

@@ -17,11 +17,11 @@ from amfast.config.web_config import WebConfig
 from amfast.runtime.tls_errors import TlsError
 from amfast.web import bounds
 from amfast.web.answer_heads import BODILESS
-from amfast.web.message import Part, Request, Response, WebClient, refusal
+from amfast.web.message import Part, Response, WebClient, WebRequest, refusal
 from amfast.web.request_reader import RequestReader
 from amfast.web.server_context import ServerContext
 from amfast.web.sockets import ip_of
-from amfast.web.streaming import Stream, close_parts, cut
+from amfast.web.streaming import ResponseStream, close_parts, cut
 
 if TYPE_CHECKING:
     from typing import TypeAlias
@@ -39,7 +39,7 @@ _TLS_HERE: Final = TlsError(
 _NO_HTTP: Final = TlsError("this node", f"what the peer sent is not HTTP. {MAYBE_GOSSIP}", _WRONG_PROTOCOL)
 
 
-class Connection(RequestReader):
+class ServerConnection(RequestReader):
     """The protocol object of one accepted socket."""
 
     __slots__ = (
@@ -60,10 +60,10 @@ class Connection(RequestReader):
 
     def __init__(self, context: ServerContext) -> None:
         super().__init__(context, ConnectionIO(context, self))
-        self._waiting: deque[Request | Response] = deque()
+        self._waiting: deque[WebRequest | Response] = deque()
         """These requests and refusals are answered after the current response."""
         self._answering: Answering | None = None
-        self._stream: Stream | None = None
+        self._stream: ResponseStream | None = None
         self._ending = False
         """The connection closes when everything is sent."""
         self._is_last = False
@@ -73,7 +73,7 @@ class Connection(RequestReader):
         self._reading = True
         self._refused = False
         self._unsent_bytes = 0
-        self._request: Request | None = None
+        self._request: WebRequest | None = None
         """The request whose response is being sent."""
         self._admitted_by: WebConfig | None = None
         """These settings have let that request in."""
@@ -147,12 +147,12 @@ class Connection(RequestReader):
         is_busy = self._answering is not None or self._stream is not None or self._write_paused
         return not (is_busy or self._waiting or self._ending or self._is_last)
 
-    def on_request(self, request: Request, size: int) -> None:
+    def on_request(self, request: WebRequest, size: int) -> None:
         if self._hold(size):
             self._body_bytes = 0
             self._take(request)
 
-    def on_result(self, request: Request, size: int, result: Response | Awaitable[Response]) -> None:
+    def on_result(self, request: WebRequest, size: int, result: Response | Awaitable[Response]) -> None:
         self._hold(size)
         self._body_bytes = 0
         self._give(request, result)
@@ -185,15 +185,15 @@ class Connection(RequestReader):
     def _is_idle(self) -> bool:
         return self._is_free and not self._waiting
 
-    def _take(self, item: Request | Response) -> None:
+    def _take(self, item: WebRequest | Response) -> None:
         if self._is_idle:
             self._handle(item)
         else:
-            if isinstance(item, Request):
+            if isinstance(item, WebRequest):
                 item.body = bytes(item.body)
             self._waiting.append(item)
 
-    def _handle(self, item: Request | Response) -> None:
+    def _handle(self, item: WebRequest | Response) -> None:
         if isinstance(item, Response):
             self._write(None, item)
             return
@@ -203,11 +203,11 @@ class Connection(RequestReader):
             result = self.on_error(item, error)
         self._give(item, result)
 
-    def on_error(self, request: Request, error: BaseException) -> Response:
+    def on_error(self, request: WebRequest, error: BaseException) -> Response:
         self._context.log.error("%s %s failed", request.method, request.target.raw_path, exc_info=error)
         return refusal(500)
 
-    def _give(self, request: Request, result: Response | Awaitable[Response]) -> None:
+    def _give(self, request: WebRequest, result: Response | Awaitable[Response]) -> None:
         if (settings := self._context.settings) is not None:
             self._admitted_by = settings.config
         if isinstance(result, Response):
@@ -217,7 +217,7 @@ class Connection(RequestReader):
         self._answering = answering = asyncio.ensure_future(result)
         answering.add_done_callback(lambda done: self._answered(request, done))
 
-    def _answered(self, request: Request, answering: Answering) -> None:
+    def _answered(self, request: WebRequest, answering: Answering) -> None:
         self._answering = None
         if answering.cancelled():
             response = refusal(503)
@@ -245,7 +245,7 @@ class Connection(RequestReader):
             self._reading = wants
             (self._transport.resume_reading if wants else self._transport.pause_reading)()
 
-    def _write(self, request: Request | None, response: Response) -> None:
+    def _write(self, request: WebRequest | None, response: Response) -> None:
         if request is not None:
             self._release(len(request.body))
         self._request, self._sending = request, response
@@ -285,7 +285,7 @@ class Connection(RequestReader):
             self._end()
 
     def _write_parts(
-        self, request: Request | None, response: Response, parts: Iterator[Part], *, keep: bool
+        self, request: WebRequest | None, response: Response, parts: Iterator[Part], *, keep: bool
     ) -> None:
         is_http10 = request is not None and request.is_http10
         keep = keep and not is_http10  # In HTTP/1.0, closing the connection marks the end of the body.
@@ -311,7 +311,7 @@ class Connection(RequestReader):
             self._context.log.error("%s failed while its answer was sent", name, exc_info=error)
             cut(self._transport)
 
-        self._stream = stream = Stream(
+        self._stream = stream = ResponseStream(
             response, parts, self._transport, is_chunked=not is_http10, done=done, broken=broken
         )
         try:
@@ -374,7 +374,7 @@ class Connection(RequestReader):
         )
         cut(self._transport)
 
-    def _is_still_allowed(self, request: Request) -> bool:
+    def _is_still_allowed(self, request: WebRequest) -> bool:
         settings, earlier = self._context.settings, self._admitted_by
         if settings and earlier and not settings.still_admits(request.user, earlier):
             return False

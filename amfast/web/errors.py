@@ -8,7 +8,7 @@ from amfast.model.goquote import quote
 from amfast.model.json_text import encode_for_html
 from amfast.web.bounds import SHORT_BODY_BYTES_MAX
 from amfast.web.json_out import JSON_HEADERS
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 
 _UNPROCESSABLE: Final = 422
 _REQUIRED: Final = 602
@@ -56,7 +56,7 @@ def not_acceptable() -> RequestRefused:
     return RequestRefused(406, 406, "unsupported media type requested, only [application/json] are available")
 
 
-def short_body(request: Request) -> bytes:
+def short_body(request: WebRequest) -> bytes:
     """Return the body for an operation that takes only a few texts. Raises RequestRefused."""
     if len(request.body) > SHORT_BODY_BYTES_MAX:
         raise RequestRefused(413, 413, f"this body has at most {SHORT_BODY_BYTES_MAX >> 10} KiB")

@@ -6,7 +6,7 @@ from collections.abc import Awaitable
 
 from xxhash import xxh3_64
 
-from amfast.web.message import Handler, Request, Response
+from amfast.web.message import Handler, Response, WebRequest
 
 
 def tagging(handler: Handler, known: str) -> Handler:
@@ -34,7 +34,7 @@ def tagging(handler: Handler, known: str) -> Handler:
     async def awaited(awaitable: Awaitable[Response]) -> Response:
         return tagged(await awaitable)
 
-    def answer(request: Request) -> Response | Awaitable[Response]:
+    def answer(request: WebRequest) -> Response | Awaitable[Response]:
         result = handler(request)
         return tagged(result) if isinstance(result, Response) else awaited(result)
 

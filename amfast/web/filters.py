@@ -13,7 +13,7 @@ from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, parse_ma
 from amfast.matching.regex import CompileBudget, Pattern, PatternError
 from amfast.model.labels import Labels
 from amfast.web.params import Params
-from amfast.web.ports import STATES, AlertFilter, GroupPlace, LabelsAsked, Page, ReceiverFilter
+from amfast.web.ports import STATES, AlertFilter, GroupPlace, LabelsAsked, ReceiverFilter, SummaryPage
 
 ReceiverLabels: TypeAlias = Mapping[str, Labels]
 
@@ -154,7 +154,7 @@ def read_limit(params: Params, usual: int, most: int, name: str = "limit") -> in
     return int(limit)
 
 
-def read_page(params: Params) -> Page:
+def read_page(params: Params) -> SummaryPage:
     """Which part of the summary of groups is asked for. Raises BadParameter."""
     limit = read_limit(params, PAGE_GROUPS, PAGE_GROUPS_MAX)
     alerts = read_limit(params, 0, PAGE_ALERTS_MAX, name="alerts")
@@ -172,7 +172,7 @@ def read_page(params: Params) -> Page:
     with_heartbeats = not as_incidents or bool(params.last("id"))
     if params.many("heartbeats"):
         with_heartbeats = params.flag("heartbeats")
-    return Page(limit, cursor, alerts, states, as_incidents, with_heartbeats)
+    return SummaryPage(limit, cursor, alerts, states, as_incidents, with_heartbeats)
 
 
 def _receiver_filter(

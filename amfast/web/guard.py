@@ -11,10 +11,10 @@ from amfast.config.web_config import RateLimit
 from amfast.model.permission import Grants, Permission
 from amfast.runtime.clock import Clock
 from amfast.web.access_control import AccessControl
-from amfast.web.message import TEXT_HEADERS, Handler, Request, Response, WebClient, text_error
+from amfast.web.message import TEXT_HEADERS, Handler, Response, WebClient, WebRequest, text_error
 from amfast.web.origins import AllowedOrigins, is_preflight
 from amfast.web.passwords import Passwords
-from amfast.web.settings import Settings
+from amfast.web.settings import WebSettings
 
 _REFUSED: Final = (("WWW-Authenticate", "Basic"), *TEXT_HEADERS)
 _CLIENTS_MAX: Final = 64
@@ -39,11 +39,11 @@ class Guard:
 
     def __init__(
         self,
-        settings: Settings | None,
+        settings: WebSettings | None,
         handler: Handler,
         *,
         access: AccessControl,
-        permission_of: Callable[[Request], Permission],
+        permission_of: Callable[[WebRequest], Permission],
         origins: AllowedOrigins,
         clock: Clock,
         secret: bytes,
@@ -55,12 +55,12 @@ class Guard:
         self._origins = origins
         self._clock = clock
         self._passwords = Passwords(secret)
-        self._bucket = Bucket(RateLimit() if settings is None else settings.config.rate_limit, clock)
+        self._bucket = TokenBucket(RateLimit() if settings is None else settings.config.rate_limit, clock)
 
-    def handle(self, request: Request) -> Response | Awaitable[Response]:
+    def handle(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Pass a request on, or refuse it."""
         if self._settings is not None and self._bucket.limit != self._settings.config.rate_limit:
-            self._bucket = Bucket(self._settings.config.rate_limit, self._clock)
+            self._bucket = TokenBucket(self._settings.config.rate_limit, self._clock)
         if not self._bucket.take():
             return text_error(429, "Too Many Requests")
         # A browser sends no credentials when it asks whether it may send a request. The answer has only headers.
@@ -73,7 +73,7 @@ class Guard:
             return self._check(request, claim)
         return self._admit(request, claim.user if is_right else None)
 
-    def still_allows(self, request: Request) -> bool:
+    def still_allows(self, request: WebRequest) -> bool:
         """Return whether the present rules allow a request whose response is being sent."""
         if self._access.policy is None and request.granted is None:
             return True
@@ -85,7 +85,7 @@ class Guard:
     def _has_passwords(self) -> bool:
         return self._settings is not None and bool(self._settings.config.users)
 
-    def _claim_of(self, request: Request) -> _PasswordClaim | None:
+    def _claim_of(self, request: WebRequest) -> _PasswordClaim | None:
         users = () if self._settings is None else self._settings.config.users
         if not users or (given := credentials(request.header(b"authorization"))) is None:
             return None
@@ -97,13 +97,13 @@ class Guard:
         number = int.from_bytes(self._passwords.digest(user)[:8], "big")
         return _PasswordClaim(None, password, list(hashes.values())[number % len(hashes)])
 
-    async def _check(self, request: Request, claim: _PasswordClaim) -> Response:
+    async def _check(self, request: WebRequest, claim: _PasswordClaim) -> Response:
         is_right = await self._passwords.check(claim.password, claim.hashed)
         is_still_valid = self._claim_of(request) == claim
         response = self._admit(request, claim.user if is_right and is_still_valid else None)
         return response if isinstance(response, Response) else await response
 
-    def _decide(self, request: Request, password_user: str | None) -> bool:
+    def _decide(self, request: WebRequest, password_user: str | None) -> bool:
         """Give a request its user and its grants, and return whether it may pass."""
         if (policy := self._access.policy) is None:
             request.user, request.granted = password_user or request.client.certified_name, None
@@ -112,7 +112,7 @@ class Guard:
         request.user = request.granted.user
         return self._permission_of(request) in request.granted.permissions
 
-    def _admit(self, request: Request, password_user: str | None) -> Response | Awaitable[Response]:
+    def _admit(self, request: WebRequest, password_user: str | None) -> Response | Awaitable[Response]:
         """Decide on a request. If possible, later requests with the same head go to its handler directly."""
         if not self._decide(request, password_user):
             return self._refuse(request)
@@ -123,7 +123,7 @@ class Guard:
             request.answers[has_body] = self._while_unchanged(answer, password_user)
         return response
 
-    def _pass_on(self, request: Request) -> tuple[Response | Awaitable[Response], Handler | None]:
+    def _pass_on(self, request: WebRequest) -> tuple[Response | Awaitable[Response], Handler | None]:
         """Return the response, and take the handler out of the cache, where it would answer without any check."""
         has_body = bool(request.body)
         request.answers.pop(has_body, None)
@@ -137,7 +137,7 @@ class Guard:
         version = 0 if settings is None else settings.version
         admitted: dict[WebClient, tuple[str | None, Grants | None]] = {}
 
-        def handle(request: Request) -> Response | Awaitable[Response]:
+        def handle(request: WebRequest) -> Response | Awaitable[Response]:
             if access.policy is not policy or (settings is not None and settings.version != version):
                 return self.handle(request)
             if (decision := admitted.get(request.client)) is not None:
@@ -151,7 +151,7 @@ class Guard:
 
         return handle
 
-    def _refuse(self, request: Request) -> Response:
+    def _refuse(self, request: WebRequest) -> Response:
         if self._access.policy is None:
             response = Response(401, b"Unauthorized\n", _REFUSED)
         else:
@@ -162,7 +162,7 @@ class Guard:
         return response
 
 
-class Bucket:
+class TokenBucket:
     """A token bucket that allows one request in each interval, and saves up to ``burst`` of them."""
 
     def __init__(self, limit: RateLimit, clock: Clock) -> None:

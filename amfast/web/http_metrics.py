@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Final
 
-from amfast._ext.http.request_timer import Meter
+from amfast._ext.http.request_timer import RequestMeter
 from amfast.model.metric import Family, Histogram
 from amfast.web.message import Handler, Response
 
@@ -59,7 +59,7 @@ class HttpMetrics:
         ) -> Response | Awaitable[Response]:
             return taken(result, start_ns) if isinstance(result, Response) else awaited(result, start_ns)
 
-        return Meter(handler, now_ns, self._duration(label, name, 200), sizes, otherwise)
+        return RequestMeter(handler, now_ns, self._duration(label, name, 200), sizes, otherwise)
 
     def _duration(self, label: str, method: str, status: int) -> Histogram:
         key = (label, method, str(status))

@@ -27,11 +27,11 @@ _REPLACEMENT: Final = "\ufffd"
 _ONE_EACH: Final = "amfast.replace-each-byte"
 
 
-class BodyEmpty(ValueError):  # noqa: N818 - it names a state of the body
+class JsonBodyEmpty(ValueError):  # noqa: N818 - it names a state of the body
     """A body without any value."""
 
 
-class BodyError(ValueError):
+class JsonBodyError(ValueError):
     """A body that is not JSON or holds the wrong types; its text says what and where."""
 
 
@@ -45,7 +45,7 @@ codecs.register_error(_ONE_EACH, _replace_each)
 
 
 def _refuse_constant(text: str) -> None:
-    raise BodyError(f"{text} is no JSON value")
+    raise JsonBodyError(f"{text} is no JSON value")
 
 
 def _number(text: str) -> float:  # noqa: ARG001
@@ -71,31 +71,31 @@ _ESCAPED = json.JSONDecoder(
 
 
 def first_value(body: bytes) -> Any:  # noqa: ANN401 - any JSON value
-    """The first JSON value in ``body``. Raises BodyEmpty and BodyError."""
+    """The first JSON value in ``body``. Raises JsonBodyEmpty and BodyError."""
     if len(body) > VALUES_MAX and sum(map(body.count, (b",", b"[", b"{"))) > VALUES_MAX:
-        raise BodyError(f"it holds more than {VALUES_MAX} values; send fewer at a time")
+        raise JsonBodyError(f"it holds more than {VALUES_MAX} values; send fewer at a time")
     text = body.decode("utf-8", _ONE_EACH)
     start = _SPACE.match(text).end()  # type: ignore[union-attr]
     if start == len(text):
-        raise BodyEmpty
+        raise JsonBodyEmpty
     decoder = _ESCAPED if b"\\u" in body else _PLAIN
     try:
         return decoder.raw_decode(text, start)[0]
     except json.JSONDecodeError as error:
-        raise BodyError(f"it is not JSON at character {error.pos + 1}: {error.msg}") from None
+        raise JsonBodyError(f"it is not JSON at character {error.pos + 1}: {error.msg}") from None
     except RecursionError:
-        raise BodyError("it is nested too deeply") from None
+        raise JsonBodyError("it is nested too deeply") from None
 
 
 def pairs(value: Any, where: str) -> Pairs:  # noqa: ANN401 - any JSON value
     if not isinstance(value, tuple):
-        raise BodyError(f"{where} must be an object, not {_kind(value)}")
+        raise JsonBodyError(f"{where} must be an object, not {_kind(value)}")
     return value
 
 
 def array(value: Any, where: str) -> list[Any]:  # noqa: ANN401 - any JSON value
     if not isinstance(value, list):
-        raise BodyError(f"{where} must be an array, not {_kind(value)}")
+        raise JsonBodyError(f"{where} must be an array, not {_kind(value)}")
     return value
 
 
@@ -106,13 +106,13 @@ def fold(name: str) -> str:
 
 def text(value: Any, where: str) -> str:  # noqa: ANN401 - any JSON value
     if not isinstance(value, str):
-        raise BodyError(f"{where} must be a string, not {_kind(value)}")
+        raise JsonBodyError(f"{where} must be a string, not {_kind(value)}")
     return value
 
 
 def boolean(value: Any, where: str) -> bool:  # noqa: ANN401 - any JSON value
     if not isinstance(value, bool):
-        raise BodyError(f"{where} must be true or false, not {_kind(value)}")
+        raise JsonBodyError(f"{where} must be true or false, not {_kind(value)}")
     return value
 
 
@@ -123,7 +123,7 @@ def time(value: Any, where: str) -> Time:  # noqa: ANN401 - any JSON value
     try:
         return parse_rfc3339(written)
     except ValueError as error:
-        raise BodyError(f"{where}: {error}") from None
+        raise JsonBodyError(f"{where}: {error}") from None
 
 
 def label_map(value: Any, where: str, before: Mapping[str, str] | None) -> dict[str, str] | None:  # noqa: ANN401

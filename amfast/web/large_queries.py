@@ -15,7 +15,7 @@ from amfast.matching.search_thread import SearchThread
 from amfast.runtime.clock import Clock
 from amfast.web.filters import BadParameter, check_matcher_counts, prepare_filter, receiver_pattern
 from amfast.web.json_out import json_response
-from amfast.web.message import Handler, Request, Response
+from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.params import params_of
 
 T = TypeVar("T")
@@ -36,7 +36,7 @@ class LargeQueries:
     def wrap(self, handler: Handler, *, filters_alerts: bool = True) -> Handler:
         """Count the matchers of a query, and parse those of a large one, before the handler reads them."""
 
-        def answer(request: Request) -> Answer:
+        def answer(request: WebRequest) -> Answer:
             query = request.target.query
             if not query:
                 return handler(request)

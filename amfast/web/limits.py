@@ -9,7 +9,7 @@ from typing import Final
 
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock
-from amfast.web.message import Handler, Request, Response, text_error
+from amfast.web.message import Handler, Response, WebRequest, text_error
 
 _HTML = (("Content-Type", "text/html; charset=utf-8"),)
 SMALL_BYTES: Final = 64 * 1024
@@ -19,7 +19,7 @@ WAIT_S: Final = 10.0
 WAITING_MAX: Final = 1000
 
 
-class Limits:
+class RequestLimits:
     """Wraps handlers. A GET holds a slot until its response has left the process's memory.
 
     A request that finds no free slot waits in a queue, because many pages ask at once after a change.
@@ -37,7 +37,7 @@ class Limits:
     def wrap(self, handler: Handler, *, is_shared: bool = False) -> Handler:
         """Wrap a handler in the limits. A request needs no slot while it waits for a response that ``is_shared``."""
 
-        def limited(request: Request) -> Response | Awaitable[Response]:
+        def limited(request: WebRequest) -> Response | Awaitable[Response]:
             if request.method != "GET":
                 result = handler(request)
                 return self._bounded(result) if isinstance(result, Response) else self._timed(result)
@@ -52,7 +52,7 @@ class Limits:
         return limited
 
     def _in_slot(
-        self, handler: Handler, request: Request, waited_s: float = 0.0
+        self, handler: Handler, request: WebRequest, waited_s: float = 0.0
     ) -> Response | Awaitable[Response]:
         """Answer a request that holds a slot, and release the slot when the response is sent."""
         try:
@@ -74,7 +74,7 @@ class Limits:
         response.when_sent(self._leave)
         return response
 
-    async def _queued(self, handler: Handler, request: Request) -> Response:
+    async def _queued(self, handler: Handler, request: WebRequest) -> Response:
         began_us = self._clock.monotonic_us()
         if not await self._enter():
             return self._refuse()
@@ -145,7 +145,7 @@ class Limits:
             return Response(503, f"{self._timeout_text}\n".encode(), _HTML)
         return self._bounded(task.result(), used_s + (self._clock.monotonic_us() - start_us) / 1e6)
 
-    def metrics(self, *others: Limits) -> Iterator[Family]:
+    def metrics(self, *others: RequestLimits) -> Iterator[Family]:
         """Yield the sums of these limits and the others."""
         gets = sum(limits.gets for limits in (self, *others))
         refused = sum(limits.refused for limits in (self, *others))

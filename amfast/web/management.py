@@ -6,12 +6,12 @@ from collections.abc import Awaitable, Callable, Iterable
 from typing import Final
 
 from amfast.model.errors import AmfastError
-from amfast.web.message import Request, Response, text_error
+from amfast.web.message import Response, WebRequest, text_error
 
 _TEXT: Final = (("Content-Type", "text/plain; charset=utf-8"),)
 
 
-def health(request: Request) -> Response:
+def health(request: WebRequest) -> Response:
     """Answer a health or readiness check. A node is ready as soon as it answers."""
     return Response(
         200, b"" if request.method == "HEAD" else b"OK", () if request.method == "HEAD" else _TEXT
@@ -19,7 +19,7 @@ def health(request: Request) -> Response:
 
 
 async def reload(
-    reload: Callable[[str], Awaitable[None]], warnings: Callable[[], Iterable[str]], request: Request
+    reload: Callable[[str], Awaitable[None]], warnings: Callable[[], Iterable[str]], request: WebRequest
 ) -> Response:
     """Reload the configuration. ``warnings`` gives what the caller may not expect."""
     try:

@@ -30,7 +30,7 @@ def reason(status: int) -> str:
     return _REASONS.get(status, "Unknown")
 
 
-class Target(NamedTuple):
+class RequestTarget(NamedTuple):
     """A request target taken apart: the path as sent, the path unescaped, the query without its ``?``."""
 
     raw_path: str
@@ -48,12 +48,12 @@ class WebClient(NamedTuple):
     """Whether an authority of the web configuration has signed the certificate. Anybody can make another one."""
 
 
-class Request(RequestFields):
+class WebRequest(RequestFields):
     """One whole request. :class:`amfast._ext.http.http_message.RequestFields` describes its fields."""
 
     __slots__ = ()
 
-    target: Target
+    target: RequestTarget
     answers: dict[bool, Handler]
     client: WebClient
     granted: Grants | None
@@ -94,7 +94,7 @@ class Response(ResponseFields):
         self.on_sent = call if first is None else both
 
 
-Handler: TypeAlias = Callable[[Request], Response | Awaitable[Response]]
+Handler: TypeAlias = Callable[[WebRequest], Response | Awaitable[Response]]
 """A response is written at once. An awaitable runs as a task while the connection waits."""
 
 
@@ -109,7 +109,7 @@ def refusal(status: int, detail: str = "") -> Response:
     return Response(status, text.encode(), _PLAIN, close=True)
 
 
-def parse_target(raw: bytes) -> Target | None:
+def parse_target(raw: bytes) -> RequestTarget | None:
     """Split a request target (RFC 9112, section 3.2). Returns None if it or its escapes are invalid."""
     text = raw.decode("latin-1")
     if text[:7].lower() == "http://" or text[:8].lower() == "https://":
@@ -120,11 +120,11 @@ def parse_target(raw: bytes) -> Target | None:
     if not raw_path.startswith("/") and raw_path != "*":
         return None
     if "%" not in raw_path and raw_path.isascii():
-        return Target(raw_path, raw_path, query)
+        return RequestTarget(raw_path, raw_path, query)
     if not _escapes_are_right(raw_path):
         return None
     path = unquote_to_bytes(raw_path.encode("latin-1")).decode("utf-8", "replace")
-    return Target(raw_path, path, query)
+    return RequestTarget(raw_path, path, query)
 
 
 def _escapes_are_right(text: str) -> bool:

@@ -9,11 +9,11 @@ from typing import Final
 from amfast.model.metric import Family, Measured
 from amfast.web.compression import GZIP, takes_gzip
 from amfast.web.exposition import as_protobuf, as_text
-from amfast.web.message import Request, Response
+from amfast.web.message import Response, WebRequest
 from amfast.web.negotiation import accepted
 from amfast.web.params import params_of
 from amfast.web.ports import BuildInfo
-from amfast.web.process import Process
+from amfast.web.process import ProcessMetrics
 
 _MESSAGE: Final = "io.prometheus.client.MetricFamily"
 TEXT: Final = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores"
@@ -41,9 +41,9 @@ class MetricsPage:
         self._pause = pause
         self._build = build
         self._scrapes = dict.fromkeys(_PATH_CODES, 0)
-        self._process = Process()
+        self._process = ProcessMetrics()
 
-    async def get(self, request: Request) -> Response:
+    async def get(self, request: WebRequest) -> Response:
         """Expose everything, or the families named by ``name[]``."""
         try:
             response = await self._written(request)
@@ -53,7 +53,7 @@ class MetricsPage:
         self._scrapes["200"] += 1
         return response
 
-    async def _written(self, request: Request) -> Response:
+    async def _written(self, request: WebRequest) -> Response:
         names = frozenset(params_of(request.target.query).many("name[]"))
         await self._prepare()
         families = sorted(

@@ -6,7 +6,7 @@ import re
 from typing import Final
 
 from amfast.web.errors import media_type_unreadable, media_type_unsupported, not_acceptable
-from amfast.web.message import Request
+from amfast.web.message import WebRequest
 
 _NAME: Final = r"[!#$%&'*+\-.^_`|~0-9A-Za-z]+"
 _MEDIA_TYPE = re.compile(rf"\s*({_NAME})/({_NAME})\s*")
@@ -15,7 +15,7 @@ _TRAILING = re.compile(r";?\s*")
 _ACCEPT_ITEM = re.compile(r'(?:[^",]|"(?:[^"\\]|\\.)*(?:"|\Z))+')
 
 
-def check_media_types(request: Request) -> None:
+def check_media_types(request: WebRequest) -> None:
     """Raise RequestRefused if the body is not JSON, or the client accepts no JSON."""
     if request.body:
         header = request.header(b"content-type") or "application/octet-stream"

@@ -16,7 +16,7 @@ from amfast.matching.regex import Pattern, PatternError
 from amfast.model.errors import AmfastError
 from amfast.runtime.clock import Clock
 from amfast.web.errors import RequestRefused
-from amfast.web.message import Handler, Headers, Request, Response
+from amfast.web.message import Handler, Headers, Response, WebRequest
 
 _HOST: Final = r"(?:[\w.-]+|\[[0-9a-f:.]+\])(?::\d+)?"
 _URL: Final = re.compile(rf"(?i)(https?)://(?:[^/@]*@)?({_HOST})(?:/[\w./~%-]*)?")
@@ -51,13 +51,13 @@ class AllowedOrigins:
             else:
                 self._patterns.append(_pattern_of(value))
 
-    def headers(self, request: Request) -> Headers:
+    def headers(self, request: WebRequest) -> Headers:
         """The CORS headers for an answer of the API."""
         if not (self._are_all or self._named or self._patterns):
             return ()
         return (("Vary", "Origin"), *self._allowing(request, request.method))
 
-    def preflight(self, request: Request) -> Response:
+    def preflight(self, request: WebRequest) -> Response:
         """Answer a browser that asks whether it may send a request."""
         method = request.header(b"access-control-request-method") or ""
         wanted = request.header_values(b"access-control-request-headers")
@@ -78,7 +78,7 @@ class AllowedOrigins:
     def _matches(self, origin: str) -> bool:
         return len(origin) <= _SHOWN_CHARS and any(one.matches(origin) for one in self._patterns)
 
-    def _allowing(self, request: Request, method: str) -> Headers:
+    def _allowing(self, request: WebRequest, method: str) -> Headers:
         origin = request.header(b"origin")
         if not origin or method not in (*_METHODS_OF_ALL, "DELETE"):
             return ()
@@ -103,7 +103,7 @@ class OriginCheck:
         self._logged: set[str] = set()
         self._logged_until_us = 0
 
-    def refusing(self, request: Request) -> Handler | None:
+    def refusing(self, request: WebRequest) -> Handler | None:
         """Return a handler that refuses all requests with this head, or None if they may pass."""
         origin = request.header(b"origin")
         if not origin or self._allowed.allows(origin) or self._is_own(request, origin):
@@ -113,7 +113,7 @@ class OriginCheck:
             return None
         return self._refuse
 
-    def _is_own(self, request: Request, origin: str) -> bool:
+    def _is_own(self, request: WebRequest, origin: str) -> bool:
         """Whether the page has the origin under which its browser reaches the node, perhaps through a proxy."""
         # Browsers send this header only over HTTPS and to the loopback.
         if site := request.header(b"sec-fetch-site"):
@@ -135,7 +135,7 @@ class OriginCheck:
         hides_host = not forwarded_host and request.header(b"x-forwarded-for") is not None
         return hides_host and (is_json or request.method == "DELETE")
 
-    def _refuse(self, request: Request) -> Response:
+    def _refuse(self, request: WebRequest) -> Response:
         origin = request.header(b"origin") or ""
         self._warn(origin)
         message = f"pages of {origin[:_SHOWN_CHARS]} are refused; allow that origin with --web.cors.origin"
@@ -160,7 +160,7 @@ def origin_of(url: str) -> str:
     return f"{scheme}://{found[2].lower().removesuffix(_DEFAULT_PORTS[scheme])}"
 
 
-def is_preflight(request: Request) -> bool:
+def is_preflight(request: WebRequest) -> bool:
     """Whether a browser asks if it may send a request."""
     return request.method == "OPTIONS" and bool(request.header(b"access-control-request-method"))
 

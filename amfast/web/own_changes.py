@@ -7,7 +7,7 @@ from collections.abc import Awaitable
 from typing import Final
 
 from amfast.runtime.clock import Clock
-from amfast.web.message import Handler, Request, Response
+from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.ports import SilenceStore, StatusReader
 
 READ_WAIT_S: Final = 0.3
@@ -36,7 +36,7 @@ class OwnChanges:
         self._clock = clock
 
     def wrap(self, handler: Handler) -> Handler:
-        def answer(request: Request) -> Response | Awaitable[Response]:
+        def answer(request: WebRequest) -> Response | Awaitable[Response]:
             after = request.header(b"amfast-after")
             if after is None and not self._reads_too_early(request):
                 return handler(request)
@@ -46,10 +46,10 @@ class OwnChanges:
 
         return answer
 
-    def _reads_too_early(self, request: Request) -> bool:
+    def _reads_too_early(self, request: WebRequest) -> bool:
         return request.method == "GET" and self._status.cluster().status == "settling"
 
-    async def _answer_after(self, versions: _Versions, handler: Handler, request: Request) -> Response:
+    async def _answer_after(self, versions: _Versions, handler: Handler, request: WebRequest) -> Response:
         is_read = request.method == "GET"
         until_us = self._clock.monotonic_us() + (READ_WAIT_S if is_read else CHANGE_WAIT_S) * 1e6
         while versions and self._clock.monotonic_us() < until_us:
@@ -73,7 +73,7 @@ class OwnChanges:
             for silence_id, at_ns in versions
         )
 
-    def _changed(self, request: Request, response: Response) -> str:
+    def _changed(self, request: WebRequest, response: Response) -> str:
         """The versions of the silences that a change or its answer names, such as one and its replacement."""
         bodies = bytes(request.body[:_SEARCHED_BYTES]) + response.body[-_SEARCHED_BYTES:]
         named = dict.fromkeys(_NAMED_ID.findall(request.path + bodies.decode("latin-1")))

@@ -12,7 +12,7 @@ from typing import Final
 from xxhash import xxh3_64
 
 from amfast.web.compression import coding_for, compressing
-from amfast.web.message import Request, Response, text_error
+from amfast.web.message import Response, WebRequest, text_error
 from amfast.web.router import redirect
 
 _INDEX: Final = "index.html"
@@ -69,22 +69,22 @@ _FILES: Final = _with_one_stylesheet(dict([*_read(resources.files("amfast") / "p
 """The files by name. They are read at the start, because an upgrade replaces them under a running node."""
 
 
-def index(request: Request) -> Response | Awaitable[Response]:
+def index(request: WebRequest) -> Response | Awaitable[Response]:
     return _answer(request, _INDEX)
 
 
-def file(request: Request) -> Response | Awaitable[Response]:
+def file(request: WebRequest) -> Response | Awaitable[Response]:
     """Serve one file of the page."""
     return _answer(request, request.path.rpartition("/page/")[2])
 
 
-def lead_to_index(prefix: str, request: Request) -> Response:
+def lead_to_index(prefix: str, request: WebRequest) -> Response:
     """Lead from Alertmanager's second page to ours. The link is relative, as a proxy may change the prefix."""
     depth = request.target.raw_path.count("/") - prefix.count("/") - 1
     return redirect(302, "../" * depth, request.method)
 
 
-def _answer(request: Request, name: str) -> Response | Awaitable[Response]:
+def _answer(request: WebRequest, name: str) -> Response | Awaitable[Response]:
     """Serve a file so that browsers cache it, but revalidate it at each use unless it is a number for the tab."""
     body = _FILES.get(name)
     if body is None:

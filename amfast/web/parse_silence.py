@@ -157,9 +157,9 @@ def _read(body: bytes) -> _Posted:
     try:
         value = json_in.first_value(body)
         return _Posted() if value is None else _read_silence(value)
-    except json_in.BodyEmpty:
+    except json_in.JsonBodyEmpty:
         raise required("silence") from None
-    except json_in.BodyError as error:
+    except json_in.JsonBodyError as error:
         raise body_unreadable("silence", str(error)) from None
 
 

@@ -98,7 +98,7 @@ class GroupPlace(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Page:
+class SummaryPage:
     """Selects ``limit`` groups of the summary after a cursor, each with its worst ``alerts``."""
 
     limit: int
@@ -147,7 +147,7 @@ class AlertReader(Protocol):
         ...
 
     async def summary(
-        self, wanted: AlertFilter, page: Page, query: str | None = None, *, is_live: bool = False
+        self, wanted: AlertFilter, page: SummaryPage, query: str | None = None, *, is_live: bool = False
     ) -> bytes:
         """Return the summary of groups as JSON. An answer to the same ``query`` may be reused while it is valid."""
         ...

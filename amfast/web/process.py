@@ -18,7 +18,7 @@ _UNLIMITED: Final = 2**64 - 1
 _USER, _SYSTEM, _START, _VIRTUAL, _RESIDENT = 11, 12, 19, 20, 21
 
 
-class Process:
+class ProcessMetrics:
     """Reads the metrics of this process from ``/proc``. A system without it has none."""
 
     def __init__(self) -> None:

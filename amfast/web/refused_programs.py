@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from amfast.runtime.clock import Clock
-from amfast.web.message import Request
+from amfast.web.message import WebRequest
 
 _REPEATED_US: Final = 300_000_000
 """A client that is still refused tries again within this time."""
@@ -36,7 +36,7 @@ class RefusedPrograms:
         self._by_sentence: dict[str, _RefusedClient] = {}
         """The client that was refused last comes last."""
 
-    def note(self, request: Request, why: str) -> None:
+    def note(self, request: WebRequest, why: str) -> None:
         now_us, address = self._clock.monotonic_us(), request.client.address or "a local process"
         sentence = f"{self._subject} from {address} were refused in the last five minutes: {why}"
         client = self._by_sentence.pop(sentence, None)
@@ -51,7 +51,7 @@ class RefusedPrograms:
         if len(self._by_sentence) > _CLIENTS_MAX:
             del self._by_sentence[next(iter(self._by_sentence))]
 
-    def note_admitted(self, request: Request) -> None:
+    def note_admitted(self, request: WebRequest) -> None:
         """End the failure of a client that gets in now.
 
         One without a user is known only by its address, which other programs may share. So each user who gets in

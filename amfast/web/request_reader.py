@@ -13,7 +13,7 @@ import httptools
 
 from amfast._ext.http.http_protocol import ConnectionIO
 from amfast.web import bounds
-from amfast.web.message import Handler, Request, Response, Target, WebClient, parse_target, refusal
+from amfast.web.message import Handler, RequestTarget, Response, WebClient, WebRequest, parse_target, refusal
 from amfast.web.server_context import ServerContext
 
 _FRAMING_RATIO: Final = 16
@@ -37,7 +37,7 @@ _TEXT: Final = frozenset((*range(0x20, 0x7F), *b"\r\n"))
 _ROOM_BYTES_MIN: Final = 4096
 
 
-Known: TypeAlias = tuple[str, Target, list[tuple[bytes, bytes]], dict[bool, Handler]]
+Known: TypeAlias = tuple[str, RequestTarget, list[tuple[bytes, bytes]], dict[bool, Handler]]
 """A known head stands for a method, a target, headers, and the handlers for requests with and without a body."""
 
 
@@ -91,7 +91,7 @@ class RequestReader(asyncio.BufferedProtocol):
 
     # Methods of the writing half
 
-    def _take(self, item: Request | Response) -> None:
+    def _take(self, item: WebRequest | Response) -> None:
         """Handle a request or send a refusal. The memory of the body is valid only during this call."""
         raise NotImplementedError
 
@@ -313,7 +313,7 @@ class RequestReader(asyncio.BufferedProtocol):
             self._refuse(refusal(400))
             return
         body = self._body if isinstance(self._body, bytes) else memoryview(self._body)
-        request = Request(
+        request = WebRequest(
             self._method, target, self._headers, body, self._keep_alive, self._is_http10, self._answers
         )
         request.client = cast("WebClient", self._io.client)

@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Final
 from urllib.parse import quote
 
-from amfast.web.message import Request, Response, text_error
+from amfast.web.message import Response, WebRequest, text_error
 from amfast.web.route import WebRoute
 
 _HTML_HEADER: Final = ("Content-Type", "text/html; charset=utf-8")
@@ -24,7 +24,7 @@ _REDIRECT_TEXTS: Final = {
 }
 
 
-class Router:
+class PathRouter:
     """Finds the route of a path; ``prefix`` is empty or begins with a slash.
 
     In the path of a route, ``:x`` is one segment, and a last ``*x`` all that follows.
@@ -42,7 +42,7 @@ class Router:
         """Register a route outside the prefix."""
         self._routes.append(route)
 
-    def find(self, request: Request) -> WebRoute | Response:
+    def find(self, request: WebRequest) -> WebRoute | Response:
         """The handler for a request, or the redirect or error that answers it."""
         path, method = request.path, request.method
         match = self._match(method, path, _same)
@@ -136,5 +136,5 @@ def redirect(status: int, location: str, method: str) -> Response:
     return Response(status, page.encode("utf-8", "replace"), (_HTML_HEADER, *headers))
 
 
-def not_found(_request: Request) -> Response:
+def not_found(_request: WebRequest) -> Response:
     return text_error(404, "404 page not found")

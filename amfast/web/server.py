@@ -12,10 +12,10 @@ from typing import Final
 from amfast.model.errors import AmfastError
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.tasks import attempt
-from amfast.web.connection import Connection
-from amfast.web.message import Handler, Request
+from amfast.web.connection import ServerConnection
+from amfast.web.message import Handler, WebRequest
 from amfast.web.server_context import ServerContext
-from amfast.web.settings import Settings
+from amfast.web.settings import WebSettings
 from amfast.web.sockets import BACKLOG, bound, keep_alive, name_of, port_of, why
 from amfast.web.tls import TlsListener
 
@@ -31,8 +31,8 @@ class Server:
         *,
         clock: Clock,
         log: logging.Logger,
-        settings: Settings | None = None,
-        still_allows: Callable[[Request], bool] = lambda _request: True,
+        settings: WebSettings | None = None,
+        still_allows: Callable[[WebRequest], bool] = lambda _request: True,
     ) -> None:
         """``settings`` are those of ``--web.config.file``, if any. Passwords are checked by the handler.
 
@@ -79,8 +79,8 @@ class Server:
             await loop.create_server(self._connection, sock=sock, backlog=BACKLOG, start_serving=False)
         )
 
-    def _connection(self) -> Connection:
-        return Connection(self._context)
+    def _connection(self) -> ServerConnection:
+        return ServerConnection(self._context)
 
     async def start(self) -> None:
         """Begin to accept connections on every address; until then they are refused.

@@ -12,8 +12,8 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.tls_errors import TlsError, TlsErrors
 from amfast.web import bounds
 from amfast.web.answer_heads import AnswerHeads
-from amfast.web.message import Handler, Request
-from amfast.web.settings import Settings
+from amfast.web.message import Handler, WebRequest
+from amfast.web.settings import WebSettings
 from amfast.web.sockets import format_address
 
 
@@ -46,10 +46,10 @@ class ServerContext(ServerShared):
     )
 
     def __init__(
-        self, handler: Handler, clock: Clock, log: logging.Logger, settings: Settings | None = None
+        self, handler: Handler, clock: Clock, log: logging.Logger, settings: WebSettings | None = None
     ) -> None:
         self.settings = settings
-        self.still_allows: Callable[[Request], bool] = lambda _request: True
+        self.still_allows: Callable[[WebRequest], bool] = lambda _request: True
         self.answer_heads = AnswerHeads(
             clock, tuple if settings is None else lambda: settings.config.http.headers
         )
@@ -57,7 +57,7 @@ class ServerContext(ServerShared):
             Heads(bounds.HEADS_MAX),
             bounds.PAD_BYTES,
             bounds.PADS_MAX,
-            Request,
+            WebRequest,
             handler,
             self.answer_heads.bare,
             clock.now_ns,

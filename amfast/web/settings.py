@@ -34,7 +34,7 @@ class Demands(NamedTuple):
         )
 
 
-class Settings:
+class WebSettings:
     """The settings in force. The file and the files that it names are read again at each check.
 
     While they are invalid, the previous settings stay in force. So a typo neither removes protection nor turns alerts

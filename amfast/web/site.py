@@ -12,20 +12,20 @@ from amfast.model.duration import format_go_duration
 from amfast.model.metric import Family, Measured
 from amfast.model.permission import OutOfScopeError, Permission
 from amfast.runtime.clock import Clock
-from amfast.runtime.tracing import Tracing
+from amfast.runtime.tracing import CurrentTracer
 from amfast.web.access_control import AccessControl
 from amfast.web.api_alerts import AlertsApi
 from amfast.web.errors import RequestRefused
 from amfast.web.http_metrics import HttpMetrics
 from amfast.web.large_queries import LargeQueries
-from amfast.web.limits import Limits
-from amfast.web.message import Handler, Request, Response
+from amfast.web.limits import RequestLimits
+from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.metrics import MetricsPage
 from amfast.web.origins import OriginCheck
 from amfast.web.ports import Ports
 from amfast.web.route import API_PATH, Slots, WebRoute
 from amfast.web.route_table import RouteTable
-from amfast.web.router import Router, clean_path, not_found, redirect
+from amfast.web.router import PathRouter, clean_path, not_found, redirect
 from amfast.web.site_options import SiteOptions
 from amfast.web.traces import traced
 from amfast.web.v2 import V2
@@ -46,11 +46,11 @@ class Site:
         log: logging.Logger,
         parts: Iterable[Measured] = (),
         stopwatch_ns: Callable[[], int] | None = None,
-        tracing: Tracing | None = None,
+        tracing: CurrentTracer | None = None,
         access: AccessControl | None = None,
     ) -> None:
         self._access = access or AccessControl(clock, log)
-        self._tracing = tracing or Tracing()
+        self._tracing = tracing or CurrentTracer()
         self._prefix = options.prefix
         self._v2_path = self._prefix + API_PATH
         self._large_queries = LargeQueries(clock, options.mode, ports.alerts)
@@ -70,7 +70,7 @@ class Site:
         self._v2 = V2(api_routes, options.origins)
         self._origin_check = OriginCheck(options.origins, options.external_url, clock=clock, log=log)
         make_limits = partial(
-            Limits,
+            RequestLimits,
             gets_max=options.gets_max,
             timeout_s=options.timeout_ns / 1e9 if options.timeout_ns > 0 else None,
             timeout_text=f"Exceeded configured timeout of {format_go_duration(options.timeout_ns)}.",
@@ -84,7 +84,7 @@ class Site:
         self._probes = {self._prefix + route.path for route in self.routes if route.slots is Slots.PROBE}
         self._limited_router = self._limits.wrap(self._answer_routed)
 
-    def handle(self, request: Request) -> Response | Awaitable[Response]:
+    def handle(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Answer one request."""
         has_body = bool(request.body)
         answer = request.answers.get(has_body)
@@ -92,7 +92,7 @@ class Site:
             answer = request.answers[has_body] = traced(self._find(request), self._tracing)
         return answer(request)
 
-    def permission_of(self, request: Request) -> Permission:
+    def permission_of(self, request: WebRequest) -> Permission:
         """Return what a request needs. One without a route gets only an error or a redirect."""
         raw_path = request.target.raw_path
         if self._is_of_api(raw_path):
@@ -109,13 +109,13 @@ class Site:
     def _refusing_other_scopes(self, route: WebRoute) -> WebRoute:
         """Only the handler of a change sees whose alerts that is about. Its refusal is counted like all others."""
 
-        async def awaited(request: Request, result: Awaitable[Response]) -> Response:
+        async def awaited(request: WebRequest, result: Awaitable[Response]) -> Response:
             try:
                 return await result
             except OutOfScopeError as error:
                 return self._access.forbid(request, route.permission, str(error))
 
-        def handle(request: Request) -> Response | Awaitable[Response]:
+        def handle(request: WebRequest) -> Response | Awaitable[Response]:
             try:
                 result = route.handler(request)
             except OutOfScopeError as error:
@@ -128,7 +128,7 @@ class Site:
 
         return replace(route, handler=handle) if route.permission is Permission.SILENCE else route
 
-    def _find(self, request: Request) -> Handler:
+    def _find(self, request: WebRequest) -> Handler:
         """Return the handler for all requests that have the same head and likewise have or lack a body."""
         if (refuse := self._origin_check.refusing(request)) is not None:
             return refuse
@@ -141,7 +141,7 @@ class Site:
             return self._answer_routed
         return self._answer_elsewhere
 
-    def _find_in_api(self, request: Request, raw_path: str) -> Handler:
+    def _find_in_api(self, request: WebRequest, raw_path: str) -> Handler:
         route, handler = self._v2.find(request, raw_path)
         if route is not None and route.slots is Slots.STREAM:
             return handler
@@ -164,7 +164,7 @@ class Site:
         yield from self._http.metrics()
         yield from self._access.metrics()
 
-    def _redirected(self, request: Request) -> Response | None:
+    def _redirected(self, request: WebRequest) -> Response | None:
         """Redirect an unclean path, or the API's path without its slash, as Go's multiplexer does.
 
         Go escapes the escapes of such a path once more.
@@ -178,17 +178,17 @@ class Site:
         query = f"?{request.target.query}" if request.target.query else ""
         return redirect(307, cleaned.replace("%", "%25") + query, request.method)
 
-    def _answer_elsewhere(self, request: Request) -> Response | Awaitable[Response]:
+    def _answer_elsewhere(self, request: WebRequest) -> Response | Awaitable[Response]:
         return self._redirected(request) or self._limited_router(request)
 
-    def _answer_routed(self, request: Request) -> Response | Awaitable[Response]:
+    def _answer_routed(self, request: WebRequest) -> Response | Awaitable[Response]:
         found = self._router.find(request)
         if isinstance(found, WebRoute):
             return self._http.wrap(found.handler, request.method, found.label, sized=True)(request)
         return found
 
-    def _build_router(self) -> Router:
-        router = Router(self._prefix)
+    def _build_router(self) -> PathRouter:
+        router = PathRouter(self._prefix)
         if self._prefix:
             router.add_root(WebRoute("GET", "/", self._to_prefix, Permission.READ))
         for route in self.routes:
@@ -196,9 +196,9 @@ class Site:
                 router.add(route)
         return router
 
-    def _to_prefix(self, request: Request) -> Response:
+    def _to_prefix(self, request: WebRequest) -> Response:
         return redirect(302, self._prefix, request.method)
 
 
-def _answer_asterisk(request: Request) -> Response:
+def _answer_asterisk(request: WebRequest) -> Response:
     return Response(200) if request.method == "OPTIONS" else not_found(request)

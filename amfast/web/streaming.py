@@ -60,7 +60,7 @@ class Feed:
         self._closed(self)
 
 
-class Stream:
+class ResponseStream:
     """Sends the parts of one response, with pauses between them.
 
     ``done`` is called once the transport has all of it. If making a part fails or the response takes too long, the

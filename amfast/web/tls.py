@@ -10,10 +10,10 @@ from typing import Any, Final
 
 from amfast.runtime.tls import person_in
 from amfast.runtime.tls_errors import TlsError, refusal_of
-from amfast.web.connection import MAYBE_GOSSIP, Connection
+from amfast.web.connection import MAYBE_GOSSIP, ServerConnection
 from amfast.web.message import WebClient
 from amfast.web.server_context import ServerContext
-from amfast.web.settings import Demands, Settings
+from amfast.web.settings import Demands, WebSettings
 from amfast.web.sockets import BACKLOG, ip_of
 
 HANDSHAKE_TIMEOUT_S: Final = 10.0
@@ -36,7 +36,7 @@ _WRONG_NAME: Final = TlsError("this node", "the peer's certificate has none of c
 class TlsListener:
     """Accepts connections on one socket that listens, from :meth:`start_serving` on."""
 
-    def __init__(self, sock: socket.socket, context: ServerContext, settings: Settings) -> None:
+    def __init__(self, sock: socket.socket, context: ServerContext, settings: WebSettings) -> None:
         sock.setblocking(False)
         self._socket = sock
         self._context = context
@@ -148,7 +148,7 @@ class _Gone(asyncio.Transport):
 _GONE: Final = _Gone()
 
 
-class TlsConnection(Connection):
+class TlsConnection(ServerConnection):
     """A connection after its handshake."""
 
     __slots__ = ("_accepted", "_address", "_is_made", "_listener", "demands")

@@ -6,16 +6,16 @@ from collections.abc import Awaitable
 from typing import Final
 
 from amfast._ext.http.middleware import Traced
-from amfast.runtime.tracing import Attribute, Tracing
-from amfast.web.message import Handler, Request, Response
+from amfast.runtime.tracing import Attribute, CurrentTracer
+from amfast.web.message import Handler, Response, WebRequest
 
 _SERVER_ERROR: Final = 500
 
 
-def traced(handler: Handler, tracing: Tracing) -> Handler:
+def traced(handler: Handler, tracing: CurrentTracer) -> Handler:
     """Wrap a handler in a span while there is a tracer. It then always runs in a task, which holds the span."""
 
-    async def in_span(request: Request) -> Response:
+    async def in_span(request: WebRequest) -> Response:
         attributes: dict[str, Attribute] = {
             "http.request.method": request.method,
             "url.path": request.target.raw_path,
@@ -35,7 +35,7 @@ def traced(handler: Handler, tracing: Tracing) -> Handler:
                 span.fail("")
             return response
 
-    def with_own_body(request: Request) -> Awaitable[Response]:
+    def with_own_body(request: WebRequest) -> Awaitable[Response]:
         request.body = bytes(request.body)  # The next read overwrites the buffer.
         return in_span(request)
 

@@ -11,7 +11,7 @@ from amfast.web.compression import coding_for, compressing
 from amfast.web.errors import RequestRefused, method_unknown, path_unknown
 from amfast.web.etags import tagging
 from amfast.web.json_out import json_response
-from amfast.web.message import Handler, Headers, Request, Response
+from amfast.web.message import Handler, Headers, Response, WebRequest
 from amfast.web.negotiation import check_media_types
 from amfast.web.origins import AllowedOrigins, is_preflight
 from amfast.web.params import dropped_name
@@ -31,7 +31,7 @@ class V2:
         for route in routes:
             self._routes.setdefault(route.path.partition("{")[0], {})[route.method] = route
 
-    def find(self, request: Request, raw_path: str) -> tuple[WebRoute | None, Handler]:
+    def find(self, request: WebRequest, raw_path: str) -> tuple[WebRoute | None, Handler]:
         """Return the route and the handler for all requests that have the same head and likewise have or lack a body.
 
         ``raw_path`` is the path as it was sent, without the prefix. It has no empty and no dot segments.
@@ -58,7 +58,7 @@ class V2:
         return by_method[method]
 
 
-def _negotiated(route: WebRoute, request: Request) -> Handler:
+def _negotiated(route: WebRoute, request: WebRequest) -> Handler:
     """Return a route's handler with the tags and the compression that a request asks for. Raises RequestRefused."""
     check_media_types(request)
     if not route.is_lenient and (name := dropped_name(request.target.query)) is not None:

@@ -23,7 +23,7 @@ from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.sim.contract.defects import listening
 from amfast.sim.contract.loop import START_NS
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.run import without_collector
 from tests.blackbox.draws import BEGIN_S, add_restarts
 from tests.blackbox.plan import Alert, Downtime, Outlet, Plan, Setup
@@ -129,7 +129,7 @@ class _QuestionedStage(_Stage):
         else:
             self._at(self._loop.time() + 1, self._ask)
 
-    async def _fetch(self, node: Node, alert: Alert, path: str) -> None:
+    async def _fetch(self, node: ContractNode, alert: Alert, path: str) -> None:
         filters = urlencode([("filter", f'{name}="{value}"') for name, value in alert.labels.items()])
         self.answers[alert, path] = await get(node.app, f"{path}?{filters}{_PARAMETERS[path]}")
         self._at(self._loop.time(), self._ask)

@@ -15,17 +15,17 @@ from amfast.model.silence import MatcherSpec
 from amfast.model.silence import Silence as PostedSilence
 from amfast.model.timestamp import Time, format_nano
 from amfast.sim.contract.defects import listening
-from amfast.sim.contract.loop import START_NS, Process, VirtualLoop
-from amfast.sim.contract.node import Node, SimContext
+from amfast.sim.contract.loop import START_NS, VirtualLoop, VirtualProcess
+from amfast.sim.contract.node import ContractContext, ContractNode
 from amfast.sim.contract.node_network import Port
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.run import without_collector
 from amfast.sim.digest import Digest
-from amfast.sim.network import Link, Network
+from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
 from amfast.sim.seeds import stream
-from amfast.sim.timing import Timing
-from amfast.web.message import Request, Response, parse_target
+from amfast.sim.timing import GossipTiming
+from amfast.web.message import Response, WebRequest, parse_target
 from tests.blackbox import files, people
 from tests.blackbox.plan import (
     LABELS,
@@ -71,15 +71,17 @@ def play(plan: Plan, seed: int) -> Record:
     return stage.record
 
 
-class _Node(Node):
+class _Node(ContractNode):
     """A node of the simulator that reaches the mocks, and has the flags of a setup."""
 
-    def __init__(self, index: int, context: SimContext, port: Port, setup: Setup, outside: Outside) -> None:
+    def __init__(
+        self, index: int, context: ContractContext, port: Port, setup: Setup, outside: Outside
+    ) -> None:
         super().__init__(index, context, port)
         self._setup = setup
         self._outside = outside
 
-    def clients(self, process: Process) -> tuple[Clients, Clients]:
+    def clients(self, process: VirtualProcess) -> tuple[Clients, Clients]:
         clients = Clients(self._outside, self.index, process)
         return clients, clients
 
@@ -92,7 +94,7 @@ class _Node(Node):
 
         async def exchange() -> None:
             headers = [(b"content-type", b"application/json")]
-            request = Request(call.method, parse_target(call.target.encode()), headers)
+            request = WebRequest(call.method, parse_target(call.target.encode()), headers)
             request.body = b"" if call.body is None else json.dumps(call.body).encode()
             answer = self.app._answer(request)
             response = answer if isinstance(answer, Response) else await answer
@@ -111,13 +113,13 @@ class _Stage:
         self.record = Record(setup, plan.end_s, list(plan.outages))
         self._plan = plan
         self._loop = loop = VirtualLoop()
-        context = SimContext(
+        context = ContractContext(
             loop,
             Promises(
                 setup.nodes,
                 peer_timeout_s=setup.peer_timeout_s,
                 settle_timeout_s=setup.settle_timeout_s,
-                timing=Timing(probe_interval_us=setup.probe_interval_s * 1_000_000),
+                timing=GossipTiming(probe_interval_us=setup.probe_interval_s * 1_000_000),
             ),
             receivers={},
             config=lambda: files.alertmanager_yml(setup, len(self.record.reloads_s)),
@@ -128,7 +130,7 @@ class _Stage:
             ),
             extra=lambda: files.amfast_yml(setup),
         )
-        self._network = network = Network(loop, seed, Link())
+        self._network = network = SimNetwork(loop, seed, LinkQuality())
         digest = Digest()
         outside = Outside(plan, self.record, loop, stream(seed, "services"))
         self._nodes = [
@@ -294,7 +296,7 @@ class _Stage:
         else:
             node.stop(start_later)
 
-    def _note_serving(self, node: Node) -> None:
+    def _note_serving(self, node: ContractNode) -> None:
         for position, downtime in enumerate(self.record.downtimes):
             if downtime.node == node.index and downtime.span.end_s == inf:
                 span = Span(downtime.span.begin_s, self._loop.time())

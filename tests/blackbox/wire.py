@@ -20,7 +20,7 @@ from amfast.config.receivers.email import EmailConfig
 from amfast.model.notification import ANSWER_S, NotifyError
 from amfast.receivers.mail.client import Format, Mail
 from amfast.receivers.mail.errors import CrowdedError, UnconfirmedError
-from amfast.sim.contract.loop import Process, VirtualLoop
+from amfast.sim.contract.loop import VirtualLoop, VirtualProcess
 from tests.blackbox.plan import Outage, Plan, Server
 from tests.blackbox.record import Outcome, Record, Request
 from tests.support.recording_server import Reply
@@ -163,7 +163,7 @@ def _said(server: Server, call: Call) -> Said:
 class Clients:
     """The HTTP client and the mail client of one process. They fail as those with sockets do."""
 
-    def __init__(self, outside: Outside, node: int, process: Process) -> None:
+    def __init__(self, outside: Outside, node: int, process: VirtualProcess) -> None:
         self._outside = outside
         self._node = node
         self._process = process

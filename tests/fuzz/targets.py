@@ -9,7 +9,7 @@ import re2
 
 from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
 from amfast._ext.alerts.alert_rows import dump, restore
-from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import Table, Watcher
 from amfast._ext.codec import pb
@@ -29,8 +29,8 @@ from amfast.model.alert import make_alert
 from amfast.sharing.conflicts import judge
 from amfast.storage.recovery import salvage
 from amfast.template.re2_patterns import compiled
-from amfast.web.connection import Connection
-from amfast.web.message import Request, Response
+from amfast.web.connection import ServerConnection
+from amfast.web.message import Response, WebRequest
 from amfast.web.server_context import ServerContext
 from tests.support.web import LOG, FakeClock, FakeTransport, feed
 
@@ -184,7 +184,7 @@ def http(data: bytes) -> None:
     size, rest = max(data[0], 1), data[1:]
     received: list[tuple[str, bytes]] = []
 
-    def answer(request: Request) -> Response:
+    def answer(request: WebRequest) -> Response:
         received.append((request.method, bytes(request.body)))
         return Response(200)
 
@@ -192,7 +192,7 @@ def http(data: bytes) -> None:
     outcomes = []
     for _ in range(2):
         received.clear()
-        connection, transport = Connection(shared), FakeTransport()
+        connection, transport = ServerConnection(shared), FakeTransport()
         connection.connection_made(transport)  # type: ignore[arg-type]
         for start in range(0, len(rest), size):
             feed(connection, rest[start : start + size])
@@ -267,7 +267,7 @@ def alerts(data: bytes) -> None:
     table = Table(7)
     places = Places(table)
     places.begin(["a"], ["a"], lambda _name, value: (0, 1, 2, None)[sum(map(ord, value)) % 4])
-    group = Members(places, "r", lambda _members: b'"labels":{}}')
+    group = GroupRows(places, "r", lambda _members: b'"labels":{}}')
     intake = AlertParser(table, classic_names=False, is_uri=lambda url: "x" not in url)
 
     def post(body: bytes, now_ns: int) -> None:
@@ -297,7 +297,7 @@ def alerts(data: bytes) -> None:
     _in_parts(data)
 
 
-def _flushed(group: Members, table: Table, now_ns: int) -> None:
+def _flushed(group: GroupRows, table: Table, now_ns: int) -> None:
     """Check that a flush's alerts are JSON, and stay as they were when the alerts have gone."""
     while not group.sort(3):
         pass
@@ -352,7 +352,7 @@ def _refused(data: bytes) -> None:
     assert len(table) == len(table.pool) == 0
 
 
-def _listed(places: Places, group: Members, now_ns: int) -> None:
+def _listed(places: Places, group: GroupRows, now_ns: int) -> None:
     for name in ("alerts", "in_groups"):
         listing = Listing(
             places,

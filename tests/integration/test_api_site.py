@@ -19,7 +19,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time
-from amfast.web.message import Request, Response, Target
+from amfast.web.message import RequestTarget, Response, WebRequest
 from amfast.web.site_options import SiteOptions
 from tests.support.waiting import wait_until
 from tests.support.web import (
@@ -462,9 +462,9 @@ def test_generated_times_are_local_and_posted_ones_keep_their_zone() -> None:
 
 def test_the_post_of_alerts_is_answered_without_a_task(node: Node) -> None:
     """The busiest request of all must not wait for the event loop."""
-    request = Request(
+    request = WebRequest(
         "POST",
-        target=Target("/api/v2/alerts", "/api/v2/alerts", ""),
+        target=RequestTarget("/api/v2/alerts", "/api/v2/alerts", ""),
         headers=[(b"content-type", b"application/json")],
         body=b"[]",
     )

@@ -23,7 +23,7 @@ from amfast.matching.matcher import MatcherMode
 from amfast.model.timestamp import NS
 from amfast.web.api_alerts import AlertsApi
 from amfast.web.errors import RequestRefused
-from amfast.web.message import Request, Target
+from amfast.web.message import RequestTarget, WebRequest
 from amfast.web.uri import is_request_uri
 from tests.support.posts import Poster, spoilt
 from tests.support.started import Started, program, started
@@ -83,7 +83,7 @@ class Ours:
 
     def answer(self, body: bytes) -> tuple[int, str]:
         try:
-            answer = self._api.post(Request("POST", Target("/", "/", ""), [], body))
+            answer = self._api.post(WebRequest("POST", RequestTarget("/", "/", ""), [], body))
         except RequestRefused as refused:
             answer = refused.response()
         return answer.status, answer.body.decode()

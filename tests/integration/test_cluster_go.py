@@ -15,7 +15,7 @@ from types import SimpleNamespace
 import pytest
 
 from amfast._ext.codec.pb import decode_silences, encode_silence
-from amfast.cluster.options import Options
+from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.daemon.loop_clock import LoopClock
@@ -168,7 +168,7 @@ class Our:
             "reconnect_interval_s": 0.3,
         }
         self.peer = Peer(
-            Options(**(chosen | options)),
+            ClusterOptions(**(chosen | options)),
             clock=LoopClock(),
             log=logging.getLogger("test.cluster"),
             random=random.Random(1),

@@ -10,7 +10,7 @@ from contextlib import suppress
 import pytest
 
 from amfast.cluster import transport
-from amfast.cluster.options import Options
+from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.cluster.streams import STREAMS_MAX
 from amfast.daemon.loop_clock import LoopClock
@@ -67,7 +67,7 @@ class Node:
             "tcp_timeout_s": 10.0,
         }
         self.peer = Peer(
-            Options(**(chosen | options)),
+            ClusterOptions(**(chosen | options)),
             clock=LoopClock(),
             log=logging.getLogger("test.cluster"),
             random=random.Random(name),

@@ -15,7 +15,7 @@ import pytest
 
 from amfast.cluster.address import format_address
 from amfast.cluster.tls import inbound
-from amfast.cluster.tls.context import Contexts
+from amfast.cluster.tls.context import GossipTlsContexts
 from amfast.cluster.tls.frame import packet_frame, stream_frame
 from amfast.cluster.tls.names import host_names, is_valid_for
 from amfast.cluster.tls.outbound import Outbound
@@ -428,7 +428,7 @@ def test_no_line_shows_a_key(on_loop, tls, authority, stranger, caplog):
 
 
 def test_garbage_before_and_after_the_handshake_changes_nothing(on_loop, tls):
-    contexts = Contexts(tls("vandal"), LOG)
+    contexts = GossipTlsContexts(tls("vandal"), LOG)
 
     async def body(cluster):
         nodes = await three(cluster, tls)
@@ -462,7 +462,7 @@ def test_garbage_before_and_after_the_handshake_changes_nothing(on_loop, tls):
 
 @pytest.mark.parametrize("data", [b"\x00\x00\x00\x10", b"\xff\xff\xff\xff", b"\x00\x00\x00\x00"])
 def test_a_giant_or_empty_frame_closes_the_connection_at_once(on_loop, tls, data):
-    contexts = Contexts(tls("vandal"), LOG)
+    contexts = GossipTlsContexts(tls("vandal"), LOG)
 
     async def body(cluster):
         node = await cluster.start("a", tls=tls("a"), tcp_timeout_s=600.0)
@@ -475,7 +475,7 @@ def test_a_giant_or_empty_frame_closes_the_connection_at_once(on_loop, tls, data
 
 
 def test_silent_and_slow_connections_are_closed_in_time(on_loop, tls):
-    contexts = Contexts(tls("vandal"), LOG)
+    contexts = GossipTlsContexts(tls("vandal"), LOG)
 
     async def body(cluster):
         node = await cluster.start("a", tls=tls("a"), tcp_timeout_s=0.6)
@@ -508,7 +508,7 @@ def test_silent_and_slow_connections_are_closed_in_time(on_loop, tls):
 
 
 def test_a_connection_between_packets_may_be_silent_for_long_but_not_for_ever(on_loop, tls, monkeypatch):
-    contexts = Contexts(tls("friend"), LOG)
+    contexts = GossipTlsContexts(tls("friend"), LOG)
 
     async def body(cluster):
         node = await cluster.start("a", tls=tls("a"), tcp_timeout_s=1.0)
@@ -543,7 +543,7 @@ def test_a_flood_of_unfinished_handshakes_keeps_nobody_out(on_loop, tls):
 
 
 def test_beyond_the_limit_the_connection_that_was_silent_for_longest_goes(on_loop, tls, monkeypatch):
-    contexts = Contexts(tls("friend"), LOG)
+    contexts = GossipTlsContexts(tls("friend"), LOG)
     monkeypatch.setattr(inbound, "CONNECTIONS_MAX", 3)
 
     async def body(cluster):
@@ -567,7 +567,7 @@ def test_beyond_the_limit_the_connection_that_was_silent_for_longest_goes(on_loo
 
 
 def test_frames_that_share_a_record_or_come_in_crumbs_all_arrive(on_loop, tls):
-    contexts = Contexts(tls("friend"), LOG)
+    contexts = GossipTlsContexts(tls("friend"), LOG)
 
     async def body(cluster):
         node = await cluster.start("a", tls=tls("a"))
@@ -586,7 +586,7 @@ def test_frames_that_share_a_record_or_come_in_crumbs_all_arrive(on_loop, tls):
 
 
 def test_a_packet_comes_from_where_its_sender_listens_or_else_from_where_it_was_sent(on_loop, tls):
-    contexts = Contexts(tls("friend"), LOG)
+    contexts = GossipTlsContexts(tls("friend"), LOG)
 
     async def body(cluster):
         node = await cluster.start("a", tls=tls("a"))
@@ -604,7 +604,7 @@ def test_a_packet_comes_from_where_its_sender_listens_or_else_from_where_it_was_
 
 @pytest.mark.parametrize(("reads", "error"), [(0, OSError), (1, TimeoutError)])
 def test_an_update_counts_as_delivered_only_when_its_receiver_has_closed(on_loop, tls, reads, error):
-    contexts = Contexts(tls("friend"), LOG)
+    contexts = GossipTlsContexts(tls("friend"), LOG)
 
     async def body(cluster):
         node = await cluster.start("a", tls=tls("a"))
@@ -645,7 +645,7 @@ def test_a_peer_that_never_shakes_hands_holds_up_nobody_else(on_loop, tls):
 
 
 def test_a_peer_that_takes_nothing_is_cut_off(on_loop, tls):
-    contexts = Contexts(tls("friend"), LOG)
+    contexts = GossipTlsContexts(tls("friend"), LOG)
 
     async def body(cluster):
         node = await cluster.start("a", tls=tls("a"), tcp_timeout_s=3.0)

@@ -18,7 +18,7 @@ from amfast.config.tls import TlsConfig
 from amfast.daemon.loop_clock import LoopClock
 from amfast.daemon.parts import tls_contexts
 from amfast.events import Recording, Started
-from amfast.recorder.recorder import Environment, Recorder
+from amfast.recorder.recorder import Recorder, RecorderEnvironment
 from tests.support.certificates import Authority
 from tests.support.kafka import Broker
 from tests.support.waiting import until
@@ -35,7 +35,7 @@ async def _post(*_what: object) -> str:
 async def recording(broker: Broker, **changed: Any) -> tuple[Recorder, Callable[[str], None]]:
     """A recorder with one output to the broker, and what records an event that says a text."""
     seam = Recording()
-    environment = Environment(_post, lambda _config: None, tls_contexts("kafka"))
+    environment = RecorderEnvironment(_post, lambda _config: None, tls_contexts("kafka"))
     recorder = Recorder(seam, "host", environment, clock=LoopClock(), log=LOG)
     output = replace(KafkaOutput(brokers=(f"127.0.0.1:{broker.port}",), topic="events"), **changed)
     await recorder.start(EventRecorder(kafka_outputs=(output,)))

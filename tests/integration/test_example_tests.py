@@ -22,7 +22,7 @@ import pytest
 import yaml
 
 from amfast.configtest import file
-from amfast.configtest.verdict import Sent, problems
+from amfast.configtest.verdict import SentNotification, problems
 from amfast.model.duration import parse_duration
 from amfast.model.timestamp import Time, format_ms
 from amfast.replay.node import longest_wait_ns
@@ -44,7 +44,7 @@ class Play:
 
     def __init__(self, number: int, test: file.Test, end_ns: int) -> None:
         self.number, self.test, self.end_ns = str(number), test, end_ns
-        self.sent: list[Sent] = []
+        self.sent: list[SentNotification] = []
         self.began_ns = 0
 
     @property
@@ -106,7 +106,7 @@ class Play:
             [one["labels"] for one in alerts if one["status"] == status] for status in ("firing", "resolved")
         )
         message = f"{shown['title']}\n{shown['text']}" if shown else json.dumps(body)
-        self.sent.append(Sent(self.now_ns, f"{receiver}/any[0]", firing, resolved, message))
+        self.sent.append(SentNotification(self.now_ns, f"{receiver}/any[0]", firing, resolved, message))
         return 200
 
 

@@ -103,9 +103,9 @@ def _read(body: bytes) -> list[_Posted]:
         value = json_in.first_value(body)
         items = [] if value is None else json_in.array(value, "the list of alerts")
         alerts = [_read_alert(item, f"alert {index}") for index, item in enumerate(items)]
-    except json_in.BodyEmpty:
+    except json_in.JsonBodyEmpty:
         raise required("alerts") from None
-    except json_in.BodyError as error:
+    except json_in.JsonBodyError as error:
         raise body_unreadable("alerts", str(error)) from None
     for index, alert in enumerate(alerts):
         url = alert.generator_url

@@ -13,11 +13,11 @@ from amfast._ext.alerts.table import ALL_MARKS
 from amfast.client.http import Answer
 from amfast.config.load import loads
 from amfast.config.types import Config
-from amfast.daemon.coordinator import Coordinator, Parts
+from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.mute.silences import Silences
 from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
 from amfast.notify.stages import AwaitInhibitors, Inhibit
@@ -84,7 +84,7 @@ class Life:
         self.store = make_store(clock)
         silences = Silences(clock=clock, retention_ns=10**15, new_id=lambda: "s", log=LOG)
         self.queries = AlertQueries(self.store, Mutes(self.store.table, silences, clock), clock)
-        self.counts = Counts()
+        self.counts = NotifyCounts()
         self.nflog = NotificationLog(clock=clock, retention_ns=10**15)
         self._people = people
         self.config = config
@@ -133,7 +133,7 @@ class Life:
             cold_start=None if restored.saved_at_ns else self._cold_start(),
         )
         self._running = Coordinator(
-            Parts(
+            LastingParts(
                 clock=self.clock,
                 load_config=self._load,
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),

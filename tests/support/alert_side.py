@@ -20,7 +20,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, format_nano
 from amfast.mute.inhibition import Inhibitor
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes
@@ -107,7 +107,7 @@ class AlertSide:
         self.store.on_news = self.inhibitor.observe
         self.dispatcher = route_to(self.store, build_routes(parsed.route), pipelines or {}, clock)
         self.queries.dispatcher = self.dispatcher
-        self.queries.intervals = NamedIntervals(parsed.intervals)
+        self.queries.intervals = IntervalsByName(parsed.intervals)
 
 
 def route_to(

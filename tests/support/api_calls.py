@@ -6,14 +6,14 @@ import json
 from typing import Any
 
 from amfast.daemon.app import App
-from amfast.web.message import Request, Response, parse_target
+from amfast.web.message import Response, WebRequest, parse_target
 
 
 async def call(app: App, target: str, method: str = "GET") -> tuple[int, bytes]:
     """The status and the body of the answer to a path below ``/api/v2/``."""
     parsed = parse_target(f"/api/v2/{target}".encode())
     assert parsed is not None
-    answer = app._answer(Request(method, parsed, []))
+    answer = app._answer(WebRequest(method, parsed, []))
     response = answer if isinstance(answer, Response) else await answer
     body = [response.body]
     for part in response.parts or ():

@@ -23,11 +23,11 @@ from amfast.sim.contract.config import LEAD
 from amfast.sim.contract.defects import listening
 from amfast.sim.contract.draw import add_operators, add_senders, draw_promises
 from amfast.sim.contract.faults import NAMES, ON_CALL, plan
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.on_call import with_min_age
 from amfast.sim.contract.on_call_people import People
 from amfast.sim.contract.run import without_collector
-from amfast.sim.contract.world import World
+from amfast.sim.contract.world import ContractWorld
 from amfast.sim.seeds import stream
 
 LASTS_S = 900.0
@@ -56,7 +56,7 @@ class Sent(NamedTuple):
 class Forecasts:
     """Compares the forecasts of a simulated cluster with its notifications."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: ContractWorld) -> None:
         self.compared: Counter[str] = Counter()
         self.wrong: list[str] = []
         self._world = world
@@ -79,7 +79,7 @@ class Forecasts:
 
         return noting
 
-    def _known(self, node: Node, receiver: str, key: str) -> object:
+    def _known(self, node: ContractNode, receiver: str, key: str) -> object:
         """What decides for a node besides the time: alerts, what mutes them, the log, the configuration."""
         group = next(
             (one for one in _groups(node) if (one.members.receiver, one.key) == (receiver, key)), None
@@ -118,18 +118,18 @@ class Forecasts:
                         continue  # the others have such a flush, too
                     self._world.later(wait_s, self._ask, node, name, self._world.now_s + wait_s + EARLY_S)
 
-    def _ask(self, node: Node, name: GroupName, due_s: float) -> None:
+    def _ask(self, node: ContractNode, name: GroupName, due_s: float) -> None:
         if node.serving and node.process is not None and (group := _group(node, name)) is not None:
             node.process.spawn(self._try_to_compare(node, group, due_s))
 
-    async def _try_to_compare(self, node: Node, group: Group, due_s: float) -> None:
+    async def _try_to_compare(self, node: ContractNode, group: Group, due_s: float) -> None:
         try:
             await self._compare(node, group, due_s)
         except Exception as error:  # noqa: BLE001 - the simulator would not say whose it is
             self.wrong.append(f"{type(error).__name__}: {error}")
             self.compared["wrong"] += 1
 
-    async def _compare(self, node: Node, group: Group, due_s: float) -> None:
+    async def _compare(self, node: ContractNode, group: Group, due_s: float) -> None:
         world, app = self._world, node.app
         peer = app.peer
         if group.is_flushing or (peer is not None and not peer.is_settled):
@@ -169,18 +169,18 @@ class Forecasts:
                     node, who, f"{alert['labels']} {expected}, it was {happened}: {alert['sentences']}"
                 )
 
-    def _is_wrong(self, node: Node, who: tuple[str, str], text: str) -> None:
+    def _is_wrong(self, node: ContractNode, who: tuple[str, str], text: str) -> None:
         self.compared["wrong"] += 1
         self.wrong.append(f"{self._world.now_s:.3f}s node{node.index} {who} foretold {text}")
 
-    def _forecast(self, alert, node: Node, receiver: str) -> tuple[str | None, float, float]:
+    def _forecast(self, alert, node: ContractNode, receiver: str) -> tuple[str | None, float, float]:
         """The state in an alert's next notification, its time by the world's clock, and its earliest time."""
         for group in alert["groups"]:
             if group["receiver"]["name"] == receiver and (coming := group["integrations"][0]["nextTold"]):
                 return coming["state"], *(self._world_s(coming[one], node) for one in ("at", "earliest"))
         return None, 0.0, 0.0
 
-    def _may_be_now(self, alert, node: Node, receiver: str, due_s: float) -> bool:
+    def _may_be_now(self, alert, node: ContractNode, receiver: str, due_s: float) -> bool:
         """Whether the forecast allows that this flush already notifies the alert."""
         (coming,) = (
             group["integrations"][0]["nextTold"]
@@ -189,14 +189,14 @@ class Forecasts:
         )
         return abs(self._world_s(coming["earliest"], node) - due_s) < NEAR_S
 
-    def _world_s(self, time: str, node: Node) -> float:
+    def _world_s(self, time: str, node: ContractNode) -> float:
         """A time of the API by the world's clock."""
         at_ns = int(datetime.fromisoformat(time).timestamp() * 1000) * 1_000_000
         return self._world.now_s + (at_ns - node.now_ns()) / 1e9
 
     def _check_later(
         self,
-        node: Node,
+        node: ContractNode,
         who: tuple[str, str],
         known: object,
         foretold: dict[str, tuple[str | None, float, float]],
@@ -224,23 +224,23 @@ class Forecasts:
         return abs((after_s + period_s / 2) % period_s - period_s / 2) < NEAR_S
 
 
-def _groups(node: Node) -> list[Group]:
+def _groups(node: ContractNode) -> list[Group]:
     dispatcher = node.app._queries.dispatcher
     return [] if dispatcher is None else list(dispatcher.groups())
 
 
-def _next_flushes(node: Node) -> list[tuple[GroupName, int]]:
+def _next_flushes(node: ContractNode) -> list[tuple[GroupName, int]]:
     """The name of each group, and the wall time of its next flush, which may be one out of turn."""
     shift_ns = node.now_ns() - node.app._clock.monotonic_us() * 1000
     times = [(group.identity, group.next_due_us()) for group in _groups(node)]
     return [(name, shift_ns + due_us * 1000) for name, due_us in times if due_us is not None]
 
 
-def _group(node: Node, name: GroupName) -> Group | None:
+def _group(node: ContractNode, name: GroupName) -> Group | None:
     return next((group for group in _groups(node) if group.identity == name), None)
 
 
-def _due_s(world: World, node: Node, group: Group) -> float:
+def _due_s(world: ContractWorld, node: ContractNode, group: Group) -> float:
     return world.now_s + ((group.due_us or 0) - node.app._clock.monotonic_us()) / 1e6
 
 
@@ -250,7 +250,7 @@ def watched(faults: str, seed: int, nodes: int | None = None) -> Forecasts:
     if faults == ON_CALL:
         promises = with_min_age(promises, stream(seed, ON_CALL))
     with without_collector(), listening():
-        world = World(promises, seed)
+        world = ContractWorld(promises, seed)
         try:
             found = Forecasts(world)
             random = stream(seed, f"world {faults}")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from amfast._ext.alerts.alert_parser import AlertParser
 from amfast._ext.alerts.alert_rows import dump, restore
-from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import Table
 from amfast.model.alert import Alert, make_alert
@@ -20,7 +20,7 @@ class OneGroup:
         self.table = Table(seed)
         self._places = Places(self.table)
         self._places.begin([])
-        self.members = Members(self._places, "r", lambda _members: b"")
+        self.members = GroupRows(self._places, "r", lambda _members: b"")
         self._intake = AlertParser(self.table, classic_names=False, is_uri=is_request_uri)
 
     def post(self, *alerts: Alert, now_ns: int = START_NS) -> None:

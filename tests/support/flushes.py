@@ -6,7 +6,7 @@ from amfast._ext.alerts.table import ALL_MARKS
 from amfast.dispatch.flush import DetachedGroup, Flush
 from amfast.events import Recording
 from amfast.mute.inhibition import Inhibitor
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
 from amfast.notify.stages import Muters
@@ -30,4 +30,4 @@ def muters(
 ) -> Muters:
     """Checks every alert against the rules and the silences. There are no time intervals."""
     inhibitions = RecordingInhibitor(inhibitor, lambda: ALL_MARKS, clock, recording or Recording())
-    return Muters(inhibitions, silencer(silences, clock, recording), NamedIntervals(()))
+    return Muters(inhibitions, silencer(silences, clock, recording), IntervalsByName(()))

@@ -10,35 +10,44 @@ from typing import Any, ClassVar
 from amfast.model.duration import format_go_duration
 from amfast.template import values
 from amfast.template.quoting import text_of, valid
-from amfast.template.values import Field, Function, Integer, Kind, Mapping, Sequence, Type, Word
+from amfast.template.values import (
+    Function,
+    GoKind,
+    Integer,
+    StructField,
+    Type,
+    TypedMap,
+    TypedSlice,
+    TypedString,
+)
 
-FLOAT_MAP = Type("map[int]float64", Kind.MAP, key=values.INT, elem=values.FLOAT64)
-LABEL = Type("main.Label", Kind.STRING)
+FLOAT_MAP = Type("map[int]float64", GoKind.MAP, key=values.INT, elem=values.FLOAT64)
+LABEL = Type("main.Label", GoKind.STRING)
 
 
 def _string(call: Callable[[Any], str]) -> dict[str, Function]:
     return {"String": Function("String", (), values.STRING, call)}
 
 
-LOUD = Type("main.Loud", Kind.STRING, methods=_string(lambda text: valid(text).upper() + "!"))
-COLOUR = Type("main.Colour", Kind.INT, methods=_string(lambda number: f"colour-{int(number)}"))
-DURATION = Type("time.Duration", Kind.INT64, methods=_string(format_go_duration))
-TAGS = Type("main.Tags", Kind.MAP, key=values.STRING, elem=values.STRING)
+LOUD = Type("main.Loud", GoKind.STRING, methods=_string(lambda text: valid(text).upper() + "!"))
+COLOUR = Type("main.Colour", GoKind.INT, methods=_string(lambda number: f"colour-{int(number)}"))
+DURATION = Type("time.Duration", GoKind.INT64, methods=_string(format_go_duration))
+TAGS = Type("main.Tags", GoKind.MAP, key=values.STRING, elem=values.STRING)
 PAIR = Type(
     "main.Pair",
-    Kind.STRUCT,
-    fields=(Field("Name", values.STRING, "name"), Field("Value", values.STRING, "value")),
+    GoKind.STRUCT,
+    fields=(StructField("Name", values.STRING, "name"), StructField("Value", values.STRING, "value")),
 )
-SONG = Type("main.Song", Kind.STRUCT, fields=(Field("Title", LOUD, "title", "called"),))
+SONG = Type("main.Song", GoKind.STRUCT, fields=(StructField("Title", LOUD, "title", "called"),))
 BOX = Type(
     "main.Box",
-    Kind.STRUCT,
+    GoKind.STRUCT,
     fields=(
-        Field("Count", values.INT, "count"),
-        Field("Any", values.ANY, "any"),
-        Field("Pair", PAIR, "pair"),
-        Field("Names", values.STRINGS, "names"),
-        Field("Ptr", Type("*main.Pair", Kind.POINTER, elem=PAIR), "ptr"),
+        StructField("Count", values.INT, "count"),
+        StructField("Any", values.ANY, "any"),
+        StructField("Pair", PAIR, "pair"),
+        StructField("Names", values.STRINGS, "names"),
+        StructField("Ptr", Type("*main.Pair", GoKind.POINTER, elem=PAIR), "ptr"),
     ),
 )
 
@@ -61,7 +70,7 @@ class Box:
     count: int
     any: Any
     pair: Pair
-    names: Sequence
+    names: TypedSlice
     ptr: None = None
     go_type: Type = field(default=BOX)
 
@@ -76,8 +85,8 @@ def number(bits: str) -> float:
     return float(struct.unpack(">d", int(bits, 16).to_bytes(8, "big"))[0])
 
 
-def _strings(items: list[str] | None) -> Sequence:
-    return Sequence([go_string(item) for item in items or ()], values.STRINGS, nil=items is None)
+def _strings(items: list[str] | None) -> TypedSlice:
+    return TypedSlice([go_string(item) for item in items or ()], values.STRINGS, nil=items is None)
 
 
 def _box(parts: list[Any], go_type: Type) -> Box:
@@ -100,23 +109,23 @@ _READERS: dict[str, Callable[[Any], Any]] = {
     "float64": number,
     "complex128": lambda parts: complex(number(parts[0]), number(parts[1])),
     "string": go_string,
-    "[]uint8": lambda text: Sequence(text.encode("latin-1"), values.BYTES),
+    "[]uint8": lambda text: TypedSlice(text.encode("latin-1"), values.BYTES),
     "main.Colour": lambda text: Integer(int(text), COLOUR),
-    "main.Loud": lambda text: Word(go_string(text), LOUD),
-    "main.Label": lambda text: Word(go_string(text), LABEL),
+    "main.Loud": lambda text: TypedString(go_string(text), LOUD),
+    "main.Label": lambda text: TypedString(go_string(text), LABEL),
     "time.Duration": lambda text: Integer(int(text), DURATION),
     "[]interface {}": lambda items: [value(item) for item in items],
     "map[string]interface {}": lambda items: {go_string(key): value(item) for key, item in items.items()},
     "[]string": _strings,
-    "main.Tags": lambda items: Mapping(
+    "main.Tags": lambda items: TypedMap(
         {go_string(key): go_string(item) for key, item in (items or {}).items()}, TAGS, nil=items is None
     ),
-    "map[int]float64": lambda items: Mapping(
+    "map[int]float64": lambda items: TypedMap(
         {int(key): number(item) for key, item in items.items()}, FLOAT_MAP
     ),
     "main.Song": lambda text: Song(go_string(text)),
     "main.Box": lambda parts: _box(parts, BOX),
-    "*main.Box": lambda parts: _box(parts, Type("*main.Box", Kind.POINTER, elem=BOX)),
+    "*main.Box": lambda parts: _box(parts, Type("*main.Box", GoKind.POINTER, elem=BOX)),
 }
 
 

@@ -4,7 +4,7 @@ import base64
 from typing import Any
 
 from amfast.template.content import CSS, HTML, HTML_ATTR, JS, JS_STR, SRCSET, URL
-from amfast.template.values import INT, STRINGS, Kind, Sequence, Type, Word
+from amfast.template.values import INT, STRINGS, GoKind, Type, TypedSlice, TypedString
 
 VALUES: dict[str, Any] = {
     "A": "<b onclick=\"x('y')\">&amp; a+b</b>\u2028",
@@ -13,9 +13,9 @@ VALUES: dict[str, Any] = {
     "E": "",
     "N": -42,
     "F": 1.5,
-    "L": Sequence(["a", "<b>"], STRINGS),
+    "L": TypedSlice(["a", "<b>"], STRINGS),
     "M": {"k": "</script>", "a": None},
-    "R": Sequence([1, 2], Type("[]int", Kind.SLICE, elem=INT)),
+    "R": TypedSlice([1, 2], Type("[]int", GoKind.SLICE, elem=INT)),
     "T": True,
     "O": False,
     "Nil": None,
@@ -24,13 +24,13 @@ VALUES: dict[str, Any] = {
     "Path": "/x y?z=é",
     "Word": "word",
     "Evil": "\"'`--></title></textarea></style><script>*/ \\ ]]> ${x}{y} {{z}}",
-    "H": Word('<i title=\'a>b\'>H &amp; "q"</i><!-- c --><style>p<b title=">x</style>y', HTML),
-    "U": Word("javascript:u('%41 ,')", URL),
-    "J": Word('f("</x>")', JS),
-    "JS": Word("a\\n'\"</x>", JS_STR),
-    "C": Word("p{color:red}</style>", CSS),
-    "At": Word('dir="ltr"', HTML_ATTR),
-    "S": Word("/a 2x, javascript:b 1x", SRCSET),
+    "H": TypedString('<i title=\'a>b\'>H &amp; "q"</i><!-- c --><style>p<b title=">x</style>y', HTML),
+    "U": TypedString("javascript:u('%41 ,')", URL),
+    "J": TypedString('f("</x>")', JS),
+    "JS": TypedString("a\\n'\"</x>", JS_STR),
+    "C": TypedString("p{color:red}</style>", CSS),
+    "At": TypedString('dir="ltr"', HTML_ATTR),
+    "S": TypedString("/a 2x, javascript:b 1x", SRCSET),
 }
 
 

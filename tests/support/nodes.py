@@ -13,14 +13,14 @@ from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sim.contract.loop import START_NS, VirtualLoop, WallClock
-from amfast.sim.contract.node import Node, SimContext
+from amfast.sim.contract.node import ContractContext, ContractNode
 from amfast.sim.contract.node_network import Port
 from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.receiver import Notification, Receiver
+from amfast.sim.contract.receiver import ReceivedNotification, SimReceiver
 from amfast.sim.digest import Digest
-from amfast.sim.network import Link, Network
+from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
-from amfast.web.message import Request, Response, parse_target
+from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.api_calls import get
 
 SETTLED_S: Final = 30
@@ -51,12 +51,12 @@ class Nodes:
         self.config = config
         self.extra = extra
         self.loop = VirtualLoop()
-        self.notified: list[Notification] = []
+        self.notified: list[ReceivedNotification] = []
         digest = Digest()
-        network = self._network = Network(self.loop, 1, Link())
+        network = self._network = SimNetwork(self.loop, 1, LinkQuality())
         self.receivers = {name: self._receiver(name) for name in receivers.split()}
         self._failures: list[str] = []
-        context = SimContext(
+        context = ContractContext(
             self.loop,
             Promises(nodes, **{"settle_timeout_s": 10.0, "peer_timeout_s": 15.0, **promises}),
             self.receivers,
@@ -67,7 +67,7 @@ class Nodes:
             lambda: self.extra,
         )
         self.nodes = [
-            Node(index, context, Port(index, ip_of(index), network, digest)) for index in range(nodes)
+            ContractNode(index, context, Port(index, ip_of(index), network, digest)) for index in range(nodes)
         ]
         for node in self.nodes:
             node.wall = _Ticking()
@@ -109,8 +109,8 @@ class Nodes:
         self.loop._jumping.select(seconds)
         self.pass_s(1)
 
-    def _receiver(self, name: str) -> Receiver:
-        receiver = Receiver(name, lambda: self.loop.now_us, Random(1))
+    def _receiver(self, name: str) -> SimReceiver:
+        receiver = SimReceiver(name, lambda: self.loop.now_us, Random(1))
         receiver.on_notification = self.notified.append
         return receiver
 
@@ -220,7 +220,7 @@ class Nodes:
         async def ask() -> tuple[int, Any]:
             body = b"" if value is None else json.dumps(value).encode()
             headers = [(b"content-type", b"application/json")]
-            request = Request(method, parse_target(f"/api/v2{path}".encode()), headers, body)
+            request = WebRequest(method, parse_target(f"/api/v2{path}".encode()), headers, body)
             answer = self.nodes[node].app._answer(request)
             response = answer if isinstance(answer, Response) else await answer
             parts = [response.body]

@@ -13,12 +13,12 @@ from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
 from amfast.config.load import loads
 from amfast.config.types import Config
-from amfast.daemon.coordinator import Coordinator, Parts
+from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.events import Kept
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 from amfast.notify.min_age import MinAge
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.stages import Inhibit, MuteIntervals
@@ -76,25 +76,25 @@ class Member:
             random=random.Random(f"{position} {len(logged)}" if logged else position),
             log=LOG,
             nflog=self.nflog,
-            counts=Counts(),
+            counts=NotifyCounts(),
             cluster_wait_s=lambda: self.position * PEER_TIMEOUT_S,
             last_peer_wait_s=lambda: (cluster.size - 1) * PEER_TIMEOUT_S,
             external_url="http://am:9093",
         )
         self.context.recording.keep = cluster.history.append
         self.coordinator = Coordinator(
-            Parts(
+            LastingParts(
                 clock=clock,
                 load_config=cluster.load,
                 load_templates=lambda config: load_templates(
-                    config.templates, lambda: gotime.Time.of(clock.now_ns())
+                    config.templates, lambda: gotime.GoTime.of(clock.now_ns())
                 ),
                 store=self.store,
                 queries=AlertQueries(self.store, Mutes(self.store.table, silences, clock), clock),
                 stages=lambda config, inhibitor: [
                     stage(
                         muters(inhibitor, silences, clock)._replace(
-                            intervals=NamedIntervals(config.intervals)
+                            intervals=IntervalsByName(config.intervals)
                         )
                     )
                     for stage in (Inhibit, MuteIntervals, MinAge)

@@ -27,16 +27,16 @@ from amfast.template.values import (
     UINT32,
     UINT64,
     UINTPTR,
-    Field,
     Function,
     FunctionError,
+    GoKind,
     Integer,
-    Kind,
-    Mapping,
-    Sequence,
+    StructField,
     Type,
+    TypedMap,
+    TypedSlice,
+    TypedString,
     Value,
-    Word,
 )
 
 SETS = Path(__file__).parents[1] / "conformance" / "templates" / "sets"
@@ -54,8 +54,10 @@ def structure(go_name: str, *, has_tags: bool = False, **fields: Type) -> Type:
     """A struct; with tags its fields have other names in JSON."""
     return Type(
         go_name,
-        Kind.STRUCT,
-        fields=tuple(Field(key, kind, key, key.lower() if has_tags else key) for key, kind in fields.items()),
+        GoKind.STRUCT,
+        fields=tuple(
+            StructField(key, kind, key, key.lower() if has_tags else key) for key, kind in fields.items()
+        ),
     )
 
 
@@ -72,13 +74,13 @@ def failing(text: str) -> Any:
     return call
 
 
-COLOR = Type("probe.Color", Kind.INT)
-NAMED = Type("probe.Word", Kind.STRING)
-COUNT = Type("probe.Count", Kind.UINT8)
+COLOR = Type("probe.Color", GoKind.INT)
+NAMED = Type("probe.Word", GoKind.STRING)
+COUNT = Type("probe.Count", GoKind.UINT8)
 FAILURE = structure("probe.Failure", Code=INT, Why=STRING)
 POINT = structure("probe.Point", X=INT, Y=INT)
-PERSONS = Type("[]probe.Person", Kind.SLICE, elem=None)
-LINKS = Type("map[string]string", Kind.MAP, key=STRING, elem=STRING)
+PERSONS = Type("[]probe.Person", GoKind.SLICE, elem=None)
+LINKS = Type("map[string]string", GoKind.MAP, key=STRING, elem=STRING)
 PERSON = structure(
     "probe.Person",
     has_tags=True,
@@ -128,11 +130,11 @@ method(PERSON, "First", PERSON, first)
 
 
 def sliced(elem: Type) -> Type:
-    return Type(f"[]{elem}", Kind.SLICE, elem=elem)
+    return Type(f"[]{elem}", GoKind.SLICE, elem=elem)
 
 
 def mapped(key: Type, elem: Type) -> Type:
-    return Type(f"map[{key}]{elem}", Kind.MAP, key=key, elem=elem)
+    return Type(f"map[{key}]{elem}", GoKind.MAP, key=key, elem=elem)
 
 
 NAMED_TYPES = {
@@ -163,7 +165,7 @@ NAMED_TYPES = {
     "[]Point": sliced(POINT),
     "[]Color": sliced(COLOR),
 }
-POINTERS = {"Data": data.POINTER, "Point": Type("*probe.Point", Kind.POINTER, elem=POINT)}
+POINTERS = {"Data": data.POINTER, "Point": Type("*probe.Point", GoKind.POINTER, elem=POINT)}
 CALLABLES = {
     "double": Function("double", (INT,), INT, lambda n: 2 * n),
     "fail": Function("fail", (), STRING, failing("it does not work")),
@@ -175,7 +177,7 @@ CALLABLES = {
 LAYOUT = "2006-01-02T15:04:05Z07:00"
 
 
-def moment(raw: str | list[str]) -> gotime.Time:
+def moment(raw: str | list[str]) -> gotime.GoTime:
     """The time of ``2006-01-02T15:04:05Z``, or of a list of that and the name of a zone."""
     if isinstance(raw, str):
         return FUNCTIONS["mustToDate"].call(LAYOUT, raw)
@@ -221,7 +223,7 @@ def made(go_type: Type, raw: Any) -> Value:
     """A value of a known type; None gives the zero value, and an empty list or map."""
     if go_type is gotime.TIME:
         return moment(raw or "0001-01-01T00:00:00Z")
-    if go_type.kind is Kind.STRUCT:
+    if go_type.kind is GoKind.STRUCT:
         fields = {field.attribute: made(field.type, (raw or {}).get(field.name)) for field in go_type.fields}
         known = STRUCTS.get(go_type)
         return known(**fields) if known else Struct(go_type, fields)
@@ -230,13 +232,13 @@ def made(go_type: Type, raw: Any) -> Value:
 
 def items(go_type: Type, raw: Any) -> Value:
     found = [made(go_type.elem, one) for one in raw or ()]
-    return CLASSES[go_type](found) if go_type in CLASSES else Sequence(found, go_type)
+    return CLASSES[go_type](found) if go_type in CLASSES else TypedSlice(found, go_type)
 
 
 def pairs(go_type: Type, raw: Any) -> Value:
     of = int if go_type.key is INT else str
     found = {of(key): made(go_type.elem, one) for key, one in (raw or {}).items()}
-    return CLASSES[go_type](found) if go_type in CLASSES else Mapping(found, go_type)
+    return CLASSES[go_type](found) if go_type in CLASSES else TypedMap(found, go_type)
 
 
 def whole(go_type: Type, raw: Any) -> Value:
@@ -244,16 +246,17 @@ def whole(go_type: Type, raw: Any) -> Value:
 
 
 CLASSES = {
-    one.go_type: one for one in (data.Words, data.Pairs, data.KeyValues, data.PlainAlerts, data.Alerts)
+    one.go_type: one
+    for one in (data.Words, data.Pairs, data.KeyValues, data.PlainAlerts, data.TemplateAlerts)
 }
-STRUCTS = {data.DATA: data.Data, data.ALERT: data.Alert, data.PAIR: data.Pair}
+STRUCTS = {data.DATA: data.Data, data.ALERT: data.TemplateAlert, data.PAIR: data.Pair}
 MAKERS = {
-    Kind.SLICE: items,
-    Kind.MAP: pairs,
-    Kind.STRING: lambda go_type, raw: (raw or "") if go_type is STRING else Word(raw or "", go_type),
-    Kind.BOOL: lambda _, raw: bool(raw),
-    Kind.FLOAT64: lambda _, raw: float(raw or 0),
-    Kind.INTERFACE: lambda _, raw: built(raw),
+    GoKind.SLICE: items,
+    GoKind.MAP: pairs,
+    GoKind.STRING: lambda go_type, raw: (raw or "") if go_type is STRING else TypedString(raw or "", go_type),
+    GoKind.BOOL: lambda _, raw: bool(raw),
+    GoKind.FLOAT64: lambda _, raw: float(raw or 0),
+    GoKind.INTERFACE: lambda _, raw: built(raw),
 }
 
 

@@ -25,7 +25,7 @@ _INLINE = ("a", "span")
 @cache
 def renderer(*globs: str | Path) -> Renderer:
     """The built-in templates and those of files, at the time at which virtual clocks start."""
-    return load_templates([str(glob) for glob in globs], lambda: gotime.Time(START_NS))
+    return load_templates([str(glob) for glob in globs], lambda: gotime.GoTime(START_NS))
 
 
 def data_of(notification: Notification) -> Data:

@@ -18,11 +18,11 @@ from amfast.matching.matcher import Matcher
 from amfast.model.cluster_health import ClusterHealth
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time
-from amfast.web.connection import Connection
+from amfast.web.connection import ServerConnection
 from amfast.web.message import Handler
 from amfast.web.ports import BuildInfo, ClusterStatus, IntegrationStatus, Ports
 from amfast.web.server import Server
-from amfast.web.settings import Settings
+from amfast.web.settings import WebSettings
 from amfast.web.site import Site
 from amfast.web.site_options import SiteOptions
 from tests.support.waiting import PATIENCE_S
@@ -167,7 +167,7 @@ class ServerThread:
         handler: Handler,
         clock: RealClock,
         loop_factory: Callable[[], object] | None = None,
-        settings: Settings | None = None,
+        settings: WebSettings | None = None,
     ):
         self.server = Server(handler, clock=clock, log=LOG, settings=settings)
         self._loop = (loop_factory or asyncio.new_event_loop)()
@@ -311,7 +311,7 @@ class FakeClock(RealClock):
         return int(self.now_s * 1e6)
 
 
-def feed(connection: Connection, data: bytes) -> None:
+def feed(connection: ServerConnection, data: bytes) -> None:
     """Have the bytes arrive, as much at a time as there is room for."""
     while data:
         room = connection.get_buffer(-1)

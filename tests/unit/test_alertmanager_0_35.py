@@ -19,12 +19,12 @@ from amfast.model.errors import ConfigError
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.receivers.factory import build
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.receivers.rendered import render_deeply
 from amfast.template.errors import TemplateError
-from amfast.web.ports import AlertFilter, Page
+from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.corpus import framed
@@ -312,7 +312,7 @@ def test_a_text_in_quotes_stays_a_string_in_json(rendered: str, meant: object) -
 
 def holds(config: Config, *time: int) -> bool:
     return bool(
-        NamedIntervals(config.intervals).holding(["i"], int(datetime(*time, tzinfo=UTC).timestamp()) * NS)
+        IntervalsByName(config.intervals).holding(["i"], int(datetime(*time, tzinfo=UTC).timestamp()) * NS)
     )
 
 
@@ -345,7 +345,7 @@ def test_the_api_shows_time_intervals_as_of_the_request_without_a_flush(key: str
         post(node.store, alert(a="1", ends=1000))
         for is_within in (False, True, False):
             is_muted = is_within == (key == "mute_time_intervals")
-            summary = json.loads(await node.queries.summary(AlertFilter(muted=False), Page(10)))
+            summary = json.loads(await node.queries.summary(AlertFilter(muted=False), SummaryPage(10)))
             assert len(summary["groups"]) == (not is_muted)
             (group,) = json.loads(b"".join(node.queries.groups(AlertFilter())))
             assert group["alerts"][0]["status"]["mutedBy"] == ["i"] * is_muted

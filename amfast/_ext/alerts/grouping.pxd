@@ -59,7 +59,7 @@ cdef class Places(Router):
     cdef void _kill(self, uint32_t place) noexcept
     cdef void _free(self, uint32_t place) noexcept
 
-cdef class Members:
+cdef class GroupRows:
     cdef Table table
     cdef Places places
     cdef readonly str receiver

@@ -43,7 +43,7 @@ class Places(Router):
         """Return the labels of an alert that routing depends on, in name order."""
 
     def put(
-        self, stored: StoredAlert, groups: tuple[Members, ...], receivers: bytes, names: tuple[str, ...]
+        self, stored: StoredAlert, groups: tuple[GroupRows, ...], receivers: bytes, names: tuple[str, ...]
     ) -> None:
         """Make a place for alerts like this one, with its groups, and put it into them.
 
@@ -54,7 +54,7 @@ class Places(Router):
         """Route up to ``count`` rows from ``start``, those without a place; returns where to go on, 0 at the end."""
 
 @final
-class Members:
+class GroupRows:
     """The alerts of one group."""
 
     receiver: str
@@ -73,7 +73,7 @@ class Members:
         cls,
         places: Places,
         receiver: str,
-        make_tail: Callable[[Members], bytes | Generator[None, None, bytes]],
+        make_tail: Callable[[GroupRows], bytes | Generator[None, None, bytes]],
         values: tuple[str, ...] = (),
         keeps_tail: bool = True,
     ) -> Self:

@@ -168,7 +168,7 @@ cdef class Places(Router):
     cdef int fire_again(self, uint32_t id) except -1:
         """Tell the groups of a row that it fires again. It does not join those that still hold it as resolved."""
         cdef uint32_t place = self.table.rows[id].place
-        cdef Members group
+        cdef GroupRows group
         if place == NOTHING or not self.places[place].is_alive:
             return 0
         for group in <tuple>self.places[place].groups:
@@ -210,7 +210,7 @@ cdef class Places(Router):
 
     cdef int _enter(self, uint32_t id, uint32_t place) except -1:
         cdef Row* row = &self.table.rows[id]
-        cdef Members group
+        cdef GroupRows group
         cdef bint is_new
         if row.place == place:
             is_new = row.placed == 0
@@ -242,7 +242,7 @@ cdef class Places(Router):
 
     cdef bint _is_open(self, uint32_t number) noexcept:
         """Return whether all groups of a place still accept alerts."""
-        cdef Members group
+        cdef GroupRows group
         for group in <tuple>self.places[number].groups:
             if group.is_closed:
                 return False
@@ -413,7 +413,7 @@ cdef inline uint32_t tag_of_row(uint32_t row) noexcept nogil:
 
 
 @cython.final
-cdef class Members:
+cdef class GroupRows:
     """The rows of one group."""
 
     def __cinit__(self, Places places, str receiver, make_tail, tuple values=(), bint keeps_tail=True):

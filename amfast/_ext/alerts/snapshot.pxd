@@ -2,13 +2,13 @@
 
 from libc.stdint cimport uint32_t
 
-from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.alerts.grouping cimport GroupRows
 from amfast._ext.codec.instant cimport Instant
 from amfast._ext.messages.message cimport Seen
 from amfast._ext.alerts.table cimport Table
 
 cdef class Snapshot:
-    cdef Members members
+    cdef GroupRows members
     cdef Table table
     cdef object make_alert
     cdef object pending

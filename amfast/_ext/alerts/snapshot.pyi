@@ -3,7 +3,7 @@ from typing import Any, final
 
 from typing_extensions import disjoint_base
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 
 @final
 class Snapshot:
@@ -11,7 +11,7 @@ class Snapshot:
 
     now_ns: int
 
-    def __init__(self, members: Members, now_ns: int, make_alert: Callable[..., Any]) -> None:
+    def __init__(self, members: GroupRows, now_ns: int, make_alert: Callable[..., Any]) -> None:
         """Take the members that are sorted. ``make_alert`` is given ``StoredAlert.fields`` and ``now_ns``."""
 
     def __len__(self) -> int: ...
@@ -64,18 +64,18 @@ class SnapshotAlerts:
     def firing(self) -> tuple[int, ...]: ...
     @property
     def resolved(self) -> tuple[int, ...]: ...
-    def json(self) -> AlertsJson: ...
-    def made(self, make: Callable[..., Any]) -> AlertsMade: ...
+    def json(self) -> SnapshotJson: ...
+    def made(self, make: Callable[..., Any]) -> SnapshotObjects: ...
     def common(self) -> tuple[dict[str, str], dict[str, str]]: ...
 
 @disjoint_base
-class Walk:
+class SnapshotWalk:
     """Goes through alerts, and knows the pairs that all it has seen have in common."""
 
     def __init__(self, chosen: SnapshotAlerts, *_: object) -> None: ...
 
 @final
-class AlertsMade(Walk):
+class SnapshotObjects(SnapshotWalk):
     """Makes an object of each alert, some at a time; see ``amfast.model.flush_alerts.AlertsMade``."""
 
     made: list[Any]
@@ -87,7 +87,7 @@ class AlertsMade(Walk):
     def common_annotations(self) -> dict[str, str]: ...
 
 @final
-class AlertsJson(Walk):
+class SnapshotJson(SnapshotWalk):
     """Writes the JSON of the alerts in a message, some at a time; see ``flush_alerts.AlertsJson``."""
 
     def go_on(self, most: int) -> bool: ...

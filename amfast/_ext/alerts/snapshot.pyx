@@ -10,7 +10,7 @@ from libc.stdint cimport int64_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcpy
 
-from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.alerts.grouping cimport GroupRows
 from amfast._ext.codec.instant cimport Instant, Second, instant_of, is_before, is_unset, total_ns
 from amfast._ext.messages.message cimport Seen, Text, hash_of, keep_common, object_of, write_alert
 from amfast._ext.containers.numbers cimport is_roomy
@@ -31,7 +31,7 @@ cdef inline void* memory(size_t size) except NULL:
 cdef class Snapshot:
     """The members that were in order. The group outlives it while the flush goes on, and so do their rows."""
 
-    def __cinit__(self, Members members not None, now_ns, make_alert):
+    def __cinit__(self, GroupRows members not None, now_ns, make_alert):
         self.members = members
         self.table = members.table
         self.make_alert = make_alert
@@ -129,7 +129,7 @@ cdef class Snapshot:
 
     cpdef uint32_t forget_resolved(self, pending=frozenset()) except? 0xFFFFFFFF:
         """The snapshot and the group have the same order, except for alerts that have joined since."""
-        cdef Members members = self.members
+        cdef GroupRows members = self.members
         cdef uint32_t i, row, next = 0, to = 0, sorted_size = 0
         if members.is_closed:
             return 0
@@ -388,20 +388,20 @@ cdef class SnapshotAlerts:
         return tuple([seen[self._place(i)].hash for i in range(self.size) if seen[self._place(i)].has_ended == has_ended])
 
     def json(self):
-        return AlertsJson(self)
+        return SnapshotJson(self)
 
     def made(self, make):
-        return AlertsMade(self, make)
+        return SnapshotObjects(self, make)
 
     def common(self):
-        cdef AlertsMade seen = AlertsMade(self, None)
+        cdef SnapshotObjects seen = SnapshotObjects(self, None)
         while seen.next < self.size:
             seen.step()
         return seen.common_labels, seen.common_annotations
 
 
 @cython.no_gc_clear
-cdef class Walk:
+cdef class SnapshotWalk:
     """Goes through alerts, and knows the pairs that all it has seen have in common."""
 
     cdef SnapshotAlerts chosen
@@ -437,7 +437,7 @@ cdef class Walk:
 
 
 @cython.final
-cdef class AlertsMade(Walk):
+cdef class SnapshotObjects(SnapshotWalk):
     """Makes an object of each alert, some at a time."""
 
     cdef object make
@@ -475,7 +475,7 @@ cdef class AlertsMade(Walk):
 
 
 @cython.final
-cdef class AlertsJson(Walk):
+cdef class SnapshotJson(SnapshotWalk):
     """Writes the JSON of the alerts in a message, some at a time."""
 
     cdef Text text

@@ -32,7 +32,7 @@ cdef struct Node:
     int64_t longest_us
     uint64_t accusers[ACCUSERS_MAX]  # hashes of their names
 
-cdef class Members:
+cdef class MemberTable:
     cdef Node* nodes
     cdef int32_t* order  # ids in probing order
     cdef int32_t* picks  # room for a random choice

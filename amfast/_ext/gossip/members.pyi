@@ -3,7 +3,7 @@
 from typing import final
 
 @final
-class Members:
+class MemberTable:
     """The table of members. Only compiled modules use this class, through members.pxd."""
 
     count: int

@@ -18,7 +18,7 @@ cdef void* resized(void* block, size_t size) except NULL:
     return out
 
 
-cdef class Members:
+cdef class MemberTable:
     def __cinit__(self, seed):
         self.random = <uint64_t>(seed & 0xFFFFFFFFFFFFFFFF)
         self.hash_seed = self.draw()

@@ -1,11 +1,11 @@
 from libc.stdint cimport int64_t, uint16_t, uint32_t, uint64_t
 
 from amfast._ext.gossip.broadcast cimport Broadcasts
-from amfast._ext.gossip.members cimport Members, Node
+from amfast._ext.gossip.members cimport MemberTable, Node
 from amfast._ext.gossip.wire cimport Fields, Slice
 
 cdef class State:
-    cdef Members members
+    cdef MemberTable members
     cdef Broadcasts queue  # membership messages
     cdef list events
     cdef uint16_t bind_port

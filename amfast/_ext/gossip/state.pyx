@@ -17,7 +17,7 @@ from amfast._ext.gossip.members cimport (
     S_DEAD,
     S_LEFT,
     S_SUSPECT,
-    Members,
+    MemberTable,
     Node,
 )
 from amfast._ext.gossip.wire cimport (
@@ -103,7 +103,7 @@ def suspicion_total_us(int64_t shortest_us, int64_t longest_us, int confirmation
 
 cdef class State:
     def __cinit__(self, seed, int bind_port, int64_t probe_interval_us):
-        self.members = Members(seed)
+        self.members = MemberTable(seed)
         self.queue = Broadcasts(MEMBERS_MAX)
         self.events = []
         self.bind_port = bind_port
@@ -413,7 +413,7 @@ cdef class State:
 
     cdef bytes push_pull_head(self, bint join, Py_ssize_t state_size):
         """Return a push/pull message with the whole table, up to where the user state begins (4.8)."""
-        cdef Members members = self.members
+        cdef MemberTable members = self.members
         cdef Fields fields
         cdef Py_ssize_t room = BODY_BYTES_MAX
         cdef uint8_t* message
@@ -449,7 +449,7 @@ cdef class State:
 
     def _check_versions(self, message):
         """Refuse a merge unless all current versions are within the ranges of all living members (rule 12.2)."""
-        cdef Members members = self.members
+        cdef MemberTable members = self.members
         cdef int lowest = 0, highest = 255, d_lowest = 0, d_highest = 255
         cdef int32_t i
         cdef const uint8_t* v

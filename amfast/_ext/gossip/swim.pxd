@@ -2,7 +2,7 @@ from libc.stdint cimport int32_t, int64_t, uint8_t, uint32_t, uint64_t
 
 from amfast._ext.gossip.broadcast cimport Broadcasts
 from amfast._ext.gossip.frame cimport Packer
-from amfast._ext.gossip.members cimport Members, Node
+from amfast._ext.gossip.members cimport MemberTable, Node
 from amfast._ext.gossip.send_buffer cimport SendBuffer
 from amfast._ext.gossip.indirect_pings cimport Relay, IndirectPings
 from amfast._ext.gossip.state cimport State
@@ -17,7 +17,7 @@ cdef enum Choice:
 
 cdef class Core:
     cdef State state
-    cdef Members table
+    cdef MemberTable table
     cdef Broadcasts users
     cdef Packer packer
     cdef Unpacker unpacker

@@ -9,7 +9,7 @@ from libc.stdint cimport INT64_MAX, int32_t, int64_t, uint8_t, uint16_t, uint32_
 
 from amfast._ext.gossip.broadcast cimport Broadcasts, retransmit_limit
 from amfast._ext.gossip.frame cimport Packer
-from amfast._ext.gossip.members cimport S_ALIVE, S_DEAD, S_SUSPECT, Members, Node
+from amfast._ext.gossip.members cimport S_ALIVE, S_DEAD, S_SUSPECT, MemberTable, Node
 from amfast._ext.gossip.send_buffer cimport SendBuffer
 from amfast._ext.gossip.indirect_pings cimport Relay, IndirectPings
 from amfast._ext.gossip.state cimport State

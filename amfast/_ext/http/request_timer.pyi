@@ -6,7 +6,7 @@ from typing import Any, final
 from amfast._ext.containers.histogram import Histogram
 
 @final
-class Meter:
+class RequestMeter:
     """Wraps a handler, and measures it.
 
     For a complete answer with status 200, the seconds go to ``times``, and the size of the body to ``sizes`` if that is
@@ -24,7 +24,7 @@ class Meter:
     def __call__(self, request: Any) -> Any: ...  # noqa: ANN401 - whatever the handler takes and gives
 
 @final
-class Timed:
+class TimedFunction:
     """Wraps a function, counts its calls, and times all of them, or the first and then one in ``every``.
 
     A call that raises is not timed.

@@ -9,7 +9,7 @@ from amfast._ext.containers.histogram cimport Histogram
 
 
 @cython.final
-cdef class Meter:
+cdef class RequestMeter:
     cdef object _handler
     cdef object _now_ns
     cdef object _otherwise
@@ -36,7 +36,7 @@ cdef class Meter:
 
 
 @cython.final
-cdef class Timed:
+cdef class TimedFunction:
     cdef object _function
     cdef object _now_ns
     cdef Histogram _times

@@ -11,7 +11,7 @@ from libc.stdint cimport int32_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, realloc
 from libc.string cimport memset
 
-from amfast._ext.alerts.grouping cimport Members, Place, Places
+from amfast._ext.alerts.grouping cimport GroupRows, Place, Places
 from amfast._ext.codec.instant cimport is_before, is_unset
 from amfast._ext.listing.listing cimport PORTION_EFFORT, Listing
 from amfast._ext.containers.slots cimport NOTHING
@@ -144,7 +144,7 @@ cdef class AlertStates:
         cdef void* grown
         if row.placed != <uint32_t>PyTuple_GET_SIZE(groups):
             # The alert was resolved for some of its groups, and fires again because the clock was set back.
-            self.spots.append(tuple([group for group in groups if (<Members>group).has(id)]))
+            self.spots.append(tuple([group for group in groups if (<GroupRows>group).has(id)]))
             return <uint32_t>len(self.spots) - 1
         if row.place >= self.by_place_size:
             size = self.places.places_size

@@ -1,6 +1,6 @@
 from typing import Self, final
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.listing.listing import Listing
 from amfast._ext.listing.text_search import TextSearch
 
@@ -11,7 +11,7 @@ class LabelCounts:
     Each method must be called until it is done, and the event loop may run between two calls.
     """
 
-    def __new__(cls, listing: Listing, group: Members | None = None) -> Self:
+    def __new__(cls, listing: Listing, group: GroupRows | None = None) -> Self:
         """If a ``group`` is given, only its alerts are counted."""
 
     def count_labels(self) -> bool:

@@ -6,7 +6,7 @@ from libc.stdint cimport uint8_t, uint32_t
 from libc.stdlib cimport free, realloc
 from libc.string cimport memset
 
-from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.alerts.grouping cimport GroupRows
 from amfast._ext.listing.listing cimport PORTION_EFFORT, Listing
 from amfast._ext.alerts.pool cimport Pair, Pool
 from amfast._ext.containers.slots cimport NOTHING
@@ -31,7 +31,7 @@ cdef struct Name:
 cdef class LabelCounts:
     cdef Listing listing
     cdef Table table
-    cdef Members group  # the group whose alerts are counted; None for all alerts
+    cdef GroupRows group  # the group whose alerts are counted; None for all alerts
     cdef uint32_t at  # the next row, or the next member of the group
     cdef uint32_t looked_to  # the next pair to search for a word
     cdef Label* labels  # indexed by pair; a counted pair is referenced, so that its number is not reused
@@ -44,7 +44,7 @@ cdef class LabelCounts:
     cdef list found
     cdef uint32_t counted
 
-    def __cinit__(self, Listing listing not None, Members group=None):
+    def __cinit__(self, Listing listing not None, GroupRows group=None):
         self.listing = listing
         self.group = group
         self.table = listing.table

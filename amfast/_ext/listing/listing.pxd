@@ -3,7 +3,7 @@
 from cpython.ref cimport PyObject
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
 
-from amfast._ext.alerts.grouping cimport Members, Places
+from amfast._ext.alerts.grouping cimport GroupRows, Places
 from amfast._ext.codec.instant cimport Instant, Second
 from amfast._ext.alerts.table cimport Row, Table
 
@@ -88,10 +88,10 @@ cdef class Listing:
     cdef bint _count(self, uint32_t id) except -1
     cdef bint _is_active(self, uint32_t id) noexcept
     cdef int _bring_groups_near(self) except -1
-    cdef bint _open_group(self, Members group) except -1
+    cdef bint _open_group(self, GroupRows group) except -1
     cdef bint _show_member(self, uint32_t id) except -1
-    cdef bint _has_tail(self, Members group) except -1
-    cdef int _close_group(self, Members group) except -1
+    cdef bint _has_tail(self, GroupRows group) except -1
+    cdef int _close_group(self, GroupRows group) except -1
     cdef void _pin(self) noexcept
     cdef void _unpin(self) noexcept
     cdef bytes _group_receivers(self, uint32_t place)

@@ -1,7 +1,7 @@
 from collections.abc import Callable, Collection
 from typing import Protocol, Self, final
 
-from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.table import Table
 from amfast._ext.listing.text_search import TextSearch
 from amfast._ext.matching.pair_cache import CandidatePairs, Condition
@@ -90,7 +90,7 @@ class Listing:
     def alerts(self) -> bytes:
         """Return the next portion of the list of alerts. It may be empty before the end."""
 
-    def set_groups(self, groups: list[Members]) -> None:
+    def set_groups(self, groups: list[GroupRows]) -> None:
         """Set the groups to list, in this order."""
 
     def in_groups(self) -> bytes:
@@ -102,5 +102,5 @@ class Listing:
         Returns None after a step that has not finished; the caller then calls again.
         """
 
-    def count_in(self, group: Members) -> tuple[int, int, int] | None:
+    def count_in(self, group: GroupRows) -> tuple[int, int, int] | None:
         """Count as :meth:`count` does, in one group. The listing must not be used for anything else."""

@@ -15,7 +15,7 @@ from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcpy
 
-from amfast._ext.alerts.grouping cimport Members, Place, Places
+from amfast._ext.alerts.grouping cimport GroupRows, Place, Places
 from amfast._ext.codec.instant cimport Instant, Second, instant_of, is_before, is_unset, write_ms
 from amfast._ext.matching.pair_cache cimport NO, UNKNOWN, YES, Condition, CandidatePairs
 from amfast._ext.alerts.pieces cimport put, put_hex, put_pairs
@@ -534,7 +534,7 @@ cdef class Listing:
             self.effort += 1
         return self.unmuted, self.muted, self.unprocessed
 
-    def count_in(self, Members group not None):
+    def count_in(self, GroupRows group not None):
         self._refresh()
         if self.counted_to == 0:
             self.unmuted = self.muted = self.unprocessed = 0
@@ -573,7 +573,7 @@ cdef class Listing:
 
     def in_groups(self):
         cdef uint32_t last
-        cdef Members group
+        cdef GroupRows group
         self._begin_portion()
         if not self._look_through():
             return b""
@@ -582,7 +582,7 @@ cdef class Listing:
             self._write(b"[")
             self.group_at = 0
         while self.group_at < <uint32_t>len(self.groups):
-            group = <Members>self.groups[self.group_at]
+            group = <GroupRows>self.groups[self.group_at]
             self._bring_groups_near()
             if self.shown == NULL and not self._open_group(group):
                 return self._portion()
@@ -615,12 +615,12 @@ cdef class Listing:
         """Prefetch the members of the next groups together, because most groups have few."""
         cdef uint32_t block[BLOCK_ROWS]
         cdef uint32_t count = 0, i
-        cdef Members group
+        cdef GroupRows group
         if self.group_at < self.near_to:
             return 0
         self.near_to = self.group_at
         while self.near_to < <uint32_t>len(self.groups):
-            group = <Members>self.groups[self.near_to]
+            group = <GroupRows>self.groups[self.near_to]
             if count + group.size > BLOCK_ROWS:
                 break
             for i in range(group.size):
@@ -630,7 +630,7 @@ cdef class Listing:
         self._bring_near(block, count)
         return 0
 
-    cdef bint _open_group(self, Members group) except -1:
+    cdef bint _open_group(self, GroupRows group) except -1:
         """Take a snapshot of a group's members. Returns false while they are still being sorted."""
         self.shown_size = self.shown_at = 0
         self.group_open = False
@@ -678,7 +678,7 @@ cdef class Listing:
         self._write_alert(id, receivers, <bytes>status[0])
         return True
 
-    cdef bint _has_tail(self, Members group) except -1:
+    cdef bint _has_tail(self, GroupRows group) except -1:
         """Prepare the JSON that follows a group's alerts. Returns false while that is unfinished."""
         if self.tail is None:
             if group.tail is not None and group.keeps_tail:
@@ -696,7 +696,7 @@ cdef class Listing:
             return True
         return False
 
-    cdef int _close_group(self, Members group) except -1:
+    cdef int _close_group(self, GroupRows group) except -1:
         if self.group_open:
             self._write(b"],")
             self._write(group.tail)

@@ -1,12 +1,12 @@
 from collections.abc import Callable, Collection, Mapping
 from typing import Self, final
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.listing.alert_states import AlertStates, Passing
 from amfast._ext.listing.listing import Listing
 
 @final
-class Summary:
+class SummaryWriter:
     """Sums up groups as a listing would show them, one after the other.
 
     Call :meth:`begin` until it reports that all alerts are counted, and again whenever the event loop has run. If
@@ -25,7 +25,7 @@ class Summary:
         cls,
         listing: Listing,
         states: AlertStates,
-        takes: Callable[[Members], bool],
+        takes: Callable[[GroupRows], bool],
         passing: Passing | None = None,
         left_out: bytes = b"",
     ) -> Self:
@@ -35,7 +35,7 @@ class Summary:
         """
 
     def begin(self) -> bool: ...
-    def of_group(self, group: Members) -> tuple[tuple[int, ...], int, int, int] | tuple[()]:
+    def of_group(self, group: GroupRows) -> tuple[tuple[int, ...], int, int, int] | tuple[()]:
         """Return how many alerts of a group are in each state, its severity, and its start.
 
         The states are active, silenced, inhibited, muted and acknowledged.
@@ -45,16 +45,16 @@ class Summary:
         nothing.
         """
 
-    def find_spots(self) -> Collection[tuple[Members, ...]] | None:
+    def find_spots(self) -> Collection[tuple[GroupRows, ...]] | None:
         """Return the spots of the counted alerts, once; None after a step. An alert's spot is all its groups."""
 
     def of_part(
-        self, group: Members, spots: Collection[tuple[Members, ...]]
+        self, group: GroupRows, spots: Collection[tuple[GroupRows, ...]]
     ) -> tuple[tuple[int, ...], int, int, int] | tuple[()]:
         """Return what :meth:`of_group` does, for the alerts of some spots that were found."""
 
     def collect(
-        self, group: Members, by_spot: Mapping[tuple[Members, ...], tuple[dict[int, int], dict[int, int]]]
+        self, group: GroupRows, by_spot: Mapping[tuple[GroupRows, ...], tuple[dict[int, int], dict[int, int]]]
     ) -> bool:
         """Sort a group's alerts into the active and the acknowledged ones of these spots; False if some remain.
 
@@ -63,8 +63,8 @@ class Summary:
 
     def compare(
         self,
-        group: Members,
-        spots: Collection[tuple[Members, ...]] | None = None,
+        group: GroupRows,
+        spots: Collection[tuple[GroupRows, ...]] | None = None,
         names: Collection[str] = (),
     ) -> tuple[bytes, bytes, bytes, bytes] | tuple[()] | None:
         """Return as JSON the labels and annotations that all alerts of a group share, and the others of one example.

@@ -20,7 +20,7 @@ from amfast._ext.listing.alert_states cimport (
     AlertStates,
     Passing,
 )
-from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.alerts.grouping cimport GroupRows
 from amfast._ext.codec.instant cimport Instant, is_before, total_ns
 from amfast._ext.listing.listing cimport ACKNOWLEDGED, ACTIVE, INHIBITED, MUTED, PORTION_EFFORT, SILENCED, STATES, Listing
 from amfast._ext.alerts.pieces cimport put, put_pairs
@@ -62,7 +62,7 @@ cdef struct Spot:
     Tally tally
 
 
-cdef inline uint32_t tag_of(Members group) noexcept:
+cdef inline uint32_t tag_of(GroupRows group) noexcept:
     return <uint32_t>((<uint64_t><size_t><void*>group * 0x9E3779B97F4A7C15ULL) >> 32)
 
 
@@ -185,7 +185,7 @@ cdef bytes json_of(Pool pool, const uint32_t* pairs, uint32_t size):
 
 
 @cython.final
-cdef class Summary:
+cdef class SummaryWriter:
     cdef Listing listing
     cdef Table table
     cdef AlertStates states
@@ -298,7 +298,7 @@ cdef class Summary:
         return known[0] == TAKEN
 
     cdef int _look_at_groups(self, Spot* spot, tuple groups) except -1:
-        cdef Members group
+        cdef GroupRows group
         spot.is_known = spot.is_muted = True
         for group in groups:
             if self._is_wanted(group):
@@ -307,7 +307,7 @@ cdef class Summary:
         self.listing.effort += GROUP_EFFORT
         return 0
 
-    cdef GroupTally* _find(self, Members group) noexcept:
+    cdef GroupTally* _find(self, GroupRows group) noexcept:
         cdef uint32_t tag = tag_of(group)
         cdef Slots* slots = section_of(&self.by_group, tag)
         cdef uint32_t at = slots_home(slots, tag)
@@ -317,12 +317,12 @@ cdef class Summary:
             at = slots_next(slots, at)
         return NULL
 
-    cdef Tally* _tally_of(self, Members group) noexcept:
+    cdef Tally* _tally_of(self, GroupRows group) noexcept:
         """Return the tally of a group, or NULL if the filter excludes the group or all its alerts."""
         cdef GroupTally* found = self._find(group)
         return &found.tally if found != NULL and found.is_wanted else NULL
 
-    cdef bint _is_wanted(self, Members group) except -1:
+    cdef bint _is_wanted(self, GroupRows group) except -1:
         """Return whether a group passes the filter, and make sure that it has a tally."""
         cdef uint32_t room = self.tallies_room * 2 + 64, tag = tag_of(group)
         cdef GroupTally* found = self._find(group)
@@ -346,7 +346,7 @@ cdef class Summary:
         """Add the counts to their groups. Returns false if some remain."""
         cdef Spot* spot
         cdef Tally* tally
-        cdef Members group
+        cdef GroupRows group
         while self.added_to < self.spots_size:
             if self.listing.effort >= PORTION_EFFORT:
                 return False
@@ -361,11 +361,11 @@ cdef class Summary:
                     add_tally(tally, &spot.tally, bool(group.muted_by), self.states.ranks)
         return True
 
-    def of_group(self, Members group not None):
+    def of_group(self, GroupRows group not None):
         cdef Tally* tally = self._tally_of(group)
         return () if tally == NULL else facts_of(tally)
 
-    def of_part(self, Members group not None, spots):
+    def of_part(self, GroupRows group not None, spots):
         cdef Tally tally
         cdef uint32_t number
         memset(&tally, 0, sizeof(Tally))
@@ -396,7 +396,7 @@ cdef class Summary:
             return None
         return self.states.spots[self.states.rows[id].spot]
 
-    def collect(self, Members group not None, dict by_spot not None):
+    def collect(self, GroupRows group not None, dict by_spot not None):
         cdef uint32_t id
         cdef int state
         cdef Row* row
@@ -417,7 +417,7 @@ cdef class Summary:
         self.at = 0
         return True
 
-    def compare(self, Members group not None, spots=None, names=()):
+    def compare(self, GroupRows group not None, spots=None, names=()):
         cdef uint32_t id, pair
         cdef int32_t weight
         cdef int mutes, state

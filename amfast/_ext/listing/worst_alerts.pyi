@@ -1,6 +1,6 @@
 from typing import Self, final
 
-from amfast._ext.alerts.grouping import Members
+from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.listing.alert_states import AlertStates
 from amfast._ext.listing.listing import Listing
 
@@ -14,7 +14,7 @@ class WorstAlerts:
     inhibitors: dict[str, int]
     """How many alerts each alert inhibits, by its fingerprint."""
 
-    def __new__(cls, listing: Listing, states: AlertStates, group: Members, most: int) -> Self: ...
+    def __new__(cls, listing: Listing, states: AlertStates, group: GroupRows, most: int) -> Self: ...
     @property
     def silences(self) -> dict[str, int]:
         """How many alerts each silence mutes, by its id."""

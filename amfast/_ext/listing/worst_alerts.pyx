@@ -6,7 +6,7 @@ from libc.stdint cimport int32_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, qsort
 
 from amfast._ext.listing.alert_states cimport AlertStates
-from amfast._ext.alerts.grouping cimport Members
+from amfast._ext.alerts.grouping cimport GroupRows
 from amfast._ext.codec.instant cimport Instant, is_before
 from amfast._ext.listing.listing cimport ACTIVE, PORTION_BYTES, PORTION_EFFORT, Listing
 from amfast._ext.alerts.table cimport Row, Table
@@ -41,7 +41,7 @@ cdef class WorstAlerts:
     cdef Listing listing
     cdef AlertStates states
     cdef Table table
-    cdef Members group
+    cdef GroupRows group
     cdef uint32_t most
     cdef uint32_t looked_to  # the next member to scan
     cdef Kept* kept  # up to twice as many as are wanted; then they are sorted, and the second half is dropped
@@ -52,7 +52,7 @@ cdef class WorstAlerts:
     cdef dict matching  # the number of alerts by silence
     cdef readonly dict inhibitors
 
-    def __cinit__(self, Listing listing not None, AlertStates states not None, Members group not None, uint32_t most):
+    def __cinit__(self, Listing listing not None, AlertStates states not None, GroupRows group not None, uint32_t most):
         self.listing = listing
         self.states = states
         self.table = listing.table

@@ -4,7 +4,7 @@ from typing import Any, final
 from amfast._ext.alerts.grouping import Places
 
 @final
-class Changes:
+class ChangeFinder:
     """Scans a table repeatedly for alerts that began to fire or were resolved since the last scan.
 
     Posting an alert records nothing, so an alert that begins and ends between two scans is not seen. A table has at
@@ -23,7 +23,7 @@ class Changes:
         The result begins with whether the scan is complete, and the time of the earliest change or else ``now_ns``.
         Then comes a line for each alert that began to fire: its JSON, and the id and receiver of each of its groups.
         The JSON has its routes, each with the ``route_json`` of the group's details.
-        ``identify`` returns the id of :class:`Members` as a number, and is called once for each group. The rest are
+        ``identify`` returns the id of :class:`GroupRows` as a number, and is called once for each group. The rest are
         signed 64-bit numbers: the hashes and starts of those alerts, and the hashes and ends of the resolved ones.
         Their ends are followed by the times at which they were last reported.
         """

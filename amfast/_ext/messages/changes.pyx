@@ -10,7 +10,7 @@ from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free
 from libc.string cimport memset
 
-from amfast._ext.alerts.grouping cimport Members, Places
+from amfast._ext.alerts.grouping cimport GroupRows, Places
 from amfast._ext.alerts.snapshot cimport SnapshotAlerts
 from amfast._ext.codec.instant cimport ZERO_S, Instant, instant_of, is_before, is_unset
 from amfast._ext.codec.xxh64 cimport xxh64
@@ -35,7 +35,7 @@ cdef inline int64_t near_ns(Instant* time) noexcept nogil:
 
 
 @cython.final
-cdef class Changes:
+cdef class ChangeFinder:
     cdef Table table
     cdef Places places
     cdef uint32_t at
@@ -198,7 +198,7 @@ cdef class Changes:
 
     cdef int _write_routes(self, uint32_t place, identify) except -1:
         """End the JSON of an alert with the routes that have taken it."""
-        cdef Members group
+        cdef GroupRows group
         cdef bytes route_json
         cdef uint8_t[GROUP_BYTES] id_text
         cdef bint follows = False
@@ -219,7 +219,7 @@ cdef class Changes:
         return write_text(&self.details, "]}", 2)
 
     cdef int _write_groups(self, uint32_t place) except -1:
-        cdef Members group
+        cdef GroupRows group
         cdef uint8_t[GROUP_BYTES] start
         for group in <tuple>self.places.places[place].groups:
             start[0] = c"\t"

@@ -34,7 +34,7 @@ class RenderBudget:
         """End a rendering. ``outer`` is what ``enter`` returned."""
 
 @final
-class Run:
+class RenderRun:
     """One rendering: its output, its data, and the definitions that ``template`` can call."""
 
     definitions: Mapping[str, Any]
@@ -46,7 +46,7 @@ class Run:
     def __init__(self, definitions: Mapping[str, Any], dot: object, mark: object) -> None: ...
 
 @final
-class Call:
+class FunctionCallSite:
     """One call site of a function in a template, which charges steps by the size of arguments and result."""
 
     def __init__(
@@ -68,7 +68,7 @@ class Call:
     def __call__(self, *arguments: Any) -> Any: ...  # noqa: ANN401 - whatever the function takes and gives
 
 @final
-class Entry:
+class TemplateCallSite:
     """One call site of a template in another template.
 
     Its output for the dot of the whole rendering is cached with the definition, and reused while the run's ``mark``
@@ -86,7 +86,7 @@ class Entry:
     ) -> None:
         """``missing`` and ``too_deep`` raise the errors for those cases. ``look`` is called when no steps are left."""
 
-    def check(self, run: Run) -> Any:  # noqa: ANN401 - both are the templates' own
+    def check(self, run: RenderRun) -> Any:  # noqa: ANN401 - both are the templates' own
         """Return the definition. Raises if it is missing or the nesting is too deep."""
 
-    def __call__(self, run: Run, dot: Any) -> None: ...  # noqa: ANN401 - both are the templates' own
+    def __call__(self, run: RenderRun, dot: Any) -> None: ...  # noqa: ANN401 - both are the templates' own

@@ -57,7 +57,7 @@ cdef class RenderBudget:
 
 
 @cython.final
-cdef class Run:
+cdef class RenderRun:
     cdef readonly object definitions, dot, mark
     cdef readonly list output
 
@@ -67,7 +67,7 @@ cdef class Run:
 
 
 @cython.final
-cdef class Call:
+cdef class FunctionCallSite:
     cdef RenderBudget steps
     cdef object function, look, failure
     cdef long long cost, rate
@@ -97,7 +97,7 @@ cdef class Call:
 
 
 @cython.final
-cdef class Entry:
+cdef class TemplateCallSite:
     cdef RenderBudget steps
     cdef object name, missing, look, too_deep
     cdef int depth_max
@@ -106,7 +106,7 @@ cdef class Entry:
         self.steps, self.name, self.missing, self.look = steps, name, missing, look
         self.too_deep, self.depth_max = too_deep, depth_max
 
-    cpdef check(self, Run run):
+    cpdef check(self, RenderRun run):
         definition = run.definitions.get(self.name)
         if definition is None:
             self.missing()
@@ -114,7 +114,7 @@ cdef class Entry:
             self.too_deep()
         return definition
 
-    def __call__(self, Run run not None, dot):
+    def __call__(self, RenderRun run not None, dot):
         cdef RenderBudget steps = self.steps
         cdef long long varied = steps.varied
         cdef list output = run.output

@@ -14,7 +14,7 @@ _CLOSE_S = 1.0
 """The peer gets this many seconds to read the last bytes before the connection is cut."""
 
 
-class Connection(asyncio.Protocol):
+class PeerConnection(asyncio.Protocol):
     """The base class of accepted and dialled connections. Subclasses interpret the plaintext.
 
     After the end, ``error`` says why the connection ended, or is None if it ended in order.

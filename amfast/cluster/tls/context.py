@@ -11,7 +11,7 @@ from amfast.model.errors import AmfastError
 from amfast.runtime.tls import client_context
 
 
-class Contexts:
+class GossipTlsContexts:
     """The contexts for both directions. Their files are checked for changes before every handshake."""
 
     def __init__(self, tls: ClusterTls, log: logging.Logger, *, checks_name: bool = True) -> None:

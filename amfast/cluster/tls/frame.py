@@ -43,7 +43,7 @@ def _framed(message: bytes) -> bytes:
     return len(message).to_bytes(_LENGTH_BYTES, "little") + message
 
 
-class FrameReader:
+class TlsFrameReader:
     """Reads frames from bytes, in whatever pieces they arrive."""
 
     def __init__(self) -> None:

@@ -8,10 +8,10 @@ from typing import Final
 
 from amfast.cluster.address import format_address, format_ip, is_unspecified, parse_ip
 from amfast.cluster.network import Handler, Stream
-from amfast.cluster.tls.connection import Connection
-from amfast.cluster.tls.context import Contexts
+from amfast.cluster.tls.connection import PeerConnection
+from amfast.cluster.tls.context import GossipTlsContexts
 from amfast.cluster.tls.counters import Counters
-from amfast.cluster.tls.frame import FrameError, FrameReader, Packet
+from amfast.cluster.tls.frame import FrameError, Packet, TlsFrameReader
 from amfast.cluster.tls.session import Session
 from amfast.runtime.clock import Clock
 from amfast.runtime.tls_errors import TlsError, TlsErrors
@@ -36,7 +36,7 @@ class TlsServer:
     def __init__(
         self,
         *,
-        contexts: Contexts,
+        contexts: GossipTlsContexts,
         allowed_names: frozenset[str] | None,
         handler: Handler,
         counters: Counters,
@@ -73,13 +73,13 @@ class TlsServer:
         await asyncio.gather(*(connection.lost for connection in found))
 
 
-class Inbound(Connection):
+class Inbound(PeerConnection):
     """One accepted connection."""
 
     def __init__(self, server: TlsServer) -> None:
         super().__init__(server.clock)
         self._server = server
-        self._reader = FrameReader()
+        self._reader = TlsFrameReader()
         self._stream: Stream | None = None
         self._was_stream = False
         self._is_idle = False

@@ -9,14 +9,14 @@ from collections.abc import Iterator
 
 from amfast._ext.gossip.swim import Core, StreamMessage
 from amfast.cluster.address import format_address
-from amfast.cluster.kept import KeptLines, Line, read_message
+from amfast.cluster.kept import KeptLines, PeerStream, read_message
 from amfast.cluster.network import Handler
-from amfast.cluster.tls.context import Contexts
+from amfast.cluster.tls.context import GossipTlsContexts
 from amfast.cluster.tls.counters import Counters
 from amfast.cluster.tls.frame import stream_frame
 from amfast.cluster.tls.inbound import TlsServer
 from amfast.cluster.tls.outbound import Dialler, Outbound
-from amfast.cluster.tls.pool import Pool
+from amfast.cluster.tls.pool import PeerConnections
 from amfast.cluster.transport import bound_socket, cannot_listen
 from amfast.config.cluster_tls import ClusterTls
 from amfast.model.metric import Family
@@ -42,15 +42,15 @@ class TlsNetwork:
         self._refusals = TlsErrors(clock, log)
         self._socket: socket.socket | None = None
         self._server: asyncio.Server | None = None
-        self._contexts: Contexts
+        self._contexts: GossipTlsContexts
         self._dialler: Dialler
-        self._pool: Pool | None = None
+        self._pool: PeerConnections | None = None
         self._inbound: TlsServer | None = None
         self._kept = KeptLines(self._dial_line, clock, timeout_s / 2)
 
     def bind(self, ip: bytes, port: int) -> int:
         """Read the certificates and bind the address, for TCP only. Raises AmfastError."""
-        self._contexts = Contexts(self._tls, self._log, checks_name=not self._hosts)
+        self._contexts = GossipTlsContexts(self._tls, self._log, checks_name=not self._hosts)
         try:
             self._socket = bound_socket(socket.SOCK_STREAM, ip, port)
         except OSError as error:
@@ -64,7 +64,7 @@ class TlsNetwork:
             timeout_s=self._timeout_s,
             clock=self._clock,
         )
-        self._pool = Pool(
+        self._pool = PeerConnections(
             self._dialler,
             from_addr=format_address(ip, port),
             counters=self.counters,
@@ -136,10 +136,10 @@ class TlsNetwork:
         finally:
             connection.close()
 
-    async def _dial_line(self, ip: bytes, port: int, timeout_s: float) -> Line:
+    async def _dial_line(self, ip: bytes, port: int, timeout_s: float) -> PeerStream:
         reader = asyncio.StreamReader()
         connection = await self._dial_stream(ip, port, timeout_s, reader)
-        return Line(reader, connection.write, connection.close)
+        return PeerStream(reader, connection.write, connection.close)
 
     async def _dial_stream(
         self, ip: bytes, port: int, timeout_s: float, reader: asyncio.StreamReader | None
@@ -155,7 +155,7 @@ class TlsNetwork:
         return connection
 
     def fault_of_files(self) -> str:
-        """See :meth:`Contexts.fault`."""
+        """See :meth:`GossipTlsContexts.fault`."""
         return self._contexts.fault()
 
     def metrics(self) -> Iterator[Family]:

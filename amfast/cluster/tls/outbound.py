@@ -7,8 +7,8 @@ import socket
 import sys
 
 from amfast.cluster.address import format_address, format_ip
-from amfast.cluster.tls.connection import Connection
-from amfast.cluster.tls.context import Contexts
+from amfast.cluster.tls.connection import PeerConnection
+from amfast.cluster.tls.context import GossipTlsContexts
 from amfast.cluster.tls.names import is_valid_for
 from amfast.cluster.tls.session import Session
 from amfast.runtime.clock import Clock
@@ -22,7 +22,7 @@ class Dialler:
     def __init__(
         self,
         *,
-        contexts: Contexts,
+        contexts: GossipTlsContexts,
         server_name: str,
         hosts: frozenset[str],
         refusals: TlsErrors,
@@ -76,7 +76,7 @@ class Dialler:
         await asyncio.gather(*(connection.lost for connection in found))
 
 
-class Outbound(Connection):
+class Outbound(PeerConnection):
     """One dialled connection."""
 
     def __init__(self, dialler: Dialler, ip: bytes, port: int, reader: asyncio.StreamReader | None) -> None:

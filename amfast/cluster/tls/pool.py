@@ -27,7 +27,7 @@ _UNSENT_BYTES_MAX: Final = 1 << 20
 """If a slow peer has not read this many bytes, further packets are dropped."""
 
 
-class Pool:
+class PeerConnections:
     """The connections of one node, which listens at ``from_addr`` (``ip:port``)."""
 
     def __init__(

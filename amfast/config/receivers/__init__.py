@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from importlib import import_module
 from typing import Final
 
-from amfast.config.receivers.common import Integration
+from amfast.config.receivers.common import IntegrationBlock
 
 PRINTED: Final = (
     "discord", "email", "incidentio", "pagerduty", "slack", "webhook", "opsgenie", "wechat", "pushover",
@@ -20,7 +20,7 @@ BUILT: Final = (
 )  # fmt: skip
 """All kinds, in the order in which the integrations of a receiver are built."""
 
-BLOCKS: Final[Mapping[str, type[Integration]]] = {
+BLOCKS: Final[Mapping[str, type[IntegrationBlock]]] = {
     kind: getattr(import_module(f"{__name__}.{kind}"), f"{kind.capitalize()}Config") for kind in BUILT
 }
 """The configuration class of each kind, such as ``SlackConfig`` of the module ``slack``."""

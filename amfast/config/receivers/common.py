@@ -9,7 +9,7 @@ from amfast.config.containers import BlockOf
 from amfast.config.globals import global_of
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import BOOL, Secret
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.pace import UNPACED, Pace
 
@@ -20,7 +20,7 @@ OWN_HTTP: Final = "How HTTP requests are made. Replaces the global `http_config`
 
 
 @dataclass(frozen=True, slots=True)
-class Integration(Block):
+class IntegrationBlock(Block):
     """The configuration of one integration of a receiver."""
 
     kind: ClassVar[str]
@@ -47,20 +47,20 @@ class Integration(Block):
 
 
 @dataclass(frozen=True, slots=True)
-class HttpIntegration(Integration):
+class HttpIntegration(IntegrationBlock):
     """The configuration of an integration that delivers over HTTP."""
 
     http_config: HttpConfig | None = key(HTTP_CONFIG, None, OWN_HTTP)
     """The HTTP settings, which are None until the global ones are filled in."""
 
-    def checked(self, place: Place) -> Self:
+    def checked(self, place: YamlCursor) -> Self:
         return with_http(self, place)
 
 
 H = TypeVar("H", bound=HttpIntegration)
 
 
-def with_http(config: H, place: Place) -> H:
+def with_http(config: H, place: YamlCursor) -> H:
     """The configuration, with the global ``http_config`` if it has none of its own."""
     http_config = config.http_config or global_of(place).http_config
     for name in http_config.references() if http_config is not None else ():
@@ -73,13 +73,13 @@ def default(name: str) -> str:
     return f'{{{{ template "{name}" . }}}}'
 
 
-def inherited(place: Place, own: T | None, name: str) -> T | None:
+def inherited(place: YamlCursor, own: T | None, name: str) -> T | None:
     """The value of the receiver itself, or the global one of this name."""
     found: T | None = own or getattr(global_of(place), name)
     return found
 
 
-def with_secret(config: H, place: Place, name: str) -> H:
+def with_secret(config: H, place: YamlCursor, name: str) -> H:
     """The configuration, with the global secret and its file if it has neither ``name`` nor ``name_file``.
 
     Reports an error if there is none of them.
@@ -93,7 +93,7 @@ def with_secret(config: H, place: Place, name: str) -> H:
     return replace(config, **found)
 
 
-def needed(place: Place, own: T | None, name: str, key: str) -> T | None:
+def needed(place: YamlCursor, own: T | None, name: str, key: str) -> T | None:
     """Look up a value as :func:`inherited` does, and report an error if neither place has one."""
     found = inherited(place, own, name)
     if not found:

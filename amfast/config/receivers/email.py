@@ -11,8 +11,8 @@ from amfast.config.globals import global_of
 from amfast.config.headers import canonical
 from amfast.config.http import HttpConfig, OAuth2
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, HTML_TEMPLATE, PATH, SECRET, TEMPLATE, TEXT, Secret
-from amfast.config.receivers.common import Integration, default, inherited, needed
-from amfast.config.schema import Block, Place, key
+from amfast.config.receivers.common import IntegrationBlock, default, inherited, needed
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.tls import TlsConfig
 from amfast.model.pace import Pace, Rate
 
@@ -36,7 +36,7 @@ class Threading(Block):
 
 
 @dataclass(frozen=True, slots=True)
-class EmailConfig(Integration):
+class EmailConfig(IntegrationBlock):
     """Sends a mail through a mail server."""
 
     kind: ClassVar[str] = "email"
@@ -90,7 +90,7 @@ class EmailConfig(Integration):
     def _is_microsoft(self) -> bool:
         return self.smarthost is not None and self.smarthost.host.lower() in _MICROSOFT_SERVERS
 
-    def checked(self, place: Place) -> EmailConfig:
+    def checked(self, place: YamlCursor) -> EmailConfig:
         common, config = global_of(place), self
         if not (self.auth_password or self.auth_password_file):
             config = replace(
@@ -122,7 +122,7 @@ class EmailConfig(Integration):
         common = {"Subject": default("email.default.subject"), "To": self.to, "From": self.sender}
         return replace(self, headers=tuple({**common, **dict(self.headers)}.items()))
 
-    def _checked_headers(self, place: Place) -> Pairs:
+    def _checked_headers(self, place: YamlCursor) -> Pairs:
         headers: dict[str, str] = {}
         for name, text in self.headers:
             if canonical(name) in headers:

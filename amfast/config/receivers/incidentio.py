@@ -10,7 +10,7 @@ from amfast.config.containers import BlockOf, MapOf, Pairs
 from amfast.config.http import HttpConfig
 from amfast.config.kinds import GO_DURATION, PATH, SECRET, TEMPLATE, UINT, Secret
 from amfast.config.receivers.common import OWN_HTTP, HttpIntegration, with_http
-from amfast.config.schema import Place, key
+from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
 
 
@@ -38,7 +38,7 @@ class IncidentioConfig(HttpIntegration):
     )
     metadata: Pairs = key(MapOf(TEMPLATE), (), "More facts, sent beside the alerts.")
 
-    def checked(self, place: Place) -> IncidentioConfig:
+    def checked(self, place: YamlCursor) -> IncidentioConfig:
         token = self.alert_source_token or self.alert_source_token_file
         if self.http_config is not None:
             if self.http_config.authorization is not None and token:

@@ -18,10 +18,10 @@ from amfast.config.receivers.email import COPY_HEADERS, MIME_HEADERS, EmailConfi
 from amfast.config.receivers.jira import JiraConfig
 from amfast.config.receivers.pagerduty import PagerdutyConfig
 from amfast.config.receivers.pushover import PushoverConfig
-from amfast.config.schema import Kind, Place, Rows, rows_of
+from amfast.config.schema import Kind, Rows, YamlCursor, rows_of
 from amfast.config.template_marks import TEMPLATE_MARK
 
-Keys = dict[str, Place]
+Keys = dict[str, YamlCursor]
 """The place of each key that the file sets in a mapping."""
 
 _PROXY_KEYS: Final = frozenset(("proxy_url", "proxy_from_environment"))
@@ -39,7 +39,7 @@ _PUSHOVER_RETRY_MIN_NS: Final = 30 * 10**9
 _PUSHOVER_EXPIRE_MAX_NS: Final = 3 * 3600 * 10**9
 
 
-def inspect_integrations(place: Place, configs: tuple[Any, ...]) -> None:
+def inspect_integrations(place: YamlCursor, configs: tuple[Any, ...]) -> None:
     """Inspect the integrations that were read, without an error, from the list at ``place``."""
     if not isinstance(place.node, Sequence):
         return
@@ -56,7 +56,7 @@ def inspect_integrations(place: Place, configs: tuple[Any, ...]) -> None:
             own(keys, config)
 
 
-def inspect_global(place: Place) -> None:
+def inspect_global(place: YamlCursor) -> None:
     """Inspect what integrations inherit from ``global``."""
     keys = _keys(place)
     if at := keys.get("smtp_from"):
@@ -66,14 +66,14 @@ def inspect_global(place: Place) -> None:
     _smtp_server({name.removeprefix("smtp_"): at for name, at in keys.items()})
 
 
-def _keys(place: Place) -> Keys:
+def _keys(place: YamlCursor) -> Keys:
     if not isinstance(place.node, Mapping):
         return {}
     found = {name.text: place.at_key(name.text, node) for name, node in pairs(place, once_with_merges=False)}
     return {name: at for name, at in found.items() if not is_null(at.node)}
 
 
-def _text(place: Place) -> str:
+def _text(place: YamlCursor) -> str:
     return place.node.text if isinstance(place.node, Scalar) else ""
 
 
@@ -81,7 +81,7 @@ def _is_literal(text: str) -> bool:
     return bool(text) and TEMPLATE_MARK not in text
 
 
-def _placed(place: Place, node: Scalar, *, is_html: bool) -> PlacedTemplate:
+def _placed(place: YamlCursor, node: Scalar, *, is_html: bool) -> PlacedTemplate:
     return PlacedTemplate(f"{node.line}:{node.column}: {place.path}", node.text, is_html)
 
 
@@ -93,7 +93,7 @@ def _collect_block(keys: Keys, rows: Rows) -> None:
             _collect(at, kind)
 
 
-def _collect(place: Place, kind: Kind[Any]) -> None:
+def _collect(place: YamlCursor, kind: Kind[Any]) -> None:
     """Collect the templates in a value, and warn of one under a key that is not rendered."""
     node = place.node
     if isinstance(node, Sequence):
@@ -114,7 +114,7 @@ def _collect(place: Place, kind: Kind[Any]) -> None:
             place.warn("this key takes no template, so the braces are used as they are")
 
 
-def _proxy(place: Place, own: HttpConfig | None) -> None:
+def _proxy(place: YamlCursor, own: HttpConfig | None) -> None:
     """Warn of requests that bypass a proxy, unless a key for the proxy shows that this is meant."""
     keys, how = _keys(place), "repeat its keys here, or set proxy_from_environment: false if that is meant"
     if _has_proxy(global_of(place).http_config) and _PROXY_KEYS.isdisjoint(keys):
@@ -129,7 +129,7 @@ def _has_proxy(config: HttpConfig | OAuth2 | None) -> bool:
     )
 
 
-def _sender(place: Place) -> None:
+def _sender(place: YamlCursor) -> None:
     if _is_literal(text := _text(place)) and (problem := sender_problem(text)):
         place.warn(f"has to be one address, as in Alerts <alerts@example.com>, or no mail is sent: {problem}")
 
@@ -183,7 +183,7 @@ def _jira(keys: Keys, config: JiraConfig) -> None:
         keys["resolve_transition"].warn("has no effect with send_resolved: false")
 
 
-def _among(keys: Keys, *names: str) -> Iterator[Place]:
+def _among(keys: Keys, *names: str) -> Iterator[YamlCursor]:
     """Yield the places of those keys that are set and not empty."""
     return (at for name in names if (at := keys.get(name)) and (_text(at) or not isinstance(at.node, Scalar)))
 

@@ -12,7 +12,7 @@ from amfast.config.emit import Tree
 from amfast.config.kinds import BOOL_OR_UNSET, DURATION, TEMPLATE, TEXT, Word
 from amfast.config.nodes import Scalar
 from amfast.config.receivers.common import HttpIntegration, default, needed, with_http
-from amfast.config.schema import Block, JsonSchema, Kind, Place, Shape, key
+from amfast.config.schema import Block, BlockShape, JsonSchema, Kind, YamlCursor, key
 from amfast.config.url import Url
 
 _TYPE: Final = Word(("auto", "cloud", "datacenter"))
@@ -38,7 +38,7 @@ class _JiraField(Kind[JiraField]):
         self.default = JiraField(text)
         self._block = BlockOf(lambda: JiraField)
 
-    def read(self, place: Place) -> JiraField:
+    def read(self, place: YamlCursor) -> JiraField:
         if isinstance(place.node, Scalar):
             return JiraField(place.node.text)
         found = self._block.read(place)
@@ -53,7 +53,7 @@ class _JiraField(Kind[JiraField]):
     def json_schema(self) -> JsonSchema:
         return {"anyOf": [TEXT.json_schema(), self._block.json_schema()]}
 
-    def shapes(self) -> Iterable[Shape]:
+    def shapes(self) -> Iterable[BlockShape]:
         return self._block.shapes()
 
 
@@ -86,7 +86,7 @@ class JiraConfig(HttpIntegration):
     )
     fields: Mapping[str, Any] | None = key(FREE_MAP, None, "More fields, templates in their texts.")
 
-    def checked(self, place: Place) -> JiraConfig:
+    def checked(self, place: YamlCursor) -> JiraConfig:
         if not self.api_type:  # an explicit null
             place.refuse(f"expected one of {', '.join(_TYPE.words)}, found nothing", "api_type")
         url = needed(place, self.api_url, "jira_api_url", "api_url")

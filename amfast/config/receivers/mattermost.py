@@ -10,7 +10,7 @@ from amfast.config.containers import BlockOf, ListOf
 from amfast.config.globals import global_of
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, PATH, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +96,7 @@ class MattermostConfig(HttpIntegration):
     props: MattermostProps | None = key(BlockOf(lambda: MattermostProps), None, "For some clients.")
     priority: MattermostPriority | None = key(BlockOf(lambda: MattermostPriority), None, "How urgent it is.")
 
-    def checked(self, place: Place) -> MattermostConfig:
+    def checked(self, place: YamlCursor) -> MattermostConfig:
         common, config = global_of(place), self
         if not (self.webhook_url or self.webhook_url_file):
             config = replace(

@@ -9,7 +9,7 @@ from amfast.config.addresses import SECRET_URL
 from amfast.config.globals import global_of
 from amfast.config.kinds import PATH, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
-from amfast.config.schema import Place, key
+from amfast.config.schema import YamlCursor, key
 from amfast.model.pace import Pace, Rate
 
 
@@ -31,7 +31,7 @@ class Msteamsv2Config(HttpIntegration):
         """This is the Flow bot's rate. A workflow answers 202 beyond it too, and may then fail unseen."""
         return Pace((Rate(25, 300),))
 
-    def checked(self, place: Place) -> Msteamsv2Config:
+    def checked(self, place: YamlCursor) -> Msteamsv2Config:
         own = self.http_config
         if own is None or own.proxy_url is not None:
             return with_http(self, place)

@@ -10,7 +10,7 @@ from amfast.config.containers import BlockOf, ListOf, MapOf, Pairs
 from amfast.config.globals import slashed
 from amfast.config.kinds import BOOL, PATH, SECRET_TEMPLATE, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http, with_secret
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import Url
 
@@ -28,7 +28,7 @@ class OpsgenieResponder(Block):
     username: str = key(TEMPLATE, "", "User name at Opsgenie.")
     type: str = key(TEMPLATE, "", f"One of {', '.join(_TYPES)}, or a template.")
 
-    def checked(self, place: Place) -> OpsgenieResponder:
+    def checked(self, place: YamlCursor) -> OpsgenieResponder:
         if TEMPLATE_MARK in self.type:
             if problem := place.walk.template_problem(self.type):
                 place.refuse(problem, "type")
@@ -65,6 +65,6 @@ class OpsgenieConfig(HttpIntegration):
     priority: str = key(TEMPLATE, "", "`P1` to `P5`.")
     update_alerts: bool = key(BOOL, False, "Whether texts of an open alert are brought up to date.")
 
-    def checked(self, place: Place) -> OpsgenieConfig:
+    def checked(self, place: YamlCursor) -> OpsgenieConfig:
         config = replace(self, api_url=slashed(place, self.api_url, "opsgenie_api_url"))
         return with_http(with_secret(config, place, "api_key"), place)

@@ -11,7 +11,7 @@ from amfast.config.addresses import URL
 from amfast.config.containers import FREE_MAP, BlockOf, ListOf
 from amfast.config.kinds import GO_DURATION, PATH, SECRET_TEMPLATE, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, needed, with_http
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
 
 _DETAILS: Final = {
@@ -72,7 +72,7 @@ class PagerdutyConfig(HttpIntegration):
         shown=True,
     )
 
-    def checked(self, place: Place) -> PagerdutyConfig:
+    def checked(self, place: YamlCursor) -> PagerdutyConfig:
         return with_http(
             replace(
                 self,

@@ -9,7 +9,7 @@ from amfast.config.addresses import SECRET_URL
 from amfast.config.containers import ListOf
 from amfast.config.kinds import PATH, SECRET, TEMPLATE, TEXT, Secret, Word
 from amfast.config.receivers.common import HttpIntegration, default, with_http
-from amfast.config.schema import Place, key
+from amfast.config.schema import YamlCursor, key
 from amfast.model.pace import Pace, Rate
 
 ROBOTS: Final = ("dingtalk", "feishu", "wecom")
@@ -92,7 +92,7 @@ class WecomConfig(RobotConfig):
     def pace(self) -> Pace:
         return Pace((Rate(20, 60),))
 
-    def checked(self, place: Place) -> WecomConfig:
+    def checked(self, place: YamlCursor) -> WecomConfig:
         if self.message_type == "text":
             message = self.message if "message" in place.values else TEXT_MESSAGE
             return with_http(replace(self, message=message), place)

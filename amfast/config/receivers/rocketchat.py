@@ -10,7 +10,7 @@ from amfast.config.containers import BlockOf, ListOf
 from amfast.config.globals import global_of
 from amfast.config.kinds import BOOL, BOOL_OR_UNSET, PATH, SECRET_OR_EMPTY, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http, with_secret
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.pace import Pace
 
@@ -78,6 +78,6 @@ class RocketchatConfig(HttpIntegration):
         """The rate is a setting of the server, and some roles have none. A refusal lasts up to a minute."""
         return Pace(is_announced=True)
 
-    def checked(self, place: Place) -> RocketchatConfig:
+    def checked(self, place: YamlCursor) -> RocketchatConfig:
         config = replace(self, api_url=self.api_url or global_of(place).rocketchat_api_url)
         return with_http(with_secret(with_secret(config, place, "token"), place, "token_id"), place)

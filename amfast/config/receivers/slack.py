@@ -21,7 +21,7 @@ from amfast.config.kinds import (
     may_equal,
 )
 from amfast.config.receivers.common import HttpIntegration, default, with_http
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.pace import Pace, Rate
 
@@ -52,7 +52,7 @@ class SlackAction(Block):
     value: str = key(TEMPLATE, "", "Value of the action.")
     confirm: SlackConfirm | None = key(BlockOf(lambda: SlackConfirm), None, "Question before the action.")
 
-    def checked(self, place: Place) -> SlackAction:  # noqa: ARG002 - nothing more to report
+    def checked(self, place: YamlCursor) -> SlackAction:  # noqa: ARG002 - nothing more to report
         return replace(self, name="", value="", confirm=None) if self.url else self
 
 
@@ -131,7 +131,7 @@ class SlackConfig(HttpIntegration):
     def pace(self) -> Pace:
         return Pace(after_refusal=Rate(1, 1))
 
-    def checked(self, place: Place) -> SlackConfig:
+    def checked(self, place: YamlCursor) -> SlackConfig:
         for name in ("update_message", "post_updates_to_thread"):
             if getattr(self, name) and not may_equal(place, self.api_url, _UPDATES_AT):
                 place.refuse(f"needs {_UPDATES_AT} as api_url", name)
@@ -146,7 +146,7 @@ class SlackConfig(HttpIntegration):
         return _as_app(config, place)
 
 
-def _inherit(own: SlackConfig, place: Place) -> SlackConfig:
+def _inherit(own: SlackConfig, place: YamlCursor) -> SlackConfig:
     common, config = global_of(place), own
     authorized = own.http_config is not None and own.http_config.authorization is not None
     if not (own.app_token or own.app_token_file or authorized or own.api_url):
@@ -156,7 +156,7 @@ def _inherit(own: SlackConfig, place: Place) -> SlackConfig:
     return with_http(config, place)
 
 
-def _as_app(own: SlackConfig, place: Place) -> SlackConfig:
+def _as_app(own: SlackConfig, place: YamlCursor) -> SlackConfig:
     """If the receiver has the token of an app, use that, and send messages to ``app_url``."""
     http = own.http_config
     if http is None or own.app_url is None or not (own.app_token or own.app_token_file):

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from amfast.config.containers import MapOf, Pairs, ValueBlockOf
 from amfast.config.kinds import BOOL, SECRET, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
-from amfast.config.schema import Block, Place, key
+from amfast.config.schema import Block, YamlCursor, key
 
 _TARGETS: Final = ("topic_arn", "phone_number", "target_arn")
 
@@ -26,7 +26,7 @@ class Sigv4(Block):
     use_fips_sts_endpoint: bool = key(BOOL, False, "Has no effect with SNS.")
     service_name: str = key(TEXT, "", "Has no effect with SNS.")
 
-    def checked(self, place: Place) -> Sigv4:
+    def checked(self, place: YamlCursor) -> Sigv4:
         if self.access_key and not self.secret_key:
             place.refuse("needs secret_key", "access_key")
         if self.secret_key and not self.access_key:
@@ -55,7 +55,7 @@ class SnsConfig(HttpIntegration):
     def destination_keys(self) -> tuple[str, ...]:
         return ("api_url", *_TARGETS)
 
-    def checked(self, place: Place) -> SnsConfig:
+    def checked(self, place: YamlCursor) -> SnsConfig:
         # Alertmanager accepts any odd number of targets, so also all three.
         if sum(bool(getattr(self, name)) for name in _TARGETS) % 2 == 0:
             place.refuse(f"set exactly one of {', '.join(_TARGETS)}")

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from amfast.config.addresses import URL
 from amfast.config.kinds import BOOL, GO_DURATION, INT, PATH, SECRET, TEMPLATE, Secret, Word
 from amfast.config.receivers.common import HttpIntegration, default, inherited, with_http, with_secret
-from amfast.config.schema import Place, key
+from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.pace import Pace, Rate
 
@@ -47,6 +47,6 @@ class TelegramConfig(HttpIntegration):
         """Groups and channels, whose numbers are negative, have a limit for each minute too."""
         return Pace(() if self.chat_id > 0 else (Rate(20, 60),), after_refusal=Rate(1, 1))
 
-    def checked(self, place: Place) -> TelegramConfig:
+    def checked(self, place: YamlCursor) -> TelegramConfig:
         config = replace(self, api_url=inherited(place, self.api_url, "telegram_api_url"))
         return with_http(with_secret(config, place, "bot_token"), place)

@@ -10,7 +10,7 @@ from amfast.config.containers import MapOf, Pairs
 from amfast.config.globals import slashed
 from amfast.config.kinds import PATH, SECRET, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http, with_secret
-from amfast.config.schema import Place, key
+from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
 
 _FIXED: Final = frozenset(
@@ -45,7 +45,7 @@ class VictoropsConfig(HttpIntegration):
     )
     custom_fields: Pairs = key(MapOf(TEMPLATE), (), "More fields.")
 
-    def checked(self, place: Place) -> VictoropsConfig:
+    def checked(self, place: YamlCursor) -> VictoropsConfig:
         for name, _ in self.custom_fields:
             if name in _FIXED:
                 place.refuse(f"{name} is a field of its own", "custom_fields")

@@ -8,7 +8,7 @@ from typing import ClassVar
 from amfast.config.addresses import URL
 from amfast.config.kinds import TEMPLATE
 from amfast.config.receivers.common import HttpIntegration, default, needed, with_http
-from amfast.config.schema import Place, key
+from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
 
 
@@ -22,7 +22,7 @@ class WebexConfig(HttpIntegration):
     message: str = key(TEMPLATE, default("webex.default.message"), "Text.")
     room_id: str = key(TEMPLATE, "", "Room to post to.", required=True, shown=True)
 
-    def checked(self, place: Place) -> WebexConfig:
+    def checked(self, place: YamlCursor) -> WebexConfig:
         if self.http_config is None or self.http_config.authorization is None:
             place.refuse("needs authorization of its own", "http_config")
         url = needed(place, self.api_url, "webex_api_url", "api_url")

@@ -9,7 +9,7 @@ from amfast.config.addresses import SECRET_TEMPLATE_URL
 from amfast.config.containers import ANYTHING
 from amfast.config.kinds import GO_DURATION, PATH, UINT, Secret
 from amfast.config.receivers.common import HttpIntegration, with_http
-from amfast.config.schema import Place, key
+from amfast.config.schema import YamlCursor, key
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,5 +31,5 @@ class WebhookConfig(HttpIntegration):
     )
     payload: Any = key(ANYTHING, None, "JSON to post instead, with templates in its texts.")
 
-    def checked(self, place: Place) -> WebhookConfig:
+    def checked(self, place: YamlCursor) -> WebhookConfig:
         return with_http(self, place)

@@ -9,7 +9,7 @@ from amfast.config.addresses import URL
 from amfast.config.globals import global_of, slashed
 from amfast.config.kinds import BOOL, PATH, SECRET_TEMPLATE, TEMPLATE, Secret, Word
 from amfast.config.receivers.common import HttpIntegration, default, needed, with_http
-from amfast.config.schema import Place, key
+from amfast.config.schema import YamlCursor, key
 from amfast.config.url import Url
 from amfast.model.pace import Pace, Rate
 
@@ -47,7 +47,7 @@ class WechatConfig(HttpIntegration):
         """WeChat drops further messages without an error."""
         return Pace((Rate(30, 60), Rate(1000, 3600)))
 
-    def checked(self, place: Place) -> WechatConfig:
+    def checked(self, place: YamlCursor) -> WechatConfig:
         common, config = global_of(place), self
         if not (self.api_secret or self.api_secret_file):
             config = replace(

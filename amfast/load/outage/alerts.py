@@ -56,7 +56,7 @@ def silenced(silences: int) -> range:
 
 
 @dataclass(frozen=True, slots=True)
-class Alerts:
+class OutageAlerts:
     """The alerts of one run. Its ``mark`` is in their labels, so that no two runs share a group or a silence."""
 
     mark: str

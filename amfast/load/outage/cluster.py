@@ -11,7 +11,7 @@ from pathlib import Path
 
 from amfast.load.outage.flags import OutageSettings
 from amfast.load.outage.scenario import duration
-from amfast.load.process import Server, cpu_ns, free_port, rss_bytes, server_pid
+from amfast.load.process import ServerProcess, cpu_ns, free_port, rss_bytes, server_pid
 from amfast.load.target import Target
 
 
@@ -52,7 +52,7 @@ async def cluster_of(
             stack.enter_context(tempfile.TemporaryDirectory(prefix="amfast-load-")), "alertmanager.yml"
         )
         config.write_text(settings.config)  # noqa: ASYNC240 - nothing is measured yet
-        servers: list[Server] = []
+        servers: list[ServerProcess] = []
         peers: list[str] = []
         for _ in range(settings.nodes):
             address = f"127.0.0.1:{free_port()}" if settings.nodes > 1 else ""
@@ -67,7 +67,7 @@ async def cluster_of(
                 "--log.level=error",
                 *peers,
             ]
-            server = await stack.enter_async_context(Server(f"{program} {shlex.join(flags)}"))
+            server = await stack.enter_async_context(ServerProcess(f"{program} {shlex.join(flags)}"))
             stack.callback(
                 server.kill
             )  # Its data is thrown away, so nobody needs to wait until it is written.

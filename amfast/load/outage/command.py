@@ -10,15 +10,15 @@ from typing import Final
 
 from amfast.load.console import in_loop, make_folder, on_signals, show
 from amfast.load.outage import report
-from amfast.load.outage.alerts import Alerts
+from amfast.load.outage.alerts import OutageAlerts
 from amfast.load.outage.cluster import cluster_of
 from amfast.load.outage.flags import OutageSettings, check_programs
 from amfast.load.outage.play import Play
 from amfast.load.outage.preparation import Preparation
 from amfast.load.outage.receiver import receiver
-from amfast.load.outage.scenario import Scenario
+from amfast.load.outage.scenario import OutageScenario
 from amfast.load.outage.search import bounds, next_size
-from amfast.load.progress import Progress
+from amfast.load.progress import ProgressDisplay
 from amfast.load.report import save
 
 _INTERRUPTED: Final = 130
@@ -32,7 +32,7 @@ def run(settings: OutageSettings) -> int:
     check_programs(settings)
     if settings.report is not None:
         make_folder(settings.report)
-    progress = Progress(sys.stderr, quiet=settings.quiet)
+    progress = ProgressDisplay(sys.stderr, quiet=settings.quiet)
     runs = _Runs(settings, progress)
     try:
         in_loop(runs.until_signal())
@@ -49,7 +49,7 @@ def run(settings: OutageSettings) -> int:
 
 
 class _Runs:
-    def __init__(self, settings: OutageSettings, progress: Progress) -> None:
+    def __init__(self, settings: OutageSettings, progress: ProgressDisplay) -> None:
         self.results: report.Results = {name: [] for name in settings.programs}
         self._settings = settings
         self._progress = progress
@@ -79,9 +79,9 @@ class _Runs:
                 return
             await self._run(name, replace(settings.scenario, alerts=size))
 
-    async def _run(self, name: str, scenario: Scenario) -> None:
+    async def _run(self, name: str, scenario: OutageScenario) -> None:
         settings, progress = self._settings, self._progress
-        program, alerts = settings.programs[name], Alerts(secrets.token_hex(3))
+        program, alerts = settings.programs[name], OutageAlerts(secrets.token_hex(3))
         progress.begin(f"{name}, {scenario.alerts:,} alerts")
         progress.step("preparing the nodes")
         preparation = Preparation(scenario, alerts)

@@ -13,7 +13,7 @@ from typing import Final
 
 from amfast.config.client_token import client_token
 from amfast.load.flag_values import BIG, Parser, Row, seconds, whole
-from amfast.load.outage.scenario import REPEAT_INTERVAL_S, Scenario
+from amfast.load.outage.scenario import REPEAT_INTERVAL_S, OutageScenario
 from amfast.load.process import free_port
 from amfast.load.target import Target, parse_target
 from amfast.model.errors import AmfastError
@@ -37,7 +37,7 @@ The exit status is 0 if all have passed, 1 if not, 2 if a run could not begin, a
 class OutageSettings:
     """The values of the flags."""
 
-    scenario: Scenario
+    scenario: OutageScenario
     programs: dict[str, str | None]
     """The command for each name in the report. None stands for the running ``targets``."""
     targets: tuple[Target, ...]
@@ -98,8 +98,8 @@ def check_programs(settings: OutageSettings) -> None:
             raise AmfastError(f"cannot start {program!r}: there is no such program")
 
 
-def _scenario(chosen: argparse.Namespace) -> Scenario:
-    scenario = Scenario(
+def _scenario(chosen: argparse.Namespace) -> OutageScenario:
+    scenario = OutageScenario(
         alerts=chosen.alerts,
         silences=chosen.silences,
         group_wait_s=chosen.group_wait,
@@ -160,7 +160,7 @@ def _parser() -> Parser:
 
 
 def _flags() -> list[Row]:
-    usual, size, time = Scenario(), whole(ALERTS_MIN, 10_000_000), seconds(0.001)
+    usual, size, time = OutageScenario(), whole(ALERTS_MIN, 10_000_000), seconds(0.001)
     return [
         ("report", Path, None, "DIR", "write report.md, report.json and charts there"),
         ("nodes", whole(1, 50), None, "N", "of each program (default 3)"),

@@ -10,9 +10,9 @@ from http import HTTPStatus
 from itertools import compress
 from typing import Final
 
-from amfast.load.client import Connection
-from amfast.load.outage.alerts import Alerts
-from amfast.load.outage.ledger import Changes
+from amfast.load.client import LoadConnection
+from amfast.load.outage.alerts import OutageAlerts
+from amfast.load.outage.ledger import ChangeTimes
 from amfast.load.process import runnable_s
 from amfast.load.target import POST_TAIL, Target
 
@@ -22,18 +22,18 @@ _BATCH: Final = 64
 class Generator:
     """The requests of one run."""
 
-    def __init__(self, alerts: Alerts, targets: Sequence[Target], timeout_s: float) -> None:
+    def __init__(self, alerts: OutageAlerts, targets: Sequence[Target], timeout_s: float) -> None:
         self.problems: Counter[str] = Counter()
         self.longest_wait_s = 0.0
         self.sending_s = 0.0
         self.busy_s = 0.0
         """The part of ``sending_s`` in which this program did not wait for the nodes."""
         self._alerts = alerts
-        self._senders = [Connection(target, timeout_s) for target in targets]
-        self._probes = [Connection(target, timeout_s) for target in targets]
+        self._senders = [LoadConnection(target, timeout_s) for target in targets]
+        self._probes = [LoadConnection(target, timeout_s) for target in targets]
 
     async def send(
-        self, numbers: range, starts_at: str, ends_at: str, changes: Changes | None = None
+        self, numbers: range, starts_at: str, ends_at: str, changes: ChangeTimes | None = None
     ) -> None:
         """Send alerts, and note the times in ``changes`` unless they are repeats.
 
@@ -73,7 +73,7 @@ class Generator:
         for connection in (*self._senders, *self._probes):
             connection.close()
 
-    async def _ask(self, connection: Connection, *parts: bytes) -> bool:
+    async def _ask(self, connection: LoadConnection, *parts: bytes) -> bool:
         try:
             await connection.open()
         except OSError:

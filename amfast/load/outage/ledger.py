@@ -15,7 +15,7 @@ from math import inf
 from typing import Any, Final
 
 from amfast.load.outage.alerts import (
-    Alerts,
+    OutageAlerts,
     annotations_of,
     can_be_inhibited,
     family_of,
@@ -24,7 +24,7 @@ from amfast.load.outage.alerts import (
     silenced,
     sources,
 )
-from amfast.load.outage.scenario import GROUP_BY, Scenario
+from amfast.load.outage.scenario import GROUP_BY, OutageScenario
 
 FAULTS: Final = ("missing", "late", "copied", "wrong")
 _EXAMPLES_MAX: Final = 3
@@ -32,7 +32,7 @@ _RACE_S: Final = 1.0
 """A node may answer a request so long before its groups and its inhibition know of the alerts."""
 
 
-class Changes:
+class ChangeTimes:
     """The times of one change of each alert: of its beginning, or of its end."""
 
     def __init__(self, status: str, alerts: int) -> None:
@@ -73,7 +73,7 @@ class Faults:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class OutageVerdict:
     """What the receiver has seen up to a moment."""
 
     notifications: int
@@ -87,9 +87,9 @@ class Verdict:
 class Ledger:
     """The record of one outage, which began at ``began_s`` in a cluster of ``members``."""
 
-    def __init__(self, scenario: Scenario, alerts: Alerts, members: int, began_s: float) -> None:
-        self.begins = Changes("firing", scenario.all_alerts)
-        self.ends = Changes("resolved", scenario.all_alerts)
+    def __init__(self, scenario: OutageScenario, alerts: OutageAlerts, members: int, began_s: float) -> None:
+        self.begins = ChangeTimes("firing", scenario.all_alerts)
+        self.ends = ChangeTimes("resolved", scenario.all_alerts)
         self.notifications = 0
         self.faults = Faults(Counter(), [], ("copied",) if scenario.allow_copies else ())
         """Copied and wrong notifications. Only ``verdict`` knows what is missing or late."""
@@ -147,7 +147,7 @@ class Ledger:
             self.faults.add("copied", f"{group} came again at {at_s - self.began_s:.1f} s")
         self._digests.add(digest)
 
-    def _objection(self, number: int, changes: Changes, at_s: float) -> str:
+    def _objection(self, number: int, changes: ChangeTimes, at_s: float) -> str:
         """Why no correct node could have notified this; empty if one could."""
         if at_s < changes.sent_s[number]:
             return "was not sent"
@@ -172,7 +172,7 @@ class Ledger:
                 return f"is resolved in spite of {self._name(number, self.begins)}"
         return ""
 
-    def verdict(self, now_s: float, all_due_s: float = inf) -> Verdict:
+    def verdict(self, now_s: float, all_due_s: float = inf) -> OutageVerdict:
         """Judge all changes. None has more time than until ``all_due_s``."""
         faults = Faults(self.faults.counts.copy(), self.faults.examples.copy(), self.faults.allowed)
         delays_s: dict[str, list[float]] = {"firing": [], "resolved": []}
@@ -189,9 +189,9 @@ class Ledger:
                 awaited += 1
         for delays in delays_s.values():
             delays.sort()
-        return Verdict(self.notifications, faults, awaited, delays_s)
+        return OutageVerdict(self.notifications, faults, awaited, delays_s)
 
-    def _owed(self) -> Iterator[tuple[int, Changes, float, float]]:
+    def _owed(self) -> Iterator[tuple[int, ChangeTimes, float, float]]:
         """Each change that must be notified, since when, and within how many seconds."""
         begins, ends, scenario = self.begins, self.ends, self._scenario
         first_within_s, change_within_s = scenario.first_within_s, scenario.change_within_s
@@ -221,7 +221,7 @@ class Ledger:
     def _sources_of(self, number: int) -> list[int]:
         return self._sources.get(family_of(number), []) if can_be_inhibited(number) else []
 
-    def _name(self, number: int, changes: Changes) -> str:
+    def _name(self, number: int, changes: ChangeTimes) -> str:
         return f"{self._alerts.labels(number)['pod']} ({changes.status})"
 
 

@@ -9,16 +9,16 @@ from contextlib import asynccontextmanager
 from math import inf
 from typing import Final
 
-from amfast.load.outage.alerts import Alerts
+from amfast.load.outage.alerts import OutageAlerts
 from amfast.load.outage.cluster import Cluster, Usage
 from amfast.load.outage.generator import Generator
-from amfast.load.outage.ledger import Ledger, Verdict
+from amfast.load.outage.ledger import Ledger, OutageVerdict
 from amfast.load.outage.preparation import after_the_run, past_end, stamp_in
 from amfast.load.outage.receiver import Inbox
-from amfast.load.outage.result import Result
-from amfast.load.outage.scenario import REPEATS, Scenario
+from amfast.load.outage.result import OutageResult
+from amfast.load.outage.scenario import REPEATS, OutageScenario
 from amfast.load.process import runnable_s
-from amfast.load.progress import Progress
+from amfast.load.progress import ProgressDisplay
 
 _TICK_S: Final = 0.02
 _OWN_SHARE: Final = 0.1
@@ -33,12 +33,12 @@ class Play:
 
     def __init__(
         self,
-        scenario: Scenario,
-        alerts: Alerts,
+        scenario: OutageScenario,
+        alerts: OutageAlerts,
         cluster: Cluster,
         members: int,
         inbox: Inbox,
-        progress: Progress,
+        progress: ProgressDisplay,
     ) -> None:
         self._scenario = scenario
         self._cluster = cluster
@@ -100,10 +100,10 @@ class Play:
             await self._resolve()
             await asyncio.sleep(self._scenario.change_within_s + self._followers_s)
 
-    async def result(self) -> Result:
+    async def result(self) -> OutageResult:
         """What was seen until now."""
         failed = [f"{text} ({count:,} requests)" for text, count in self._generator.problems.most_common(5)]
-        return Result(
+        return OutageResult(
             alerts=self._scenario.alerts,
             members=self._members,
             verdict=await self._verdict(),
@@ -146,7 +146,7 @@ class Play:
                 return
             await asyncio.sleep(_TICK_S)
 
-    async def _verdict(self) -> Verdict:
+    async def _verdict(self) -> OutageVerdict:
         now_s = time.monotonic()
         await self._inbox.read_all(self._ledger.read)
         # Many alerts take seconds to judge, in which the receiver must go on answering.

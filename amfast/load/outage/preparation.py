@@ -15,9 +15,9 @@ from typing import Any, Final
 import yaml
 
 from amfast.load.batch import stamp
-from amfast.load.outage.alerts import Alerts, silenced
+from amfast.load.outage.alerts import OutageAlerts, silenced
 from amfast.load.outage.receiver import Inbox
-from amfast.load.outage.scenario import GROUP_BY, PHASES, REPEAT_INTERVAL_S, Scenario, duration
+from amfast.load.outage.scenario import GROUP_BY, PHASES, REPEAT_INTERVAL_S, OutageScenario, duration
 from amfast.load.target import Target
 from amfast.model.duration import DurationError, parse_go_duration
 from amfast.model.errors import AmfastError
@@ -41,7 +41,7 @@ def past_end(starts_at: str) -> str:
     return max(starts_at, stamp_in(-_BEHIND_MAX_S))
 
 
-def after_the_run(scenario: Scenario) -> str:
+def after_the_run(scenario: OutageScenario) -> str:
     """An end for alerts and silences that outlasts the run, and frees a target of them if the run is stopped."""
     return stamp_in((len(PHASES) + 1) * scenario.phase_s + _SPARE_S)
 
@@ -49,7 +49,7 @@ def after_the_run(scenario: Scenario) -> str:
 class Preparation:
     """Each step raises AmfastError, with what the user can do."""
 
-    def __init__(self, scenario: Scenario, alerts: Alerts) -> None:
+    def __init__(self, scenario: OutageScenario, alerts: OutageAlerts) -> None:
         self.members = 1
         """The size of the cluster, which may have more nodes than get alerts."""
         self._scenario = scenario
@@ -164,7 +164,7 @@ def _request(target: Target, path: str, posted: object, timeout_s: float) -> byt
     return body
 
 
-def _difference(config: dict[str, Any], scenario: Scenario) -> str:
+def _difference(config: dict[str, Any], scenario: OutageScenario) -> str:
     """What a configuration lacks. Versions print matchers in different ways, so the outage itself tests those."""
     route = config["route"]
     timers_s = {

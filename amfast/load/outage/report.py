@@ -10,14 +10,14 @@ from typing import Any, Final, NamedTuple
 from amfast.load.outage.alerts import group_of
 from amfast.load.outage.flags import OutageSettings
 from amfast.load.outage.ledger import FAULTS
-from amfast.load.outage.result import Result
+from amfast.load.outage.result import OutageResult
 from amfast.load.outage.scenario import PHASES
 from amfast.load.outage.search import bounds
 from amfast.load.report import machine
 from amfast.load.tally import PERCENTILES, percentile
-from amfast.svg import Line, chart, counts_chart
+from amfast.svg import Curve, chart, counts_chart
 
-Results = dict[str, list[Result]]
+Results = dict[str, list[OutageResult]]
 """The runs of each program: one whole outage, or the trials of a search."""
 _FAULT_ROWS: Final = {
     "missing": "alerts missing",
@@ -42,7 +42,7 @@ def all_passed(results: Results) -> bool:
     return all(bounds(runs)[0] and not runs[-1].stopped for runs in results.values())
 
 
-def outcome(result: Result) -> str:
+def outcome(result: OutageResult) -> str:
     return f"not passed: {'; '.join(result.failures)}" if result.failures else "passed"
 
 
@@ -78,7 +78,7 @@ def files(settings: OutageSettings, results: Results) -> dict[str, str]:
     }
 
 
-def _whole_runs(results: Results) -> dict[str, Result]:
+def _whole_runs(results: Results) -> dict[str, OutageResult]:
     return {name: runs[0] for name, runs in results.items() if runs}
 
 
@@ -103,7 +103,7 @@ def _outage(settings: OutageSettings, results: Results) -> Iterator[str]:
             yield from (f"  - {note}" for note in (*run.bottlenecks, *sorted(run.verdict.faults.examples)))
 
 
-def _table(runs: dict[str, Result]) -> Iterator[str]:
+def _table(runs: dict[str, OutageResult]) -> Iterator[str]:
     compares = len(runs) > 1
     heads = [*runs, "ratio"] if compares else [*runs]
     yield _row("measure", *heads)
@@ -117,7 +117,7 @@ def _table(runs: dict[str, Result]) -> Iterator[str]:
         yield _row(first.name, *cells)
 
 
-def _figures(run: Result) -> Iterator[_Figure]:
+def _figures(run: OutageResult) -> Iterator[_Figure]:
     yield _Figure("nodes", run.members)
     yield _Figure("notifications", run.verdict.notifications)
     for fault, name in _FAULT_ROWS.items():
@@ -158,7 +158,7 @@ def _percentiles(ordered: list[float]) -> dict[str, float]:
     return {name: percentile(ordered, percent) for name, percent in PERCENTILES.items()} if ordered else {}
 
 
-def _as_json(run: Result) -> dict[str, Any]:
+def _as_json(run: OutageResult) -> dict[str, Any]:
     verdict = run.verdict
     return {
         "alerts": run.alerts,
@@ -177,7 +177,7 @@ def _as_json(run: Result) -> dict[str, Any]:
     }
 
 
-def _charts(runs: dict[str, Result]) -> dict[str, str]:
+def _charts(runs: dict[str, OutageResult]) -> dict[str, str]:
     if not runs:
         return {}
     counts = {
@@ -188,11 +188,11 @@ def _charts(runs: dict[str, Result]) -> dict[str, str]:
         "faults.svg": counts_chart("What the receiver saw", ["notifications", *_FAULT_ROWS.values()], counts)
     }
     for status in ("firing", "resolved"):
-        lines = [Line(name, _shares(run.verdict.delays_s[status])) for name, run in runs.items()]
+        lines = [Curve(name, _shares(run.verdict.delays_s[status])) for name, run in runs.items()]
         if any(line.points for line in lines):
             title = f"From a {status} alert to its notification"
             charts[f"delay-{status}.svg"] = chart(title, "seconds", "% of the notified alerts", lines)
-    lines = [Line(name, run.timeline) for name, run in runs.items()]
+    lines = [Curve(name, run.timeline) for name, run in runs.items()]
     if any(line.points for line in lines):
         title = f"A node while {next(iter(runs.values())).alerts:,} alerts begin, last and resolve"
         charts["cpu.svg"] = chart(title, "seconds of the outage", "seconds of processor time so far", lines)

@@ -5,16 +5,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from amfast.load.outage.cluster import Usage
-from amfast.load.outage.ledger import Verdict
+from amfast.load.outage.ledger import OutageVerdict
 
 
 @dataclass(frozen=True, slots=True)
-class Result:
+class OutageResult:
     """The result of a whole outage, or of a trial of the search."""
 
     alerts: int
     members: int
-    verdict: Verdict
+    verdict: OutageVerdict
     stopped: bool
     """Whether a signal has ended the run."""
     problems: list[str]

@@ -13,7 +13,7 @@ REPEATS: Final = 2
 
 
 @dataclass(frozen=True, slots=True)
-class Scenario:
+class OutageScenario:
     """``flags.py`` explains the fields."""
 
     alerts: int = 30_000

@@ -7,13 +7,13 @@ from math import sqrt
 from typing import Final
 
 from amfast.load.outage.flags import ALERTS_MIN
-from amfast.load.outage.result import Result
+from amfast.load.outage.result import OutageResult
 
 _STRIDE: Final = 4
 _CLOSE_ENOUGH: Final = 1.25
 
 
-def bounds(trials: Sequence[Result]) -> tuple[int | None, int | None]:
+def bounds(trials: Sequence[OutageResult]) -> tuple[int | None, int | None]:
     """The largest size that has passed, and the smallest that has failed."""
     return (
         max((trial.alerts for trial in trials if not trial.failures), default=None),

@@ -30,7 +30,7 @@ from amfast.client.dial_metrics import CALLER
 from amfast.client.errors import HttpError
 from amfast.client.sockets import HANDSHAKE_S, connected_socket
 from amfast.client.timeouts import Timeout, Timeouts
-from amfast.client.tls import Contexts
+from amfast.client.tls import ClientTlsContexts
 from amfast.client.tokens import CredentialsRefusedError, Tokens
 from amfast.config.addresses import HostPort
 from amfast.config.http import OAuth2
@@ -122,7 +122,9 @@ class SmtpConnection:
                 timeout=None,  # The library's time limit would close gracefully, and so complete an abandoned message.
             )
 
-    async def open(self, credentials: Credentials | None, contexts: Contexts, tokens: Tokens | None) -> None:
+    async def open(
+        self, credentials: Credentials | None, contexts: ClientTlsContexts, tokens: Tokens | None
+    ) -> None:
         """Connect, start TLS and log in, as far as the configuration asks for it. Raises NotifyError."""
         is_implicit = self.config.force_implicit_tls
         if is_implicit is None:

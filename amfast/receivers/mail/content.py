@@ -20,7 +20,7 @@ from amfast.receivers.mail.client import Format
 from amfast.receivers.mail.mime import body, header, header_address
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts, firing_labels, omitted
-from amfast.template.gotime import Time
+from amfast.template.gotime import GoTime
 from amfast.template.zones import Zone
 
 SHORTENED_ALERTS: Final = 500
@@ -217,4 +217,4 @@ def _host(name: str) -> str:
 @lru_cache(1)
 def _date(seconds: int, zone: Zone) -> str:
     """Format the Date header. It is cached, because many mails go out in the same second."""
-    return Time(seconds * NS, zone).format(_DATE)
+    return GoTime(seconds * NS, zone).format(_DATE)

@@ -10,7 +10,7 @@ from typing import Final
 
 from amfast.client.answers import Answer
 from amfast.client.http import HttpClient
-from amfast.client.tls import Contexts
+from amfast.client.tls import ClientTlsContexts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.email import EmailConfig
@@ -58,7 +58,7 @@ class SmtpPool:
     def __init__(self, tokens: Tokens | None = None) -> None:
         """``tokens`` is needed for logins by XOAUTH2."""
         self._tokens = tokens
-        self._contexts = Contexts()
+        self._contexts = ClientTlsContexts()
         self._servers: dict[tuple[str, str], _Server] = {}
         """Each server with mails or connections is here, under its host and port."""
         self._idle: dict[SmtpConnection, asyncio.TimerHandle] = {}

@@ -10,8 +10,8 @@ from amfast.mute.silences import Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.loop import Process, ProcessClock, WallClock
-from amfast.sim.contract.world import World
+from amfast.sim.contract.loop import ProcessClock, VirtualProcess, WallClock
+from amfast.sim.contract.world import ContractWorld
 
 States = tuple[frozenset[object], frozenset[object]]
 """The entries of the log and the silences, without expired ones."""
@@ -22,12 +22,12 @@ log = logging.getLogger("amfast.sim")
 class AgreementChecker:
     """All nodes are equal within ``Promises.equal_s`` after the last fault, in whatever order they merge."""
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations) -> None:
         self.equal_s: float | None = None
         """The seconds from the last fault until all nodes were equal."""
         self._world = world
         self._violations = violations
-        self._clock = ProcessClock(world.loop, Process(world.loop), WallClock())
+        self._clock = ProcessClock(world.loop, VirtualProcess(world.loop), WallClock())
 
     def equal(self) -> bool:
         """Return whether all nodes have the same silences and log now."""

@@ -11,9 +11,9 @@ from amfast.alerts.store import AlertStore
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.loop import Process, ProcessClock, WallClock
-from amfast.sim.contract.node import RESOLVE_TIMEOUT_NS, Node
-from amfast.sim.contract.world import World
+from amfast.sim.contract.loop import ProcessClock, VirtualProcess, WallClock
+from amfast.sim.contract.node import RESOLVE_TIMEOUT_NS, ContractNode
+from amfast.sim.contract.world import ContractWorld
 
 GC_S = 60.0
 """Behind the balancer, nodes remove resolved alerts at this interval, so that old copies meet nodes without them."""
@@ -48,11 +48,11 @@ class Balancer:
     resolution of an alert never has it firing before it is posted again.
     """
 
-    def __init__(self, world: World, violations: Violations, random: Random, end_s: float) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations, random: Random, end_s: float) -> None:
         self._world = world
         self._violations = violations
         self._random = random
-        self._clock = ProcessClock(world.loop, Process(world.loop), WallClock())
+        self._clock = ProcessClock(world.loop, VirtualProcess(world.loop), WallClock())
         self._reference = AlertStore(
             clock=self._clock,
             log=logging.getLogger("amfast.sim"),
@@ -145,7 +145,7 @@ class Balancer:
             if alert.fires != (alert.ends_ns > now_ns):
                 alert.fires, alert.changed_us = not alert.fires, self._world.now_us
 
-    def _compare(self, node: Node, *, is_calm: bool) -> None:
+    def _compare(self, node: ContractNode, *, is_calm: bool) -> None:
         now_us, now_ns, process = self._world.now_us, node.now_ns(), (node.index, node.lives)
         ends = {stored.labels["alertname"]: stored.ends_at_ns for stored in node.app.store}
         shared_us = self._world.promises.shared_s * MILLION
@@ -169,7 +169,7 @@ class Balancer:
                 )
                 alert.is_lost = True
 
-    def _on_end(self, node: Node) -> None:
+    def _on_end(self, node: ContractNode) -> None:
         for alert in self._alerts.values():
             alert.knowing.discard((node.index, node.lives))
             alert.is_lost |= not alert.knowing

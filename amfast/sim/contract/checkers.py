@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from amfast.notify.nflog import COLLISION_NS
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.node import Node
-from amfast.sim.contract.receiver import UNCONFIRMED, Notification
-from amfast.sim.contract.world import World
+from amfast.sim.contract.node import ContractNode
+from amfast.sim.contract.receiver import UNCONFIRMED, ReceivedNotification
+from amfast.sim.contract.world import ContractWorld
 
 _REASONS_A_MEETING = 20
 """Turns of two nodes rarely coincide. A run may have one such duplicate, and one more per this many reasons."""
@@ -35,7 +35,7 @@ class StaleNewsChecker:
     It does so if it has a resolved alert as firing, a firing alert as resolved, or a silenced alert.
     """
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations) -> None:
         self._world = world
         self._violations = violations
         self._polls = 0
@@ -57,7 +57,7 @@ class StaleNewsChecker:
             if node.serving:
                 self._look(node)
 
-    def _look(self, node: Node) -> None:
+    def _look(self, node: ContractNode) -> None:
         now_ns, now_us, before = node.now_ns(), self._world.now_us, self._known[node.index]
         all_known = self._known[node.index] = {}  # Alerts that the node has removed are no longer known.
         silencing = node.app.silences.silencing
@@ -77,7 +77,7 @@ class StaleNewsChecker:
             if known.is_silenced != is_silenced:
                 known.is_silenced, known.silenced_us = is_silenced, now_us
 
-    def on_notification(self, notification: Notification) -> None:
+    def on_notification(self, notification: ReceivedNotification) -> None:
         """Compare a notification with what its node knows."""
         node = self._world.nodes[notification.node]
         if node.serving:
@@ -92,7 +92,7 @@ class StaleNewsChecker:
             if known.is_silenced:
                 self._compare(notification, known.silenced_us, f"{fingerprint} is not silenced")
 
-    def _compare(self, notification: Notification, since_us: int, claim: str) -> None:
+    def _compare(self, notification: ReceivedNotification, since_us: int, claim: str) -> None:
         if notification.time_us - since_us > self._stale_us:
             text = f"node{notification.node} notifies {notification.receiver} that {claim}"
             self._violations.add(
@@ -102,7 +102,7 @@ class StaleNewsChecker:
 
 @dataclass(slots=True)
 class _Last:
-    notification: Notification
+    notification: ReceivedNotification
     since_us: int
     """The reason was first notified at this time."""
     starts: int
@@ -111,7 +111,7 @@ class _Last:
     """This counts the duplicates of each alert since the reason was first notified."""
     doubtful: int = 0
     """Duplicates to a receiver that did not confirm them are counted separately, here."""
-    crossed: tuple[Notification, ...] = ()
+    crossed: tuple[ReceivedNotification, ...] = ()
     """These earlier notifications were not yet confirmed, or only just, so the log may have any of them."""
 
 
@@ -123,7 +123,7 @@ class RepeatedNotifications:
     notification with several changes, it may send these one by one. So duplicates are counted for each alert.
     """
 
-    def __init__(self, world: World, violations: Violations, skew_s: float) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations, skew_s: float) -> None:
         self.reasons = self.copies = self.worst = 0
         self._met = 0
         """This counts how often the turns of two nodes coincided without any fault."""
@@ -153,7 +153,7 @@ class RepeatedNotifications:
             if late or receiver.mode in UNCONFIRMED:
                 self._unconfirmed_us[receiver.name] = self._world.now_us
 
-    def on_notification(self, notification: Notification) -> None:
+    def on_notification(self, notification: ReceivedNotification) -> None:
         """Count a notification as a new reason or as a duplicate, and check the number of duplicates."""
         key = (notification.receiver, notification.group)
         fired = self._firing[notification.receiver]
@@ -188,7 +188,9 @@ class RepeatedNotifications:
             what += f" for {notification.reason!r}"
             self._violations.add(notification.time_us, f"{what}: copy {copies}, allowed are {allowed}")
 
-    def _is_news(self, last: Notification, notification: Notification, fired: frozenset[str]) -> bool:
+    def _is_news(
+        self, last: ReceivedNotification, notification: ReceivedNotification, fired: frozenset[str]
+    ) -> bool:
         repeat_us = round(self._world.promises.repeat_interval_s * MILLION) - self._skew_us
         return (
             not notification.firing <= last.firing
@@ -202,7 +204,7 @@ class RepeatedNotifications:
             )
         )
 
-    def _allowed(self, last: _Last, notification: Notification) -> int:
+    def _allowed(self, last: _Last, notification: ReceivedNotification) -> int:
         world, promises = self._world, self._world.promises
         calm_us = world.troubles.calm_since_us()
         # If a node died before it logged a notification, or if the log is lost, others may notify the same at any later
@@ -219,13 +221,13 @@ class RepeatedNotifications:
         # Entries that replace one from the future get nearly its time, and so they seem to have crossed.
         return promises.copies_handover + world.starts - last.starts + (last.since_us < self._ahead_us)
 
-    def _is_doubtful(self, notification: Notification) -> bool:
+    def _is_doubtful(self, notification: ReceivedNotification) -> bool:
         """Return whether a flush may still be running that the receiver has accepted and not confirmed."""
         unconfirmed_us = self._unconfirmed_us.get(notification.receiver)
         window_us = 2 * self._world.promises.flush_s * MILLION
         return unconfirmed_us is not None and notification.time_us - unconfirmed_us < window_us
 
-    def _allowed_in_doubt(self, last: _Last, notification: Notification) -> int:
+    def _allowed_in_doubt(self, last: _Last, notification: ReceivedNotification) -> int:
         promises = self._world.promises
         flushes = 2 + int((notification.time_us - last.since_us) / MILLION / promises.group_interval_s)
         return promises.nodes * promises.attempts * flushes

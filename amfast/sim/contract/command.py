@@ -11,7 +11,7 @@ from pathlib import Path
 from amfast.model.errors import AmfastError
 from amfast.sim.contract.faults import FAULTS, NAMES
 from amfast.sim.contract.report import as_json, markdown, text
-from amfast.sim.contract.run import Result, run
+from amfast.sim.contract.run import ContractResult, run
 
 
 def parser(make: type[argparse.ArgumentParser]) -> argparse.ArgumentParser:
@@ -53,7 +53,7 @@ def contract(chosen: argparse.Namespace) -> tuple[str, bool]:
     return printed, not any(result.violations for result in results)
 
 
-def _print_progress(result: Result) -> None:
+def _print_progress(result: ContractResult) -> None:
     line = f"{result.faults} {result.seed}: {result.nodes} nodes, {result.virtual_s:.0f} s, {result.notified} notified"
     line += f", {result.copies} copies, {result.violations} violations"
     print(line, file=sys.stderr, flush=True)  # noqa: T201 - asked for

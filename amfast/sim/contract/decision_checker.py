@@ -12,10 +12,10 @@ from amfast.oncall.acknowledgements import LINGER_S
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.loop import START_NS
-from amfast.sim.contract.node import Node
-from amfast.sim.contract.on_call_people import DAY_NS, EDITED, People, Plan
+from amfast.sim.contract.node import ContractNode
+from amfast.sim.contract.on_call_people import DAY_NS, EDITED, People, SeriesPlan
 from amfast.sim.contract.prometheus import Rule
-from amfast.sim.contract.world import World
+from amfast.sim.contract.world import ContractWorld
 
 _SLACK_S: Final = 5.0
 """The clock of a Prometheus may be wrong by seconds, and the nodes are polled only each second."""
@@ -24,7 +24,7 @@ _SLACK_S: Final = 5.0
 class DecisionChecker:
     """Also writes into the world when alerts are acknowledged, which the other checkers need."""
 
-    def __init__(self, world: World, violations: Violations, people: People) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations, people: People) -> None:
         self._world = world
         self._violations = violations
         self._people = people
@@ -51,7 +51,7 @@ class DecisionChecker:
             for plan in self._people.plans:
                 self._look_at_series(node, plan)
 
-    def _since_s(self, node: Node, silence: Silence) -> float:
+    def _since_s(self, node: ContractNode, silence: Silence) -> float:
         key = node.index, node.lives, silence.id
         since_s, before = self._known.get(key, (self._world.now_s, silence))
         self._known[key] = since_s, silence
@@ -60,7 +60,7 @@ class DecisionChecker:
             self._add(silence.id, f"node{node.index} has made {silence.id} longer")
         return since_s
 
-    def _look_at_acknowledgement(self, node: Node, silence: Silence) -> None:
+    def _look_at_acknowledgement(self, node: ContractNode, silence: Silence) -> None:
         world, since_s = self._world, self._since_s(node, silence)
         named, ends_s = silence.named_alerts or (), (silence.ends_at_ns - START_NS) / NS
         rules = [rule for rule in world.rules() if int(rule.fingerprint, 16) in named]
@@ -91,7 +91,7 @@ class DecisionChecker:
                 self._add(silence_id, f"{silence_id} was ended while {rule.labels['alertname']} fired")
         self._judged.add(silence_id)
 
-    def _look_at_series(self, node: Node, plan: Plan) -> None:
+    def _look_at_series(self, node: ContractNode, plan: SeriesPlan) -> None:
         silences = node.app.silences
         if (first := silences.get(plan.first.id)) is None:
             return

@@ -11,7 +11,7 @@ from pathlib import Path
 from random import Random
 from typing import BinaryIO, Literal, TypeVar
 
-from amfast.sim.contract.loop import Process
+from amfast.sim.contract.loop import VirtualProcess
 
 Loss = Literal["nothing", "unsynced", "everything"]
 """A disk loses nothing if its process is killed, unsynced changes without power, and everything if replaced."""
@@ -55,7 +55,7 @@ class _File:
         self.sync()
 
 
-class Machine:
+class VirtualFiles:
     """The files of a machine and their names, which outlive processes. There is one folder."""
 
     def __init__(self, random: Random) -> None:
@@ -83,22 +83,22 @@ class Machine:
         if loss != "nothing":
             self.sync()
 
-    def copy(self) -> Machine:
+    def copy(self) -> VirtualFiles:
         """Return a copy with the same files, to see what another process would read."""
-        other = Machine(Random(0))  # noqa: S311 - nothing is drawn from it
+        other = VirtualFiles(Random(0))  # noqa: S311 - nothing is drawn from it
         other.names = {name: _File(file.data, file.data) for name, file in self.names.items()}
         other.sync()
         return other
 
 
-class Disk:
+class VirtualDisk:
     """The disk of one process. It implements :class:`amfast.storage.disk.Disk`, and fails once the process has ended.
 
     If ``cut`` is set, ``calls_left`` counts down with each call. Then ``cut`` is called in place of the call. Of a
     write, the first half is done.
     """
 
-    def __init__(self, machine: Machine, process: Process, random: Random) -> None:
+    def __init__(self, machine: VirtualFiles, process: VirtualProcess, random: Random) -> None:
         self.calls_left = 0
         self.cut: Callable[[], None] | None = None
         """This callback ends the process."""

@@ -12,10 +12,10 @@ from amfast.mute.silences import Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.disk import Disk, Loss
-from amfast.sim.contract.loop import Process, ProcessClock, WallClock
-from amfast.sim.contract.node import Node
-from amfast.sim.contract.world import World
+from amfast.sim.contract.disk import Loss, VirtualDisk
+from amfast.sim.contract.loop import ProcessClock, VirtualProcess, WallClock
+from amfast.sim.contract.node import ContractNode
+from amfast.sim.contract.world import ContractWorld
 from amfast.storage.journal import Journal
 from amfast.storage.snapshot import SnapshotFile
 
@@ -31,7 +31,7 @@ class DiskChecker:
     After an orderly stop, all alerts and the timers of all groups must be there.
     """
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations) -> None:
         self._world = world
         self._violations = violations
         self._polls = 0
@@ -56,7 +56,7 @@ class DiskChecker:
                 if node.serving:
                     self._look(node)
 
-    def _look(self, node: Node) -> None:
+    def _look(self, node: ContractNode) -> None:
         app, now_us = node.app, self._world.now_us
         silences, entries = self._settled.get(node.index, (b"", b""))
         if _is_settled(app.silences):
@@ -67,7 +67,7 @@ class DiskChecker:
         before = self._firing.get(node.index, {})
         self._firing[node.index] = {one: before.get(one, now_us) for one in _firing(node)}
 
-    def on_end(self, node: Node) -> None:
+    def on_end(self, node: ContractNode) -> None:
         """Record what the next process must find, before a process ends or begins to stop."""
         if node.serving:
             self._look(node)
@@ -76,12 +76,12 @@ class DiskChecker:
             self._alerts[node.index] = {one for one, since_us in known.items() if since_us <= limit_us}
             self._timers[node.index] = {}
 
-    def on_stopped(self, node: Node, timers: dict[GroupName, int]) -> None:
+    def on_stopped(self, node: ContractNode, timers: dict[GroupName, int]) -> None:
         """Expect all alerts and these group timers of the next process, after an orderly stop."""
         self._alerts[node.index] = set(self._firing[node.index])
         self._timers[node.index] = timers
 
-    def on_loss(self, node: Node, loss: Loss) -> None:
+    def on_loss(self, node: ContractNode, loss: Loss) -> None:
         """Check what a new process would read from a disk after a crash."""
         if loss == "everything":
             for known in (self._settled, self._alerts, self._timers):
@@ -103,18 +103,18 @@ class DiskChecker:
             if not is_there and entry.expires_at_ns > now_ns:
                 self._forgotten(node, f"that it notified {entry.receiver} of {entry.group_key.decode()}")
 
-    def _read(self, node: Node) -> tuple[bytes, bytes]:
+    def _read(self, node: ContractNode) -> tuple[bytes, bytes]:
         loop = self._world.loop
-        process = Process(loop)
+        process = VirtualProcess(loop)
         clock = ProcessClock(loop, process, WallClock())
-        disk = Disk(node.machine.copy(), process, Random(0))  # noqa: S311 - nothing is drawn
+        disk = VirtualDisk(node.machine.copy(), process, Random(0))  # noqa: S311 - nothing is drawn
         silences = Silences(clock=clock, retention_ns=MILLION, new_id=str, log=log)
         entries = NotificationLog(clock=clock, retention_ns=MILLION)
         for name, state in (("silences", silences), ("nflog", entries)):
             SnapshotFile(Path(), name, state, clock=clock, log=log, run=disk.run, disk=disk).load()
         return silences.marshal(), entries.marshal()
 
-    def on_serving(self, node: Node) -> None:
+    def on_serving(self, node: ContractNode) -> None:
         """Check that a process that begins to serve has the alerts and timers of the previous one."""
         self._firing[node.index] = {}
         missing = self._alerts.pop(node.index, set()) - {stored.fingerprint for stored in node.app.store}
@@ -122,7 +122,7 @@ class DiskChecker:
             self._forgotten(node, f"alert {fingerprint:016x}")
         self._compare_timers(node, self._timers.pop(node.index, {}))
 
-    def _compare_timers(self, node: Node, before: dict[GroupName, int]) -> None:
+    def _compare_timers(self, node: ContractNode, before: dict[GroupName, int]) -> None:
         promises, now_ns, timers = self._world.promises, node.now_ns(), dict(node.app.timers())
         runs_us = self._world.now_us - node.started_us
         ready_ns = now_ns + round(promises.start_delay_s * 10**9) - runs_us * 1000
@@ -139,7 +139,7 @@ class DiskChecker:
                     self._world.now_us, f"node{node.index} has moved the timer of {name} by {moved_s:.3f} s"
                 )
 
-    def _forgotten(self, node: Node, what: str) -> None:
+    def _forgotten(self, node: ContractNode, what: str) -> None:
         self._violations.add(self._world.now_us, f"node{node.index} has forgotten {what}")
 
 
@@ -147,6 +147,6 @@ def _is_settled(state: Silences | NotificationLog) -> bool:
     return isinstance(state.persistence, Journal) and state.persistence.is_settled
 
 
-def _firing(node: Node) -> list[int]:
+def _firing(node: ContractNode) -> list[int]:
     now_ns = node.now_ns()
     return [stored.fingerprint for stored in node.app.store if stored.ends_at_ns > now_ns]

@@ -9,7 +9,7 @@ from random import Random
 
 from amfast.sim.contract.prometheus import Rule
 from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.world import World
+from amfast.sim.contract.world import ContractWorld
 
 _SEVERITIES = ("page", "critical", "warning", "warning", "info")
 _SERVICES = ("api", "db")
@@ -36,7 +36,7 @@ def draw_promises(random: Random, nodes: int | None = None) -> Promises:
     return replace(drawn, start_delay_s=random.choice((0.0, drawn.learned_s)))
 
 
-def add_senders(world: World, random: Random, end_s: float) -> None:
+def add_senders(world: ContractWorld, random: Random, end_s: float) -> None:
     """Add two Prometheus servers that evaluate out of step, and whose alerts share groups."""
     for server in range(2):
         rules = [
@@ -62,7 +62,7 @@ def _changes(random: Random, end_s: float) -> Callable[[float], bool]:
     return lambda now_s: bisect_right(times_s, now_s) % 2 == 1
 
 
-def add_operators(world: World, random: Random, end_s: float) -> None:
+def add_operators(world: ContractWorld, random: Random, end_s: float) -> None:
     """Add people who silence services and single alerts now and then, at any node."""
     at_s = 100 + random.random() * _SILENCES_EVERY_S
     while at_s < end_s:

@@ -14,11 +14,11 @@ from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.config import GROUPED_BY, LEAD
 from amfast.sim.contract.loop import START_NS
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.notification_checker import MissedNotifications
 from amfast.sim.contract.prometheus import Rule
-from amfast.sim.contract.receiver import Notification
-from amfast.sim.contract.world import World
+from amfast.sim.contract.receiver import ReceivedNotification
+from amfast.sim.contract.world import ContractWorld
 
 _POLLED_S: Final = 2.0
 _PROMETHEUS_WRONG_S: Final = 3.0
@@ -65,7 +65,7 @@ class _Seen:
 class EscalationChecker:
     """Compares notifications with what each node knows, which allows much closer bounds than the truth does."""
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations) -> None:
         promises = world.promises
         self._world = world
         self._violations = violations
@@ -93,7 +93,7 @@ class EscalationChecker:
             if node.serving:
                 self._look(node)
 
-    def _look(self, node: Node) -> None:
+    def _look(self, node: ContractNode) -> None:
         for stored in node.app.store:
             labels = stored.labels
             if node.app.silences.silencing(labels, stored.key):
@@ -104,7 +104,7 @@ class EscalationChecker:
                 if is_open and labels["severity"] != "warning":  # Those may be inhibited.
                     self._check_overdue(node, f"{stored.fingerprint:016x}", seen)
 
-    def _note(self, node: Node, stored: StoredAlert) -> _Seen:
+    def _note(self, node: ContractNode, stored: StoredAlert) -> _Seen:
         world, silences, fingerprint = self._world, node.app.silences, f"{stored.fingerprint:016x}"
         key, now_s = (node.index, node.lives, fingerprint), world.now_s
         starts_s, seen = (stored.starts_at_ns - START_NS) / 1e9, self._seen.get(key)
@@ -129,7 +129,7 @@ class EscalationChecker:
             seen.is_logged |= alert_hash(stored.labels) in entry.firing
         return seen
 
-    def _check_overdue(self, node: Node, fingerprint: str, seen: _Seen) -> None:
+    def _check_overdue(self, node: ContractNode, fingerprint: str, seen: _Seen) -> None:
         promises, now_s = self._world.promises, self._world.now_s
         unmuted_s = self._silenced_s.get((node.index, fingerprint), -math.inf)
         counted_s = max(seen.first_s, unmuted_s + promises.flush_s + promises.wait_s)
@@ -168,7 +168,7 @@ class EscalationChecker:
             if receiver == LEAD
         )
 
-    def on_notification(self, notification: Notification) -> None:
+    def on_notification(self, notification: ReceivedNotification) -> None:
         """Check that the notification is not early, and that more than acknowledged alerts have caused it."""
         node, now_s = self._world.nodes[notification.node], self._world.now_s
         if node.serving and notification.receiver != "log":
@@ -183,7 +183,7 @@ class EscalationChecker:
         if notification.receiver == LEAD:
             self._groups.update(dict.fromkeys(notification.firing, notification.group.encode()))
 
-    def _check_acknowledged(self, node: Node, notification: Notification) -> None:
+    def _check_acknowledged(self, node: ContractNode, notification: ReceivedNotification) -> None:
         now_s, stale_s = self._world.now_s, self._world.promises.flush_s
         acknowledged = {
             one
@@ -204,7 +204,7 @@ class EscalationChecker:
         if is_news or (acknowledged == notification.firing and not (notification.resolved or has_relapse)):
             self._add(f"node{node.index} notifies {notification.receiver} because of acknowledged alerts")
 
-    def _check_lead(self, node: Node, notification: Notification) -> None:
+    def _check_lead(self, node: ContractNode, notification: ReceivedNotification) -> None:
         promises, now_s = self._world.promises, self._world.now_s
         for fingerprint in sorted(notification.firing):
             key = node.index, node.lives, fingerprint

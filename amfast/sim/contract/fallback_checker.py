@@ -7,8 +7,8 @@ from amfast.sim.clock import MILLION
 from amfast.sim.contract.config import FALLBACK
 from amfast.sim.contract.notification_checker import MissedNotifications
 from amfast.sim.contract.prometheus import Rule
-from amfast.sim.contract.receiver import Notification
-from amfast.sim.contract.world import World
+from amfast.sim.contract.receiver import ReceivedNotification
+from amfast.sim.contract.world import ContractWorld
 
 
 class MissedFallbacks(MissedNotifications):
@@ -17,11 +17,11 @@ class MissedFallbacks(MissedNotifications):
     The fallback must also get the resolution of what it has got.
     """
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations) -> None:
         super().__init__(world, violations)
         self._bound_us = round(world.promises.fallback_s * MILLION)
 
-    def on_notification(self, notification: Notification) -> None:
+    def on_notification(self, notification: ReceivedNotification) -> None:
         """Also check that the fallback learns of a firing alert only while ``page`` is in trouble."""
         world, promises = self._world, self._world.promises
         if notification.receiver == FALLBACK and any(

@@ -8,9 +8,9 @@ from typing import Final
 
 from amfast.sim.contract.config import RECEIVERS
 from amfast.sim.contract.disk import Loss
-from amfast.sim.contract.receiver import UNCONFIRMED, Mode, Notification
-from amfast.sim.contract.world import World
-from amfast.sim.network import Link
+from amfast.sim.contract.receiver import UNCONFIRMED, Mode, ReceivedNotification
+from amfast.sim.contract.world import ContractWorld
+from amfast.sim.network import LinkQuality
 
 BALANCER: Final = "balancer"
 
@@ -19,11 +19,11 @@ _CALLS_MAX = 40
 _BOTH_WAYS = 0.7
 _DOUBTLESS: tuple[Mode, ...] = ("refuses", "fails", "hangs", "late")
 
-Fault = Callable[[World, Random, float], None]
+Fault = Callable[[ContractWorld, Random, float], None]
 """A function that begins a fault at once, and ends it after the given seconds at the latest."""
 
 
-def _crash(world: World, random: Random, lasts_s: float) -> None:
+def _crash(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """End a process and start it again. Sometimes the disk is lost, or what was not synced."""
     index = random.randrange(world.promises.nodes)
     world.crash(index, _loss(random))
@@ -35,7 +35,7 @@ def _loss(random: Random) -> Loss:
     return "nothing" if drawn < _KEEPS_ALL else "unsynced" if drawn < _KEEPS_DISK else "everything"
 
 
-def _crash_writing(world: World, random: Random, lasts_s: float) -> None:
+def _crash_writing(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """End a process in the middle of a change to its disk. Sometimes what was not synced is lost."""
     index, calls, loss = random.randrange(world.promises.nodes), random.randrange(_CALLS_MAX), _loss(random)
     end_s = world.now_s + lasts_s
@@ -46,11 +46,11 @@ def _crash_writing(world: World, random: Random, lasts_s: float) -> None:
     world.later(lasts_s, world.crash_writing(index, calls, loss, start_again))
 
 
-def _crash_sending(world: World, random: Random, lasts_s: float) -> None:
+def _crash_sending(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """End the next process that sends, just after the receiver has accepted its notification."""
     armed = [True]
 
-    def on_notification(notification: Notification) -> None:
+    def on_notification(notification: ReceivedNotification) -> None:
         if armed[0]:
             armed[0] = False
             world.crash(notification.node, "unsynced")
@@ -65,33 +65,33 @@ def _crash_sending(world: World, random: Random, lasts_s: float) -> None:
     world.later(lasts_s, disarm)
 
 
-def _blackout(world: World, random: Random, lasts_s: float) -> None:
+def _blackout(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """End all processes at once."""
     for index in range(world.promises.nodes):
         world.crash(index, _loss(random))
         world.later(random.random() * lasts_s, world.start, index)
 
 
-def _upgrade(world: World, random: Random, lasts_s: float) -> None:
+def _upgrade(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Restart one node after the other."""
     each_s = lasts_s / world.promises.nodes
     for turn, index in enumerate(random.sample(range(world.promises.nodes), world.promises.nodes)):
         world.later(turn * each_s, world.restart, index, random.random() * each_s / 4)
 
 
-def _reload(world: World, random: Random, _lasts_s: float) -> None:
+def _reload(world: ContractWorld, random: Random, _lasts_s: float) -> None:
     """Have some nodes read the configuration again."""
     world.reload(random.sample(range(world.promises.nodes), random.randint(1, world.promises.nodes)))
 
 
-def _rolling_reload(world: World, random: Random, lasts_s: float) -> None:
+def _rolling_reload(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Change the configuration, and have one node after the other read it."""
     world.reload(())
     for node in world.nodes:
         world.later(random.random() * lasts_s, node.reload)
 
 
-def _partition(world: World, random: Random, lasts_s: float) -> None:
+def _partition(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Cut the cluster in two, sometimes in one direction only."""
     nodes = world.promises.nodes
     left = random.sample(range(nodes), random.randint(1, nodes - 1))
@@ -101,11 +101,11 @@ def _partition(world: World, random: Random, lasts_s: float) -> None:
         world.later(lasts_s, world.cut(right, left))
 
 
-def _weather(world: World, random: Random, lasts_s: float) -> None:
+def _weather(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Lose, duplicate and delay packets between nodes."""
     if world.troubles.well_since_us("weather") is None:
         return
-    link = Link(
+    link = LinkQuality(
         loss=random.random() * 0.5,
         duplicate=random.random() * 0.3,
         reorder=random.random(),
@@ -114,7 +114,7 @@ def _weather(world: World, random: Random, lasts_s: float) -> None:
     world.later(lasts_s, world.weather(link))
 
 
-def _clock(world: World, random: Random, lasts_s: float) -> None:
+def _clock(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Set a wall clock wrong, by less than alerts can bear, and later right again."""
     index = random.randrange(world.promises.nodes)
     skew_s = world.promises.skew_s
@@ -122,12 +122,12 @@ def _clock(world: World, random: Random, lasts_s: float) -> None:
     world.later(lasts_s, world.set_clock, index, 0.0)
 
 
-def _receiver(world: World, random: Random, lasts_s: float) -> None:
+def _receiver(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Have a receiver refuse, fail, hang or answer late. It is always clear what it has accepted."""
     _trouble(world, random, random.choice(_DOUBTLESS), lasts_s)
 
 
-def _outage(world: World, random: Random, _lasts_s: float) -> None:
+def _outage(world: ContractWorld, random: Random, _lasts_s: float) -> None:
     """Have a receiver that has a fallback refuse, fail or hang until the faults end."""
     if world.troubles.well_since_us("receiver", "page") is not None:
         world.at(
@@ -135,12 +135,12 @@ def _outage(world: World, random: Random, _lasts_s: float) -> None:
         )
 
 
-def _unconfirming(world: World, random: Random, lasts_s: float) -> None:
+def _unconfirming(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Have a receiver accept notifications without confirming them."""
     _trouble(world, random, random.choice(sorted(UNCONFIRMED)), lasts_s)
 
 
-def _trouble(world: World, random: Random, mode: Mode, lasts_s: float) -> None:
+def _trouble(world: ContractWorld, random: Random, mode: Mode, lasts_s: float) -> None:
     name = random.choice(RECEIVERS)
     if world.troubles.well_since_us("receiver", name) is None:
         return
@@ -148,7 +148,7 @@ def _trouble(world: World, random: Random, mode: Mode, lasts_s: float) -> None:
     world.later(lasts_s, world.trouble_receiver(name, mode, late_s))
 
 
-def _unreachable(world: World, random: Random, lasts_s: float) -> None:
+def _unreachable(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Keep some nodes from reaching a receiver."""
     name, nodes = random.choice(RECEIVERS), world.promises.nodes
     for index in random.sample(range(nodes), random.randint(1, nodes - 1)):
@@ -156,7 +156,7 @@ def _unreachable(world: World, random: Random, lasts_s: float) -> None:
             world.later(lasts_s, world.cut_off(name, index))
 
 
-def _deaf(world: World, random: Random, lasts_s: float) -> None:
+def _deaf(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Keep a Prometheus from reaching some nodes."""
     sender, nodes = random.randrange(len(world.senders)), world.promises.nodes
     for index in random.sample(range(nodes), random.randint(1, nodes - 1)):
@@ -164,7 +164,7 @@ def _deaf(world: World, random: Random, lasts_s: float) -> None:
             world.later(lasts_s, world.deafen(sender, index))
 
 
-def _old_folder(world: World, random: Random, lasts_s: float) -> None:
+def _old_folder(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Send each request to one node only, among partitions, wrong clocks and restarts, also on an old data folder."""
     node = random.choice(world.nodes)
     old = node.machine.copy()
@@ -178,7 +178,7 @@ def _old_folder(world: World, random: Random, lasts_s: float) -> None:
     world.later(lasts_s * 3 / 4, go_back)
 
 
-def _on_call(world: World, random: Random, lasts_s: float) -> None:
+def _on_call(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Partition, crash, restart and reload, while people acknowledge and plan windows, and alerts escalate."""
     random.choice((_partition, _partition, _crash, _crash_sending, _upgrade, _reload))(world, random, lasts_s)
 
@@ -214,7 +214,7 @@ _PAUSE_S_MAX = 120.0
 _LASTS_S_MAX = 240.0
 
 
-def plan(world: World, name: str, end_s: float, random: Random) -> None:
+def plan(world: ContractWorld, name: str, end_s: float, random: Random) -> None:
     """Draw faults of a class. All of them are over at ``end_s``."""
     faults = CHAOS if name == "chaos" else FAULTS[name]
     at_s, world.faults_end_s = _FIRST_S, end_s

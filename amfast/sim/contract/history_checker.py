@@ -15,9 +15,9 @@ from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.disk import Loss
-from amfast.sim.contract.node import Node
-from amfast.sim.contract.receiver import Notification
-from amfast.sim.contract.world import World
+from amfast.sim.contract.node import ContractNode
+from amfast.sim.contract.receiver import ReceivedNotification
+from amfast.sim.contract.world import ContractWorld
 from amfast.sim.node import name_of
 
 _UNWRITTEN_S: Final = WRITE_S + 2 * LOOK_S
@@ -36,7 +36,7 @@ class HistoryChecker:
     sender has not lost its record, and has each change of a silence or an alert once.
     """
 
-    def __init__(self, world: World, violations: Violations, folder: Path) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations, folder: Path) -> None:
         self._world = world
         self._violations = violations
         self._forgotten: set[tuple[str, int]] = set()
@@ -46,7 +46,7 @@ class HistoryChecker:
             node.history_folder.mkdir()
         world.loss_watchers.append(self._on_loss)
 
-    def _on_loss(self, node: Node, loss: Loss) -> None:
+    def _on_loss(self, node: ContractNode, loss: Loss) -> None:
         slowest_s = self._world.promises.flush_s  # A notification is recorded when its answer has come.
         since_us = 0 if loss == "everything" else self._world.now_us - (_UNWRITTEN_S + slowest_s) * MILLION
         for one in self._world.notifications:
@@ -89,14 +89,16 @@ class HistoryChecker:
                 self._fail(f"the history at node{index} lacks the notification {sent}")
             self._check_once(index, entries)
 
-    def _ask(self, node: Node, limit: int, until_ns: int | None, answers: dict[int, list[Any]]) -> None:
+    def _ask(
+        self, node: ContractNode, limit: int, until_ns: int | None, answers: dict[int, list[Any]]
+    ) -> None:
         question = HistoryQuery(limit=limit, alerts=100)
         if node.process is not None:
             node.process.spawn(
                 self._read(node, replace(question, until_ns=until_ns or question.until_ns), answers)
             )
 
-    async def _read(self, node: Node, question: HistoryQuery, answers: dict[int, list[Any]]) -> None:
+    async def _read(self, node: ContractNode, question: HistoryQuery, answers: dict[int, list[Any]]) -> None:
         """Read all pages. An answer that lacks no member goes into ``answers``."""
         history, entries, is_complete = node.app.answers.history, [], True
         while history is not None:
@@ -114,7 +116,7 @@ class HistoryChecker:
             answers[node.index] = entries
 
     def _check_true(self, index: int, entries: list[Any]) -> None:
-        real: dict[_Sent, list[Notification]] = defaultdict(list)
+        real: dict[_Sent, list[ReceivedNotification]] = defaultdict(list)
         for one in self._world.notifications:
             real[_sent(one)].append(one)
         for sent in Counter(map(_recorded, _notified(entries))) - Counter({it: len(real[it]) for it in real}):
@@ -148,7 +150,7 @@ class HistoryChecker:
         self._violations.add(self._world.now_us, text)
 
 
-def _sent(one: Notification) -> _Sent:
+def _sent(one: ReceivedNotification) -> _Sent:
     return name_of(one.node), one.receiver, one.group, len(one.firing), len(one.resolved)
 
 

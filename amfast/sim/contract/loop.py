@@ -96,7 +96,7 @@ def unretrieved(tasks: Iterable[asyncio.Task[Any]]) -> list[BaseException]:
     return [error for task in ended if (error := task.exception()) is not None]
 
 
-class Process:
+class VirtualProcess:
     """Tasks and timers that end together, at once."""
 
     def __init__(self, loop: VirtualLoop) -> None:
@@ -132,7 +132,7 @@ class Process:
         self._tasks.pop(task, None)
 
 
-_PROCESS: contextvars.ContextVar[Process] = contextvars.ContextVar("process")
+_PROCESS: contextvars.ContextVar[VirtualProcess] = contextvars.ContextVar("process")
 
 
 def _make_task(  # asyncio dictates this signature.
@@ -165,7 +165,9 @@ class WallClock:
 class ProcessClock:
     """The :class:`amfast.runtime.clock.Clock` of one process, whose monotonic time has its own start."""
 
-    def __init__(self, loop: VirtualLoop, process: Process, wall: WallClock, monotonic_0_us: int = 0) -> None:
+    def __init__(
+        self, loop: VirtualLoop, process: VirtualProcess, wall: WallClock, monotonic_0_us: int = 0
+    ) -> None:
         self._loop = loop
         self._process = process
         self._wall = wall

@@ -18,11 +18,11 @@ from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
 from amfast.receivers.mail.client import MailClient
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.disk import Disk, Machine
-from amfast.sim.contract.loop import Process, ProcessClock, VirtualLoop, WallClock
+from amfast.sim.contract.disk import VirtualDisk, VirtualFiles
+from amfast.sim.contract.loop import ProcessClock, VirtualLoop, VirtualProcess, WallClock
 from amfast.sim.contract.node_network import Port
 from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.receiver import Client, Receiver
+from amfast.sim.contract.receiver import Client, SimReceiver
 from amfast.sim.node import PORT, name_of
 
 RESOLVE_TIMEOUT_NS = 300 * 10**9
@@ -31,33 +31,33 @@ _T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True)
-class SimContext:
+class ContractContext:
     """What all nodes of a simulation share."""
 
     loop: VirtualLoop
     promises: Promises
-    receivers: Mapping[str, Receiver]
+    receivers: Mapping[str, SimReceiver]
     config: Callable[[], str]
     """This returns the current text of the configuration file."""
     seed: int
-    on_serving: Callable[[Node], None]
-    on_failure: Callable[[Node, str], None]
+    on_serving: Callable[[ContractNode], None]
+    on_failure: Callable[[ContractNode, str], None]
     extra: Callable[[], str] = str
     """This returns the current text of ``amfast.yml``."""
 
 
-class Node:
+class ContractNode:
     """One machine with its processes, one after the other."""
 
-    def __init__(self, index: int, context: SimContext, port: Port) -> None:
+    def __init__(self, index: int, context: ContractContext, port: Port) -> None:
         self.index = index
         self.wall = WallClock()
-        self.machine = Machine(Random(f"{context.seed}/disk {index}"))  # noqa: S311 - repeatable on purpose
-        self.disk: Disk
+        self.machine = VirtualFiles(Random(f"{context.seed}/disk {index}"))  # noqa: S311 - repeatable on purpose
+        self.disk: VirtualDisk
         """The disk, as the present process sees it."""
         self.serving = False
         """This is true while the node accepts alerts."""
-        self.process: Process | None = None
+        self.process: VirtualProcess | None = None
         self.app: App
         self.history_folder: Path | None = None
         """The node keeps a history in this real folder, if there is one."""
@@ -83,11 +83,11 @@ class Node:
         context, loop = self._context, self._context.loop
         self.lives += 1
         self.started_us = loop.now_us
-        self.process = process = Process(loop)
+        self.process = process = VirtualProcess(loop)
         self._port.open(process)
         rng = Random(f"{context.seed}/node {self.index}/life {self.lives}")  # noqa: S311 - repeatable on purpose
         disk_rng = Random(f"{context.seed}/disk {self.index}/life {self.lives}")  # noqa: S311
-        self.disk = Disk(self.machine, process, disk_rng)
+        self.disk = VirtualDisk(self.machine, process, disk_rng)
         http, mail = self.clients(process)
         environment = Environment(
             network=self._port,
@@ -105,7 +105,7 @@ class Node:
         self._apps.append(self.app)
         process.spawn(self._start(process))
 
-    async def _start(self, process: Process) -> None:
+    async def _start(self, process: VirtualProcess) -> None:
         try:
             await self.app.start()
         except AmfastError as error:
@@ -130,7 +130,7 @@ class Node:
         if process is not None:
             process.spawn(self._stop(process, then))
 
-    async def _stop(self, process: Process, then: Callable[[], None]) -> None:
+    async def _stop(self, process: VirtualProcess, then: Callable[[], None]) -> None:
         await self.app.stop()
         if process is self.process:
             self.crash()
@@ -162,7 +162,7 @@ class Node:
         context = self._context
         return loads(context.config(), str(path), mode, template_problem, extra=context.extra())
 
-    def clients(self, process: Process) -> tuple[Http, MailClient | None]:
+    def clients(self, process: VirtualProcess) -> tuple[Http, MailClient | None]:
         """Return the clients through which a process reaches receivers."""
         return Client(self.index, self._context.receivers, process), None
 

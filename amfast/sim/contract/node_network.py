@@ -8,25 +8,25 @@ from collections.abc import Callable
 from amfast._ext.gossip.swim import Core, StreamMessage, StreamReader
 from amfast.cluster.network import Handler
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.loop import Process
+from amfast.sim.contract.loop import VirtualProcess
 from amfast.sim.digest import Digest
-from amfast.sim.network import Network
+from amfast.sim.network import SimNetwork
 from amfast.sim.node import PORT, ip_of
-from amfast.sim.streams import Exchange
+from amfast.sim.streams import SimExchange
 
 
 class Port:
     """The network address of a node, which stays when the process changes."""
 
-    def __init__(self, index: int, ip: bytes, network: Network, digest: Digest) -> None:
+    def __init__(self, index: int, ip: bytes, network: SimNetwork, digest: Digest) -> None:
         self.index = index
         self._network = network
         self._digest = digest
-        self._process: Process | None = None
+        self._process: VirtualProcess | None = None
         self._handler: Handler | None = None
         network.targets[ip] = self
 
-    def open(self, process: Process) -> None:
+    def open(self, process: VirtualProcess) -> None:
         """Give the address to a new process. It accepts traffic once that process calls :meth:`listen`."""
         self._process, self._handler = process, None
 
@@ -53,7 +53,7 @@ class Port:
             self._process.run(self._answer, self._process, self._handler, request, answer)
 
     def _answer(
-        self, process: Process, handler: Handler, request: bytes, answer: Callable[[bytes], None]
+        self, process: VirtualProcess, handler: Handler, request: bytes, answer: Callable[[bytes], None]
     ) -> None:
         stream = handler.accept()
         if stream is None:
@@ -109,7 +109,7 @@ class Port:
                 ended.set_result(reply)
 
         deadline_us = self._network.timeline.now_us + round(timeout_s * MILLION)
-        Exchange(self._network, self.index, ip, request, deadline_us, end)
+        SimExchange(self._network, self.index, ip, request, deadline_us, end)
         reply = await ended
         if reply is not None:
             self._digest.packet(self._network.timeline.now_us, -2, self.index, reply)

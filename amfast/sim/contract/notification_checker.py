@@ -5,10 +5,10 @@ from __future__ import annotations
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.disk import Loss
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.prometheus import RESOLVED_KEPT_S, Prometheus, Rule
-from amfast.sim.contract.receiver import Notification
-from amfast.sim.contract.world import World
+from amfast.sim.contract.receiver import ReceivedNotification
+from amfast.sim.contract.world import ContractWorld
 
 
 class MissedNotifications:
@@ -20,13 +20,13 @@ class MissedNotifications:
     last changed.
     """
 
-    def __init__(self, world: World, violations: Violations) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations) -> None:
         self.longest_us = 0
         """The longest time for which a receiver was wrong while there was a witness."""
         self._world = world
         self._violations = violations
         self._bound_us = round(world.promises.notified_s * MILLION)
-        self._last: dict[tuple[str, str], tuple[bool, Notification]] = {}
+        self._last: dict[tuple[str, str], tuple[bool, ReceivedNotification]] = {}
         """For each receiver and alert, whether the last notification said that it fires, and that notification."""
         self._unknown_us: dict[str, int] = {}
         """For each alert, when a process last served that had never known it, not even from its disk."""
@@ -43,24 +43,24 @@ class MissedNotifications:
         world.notification_watchers.append(self.on_notification)
         world.serving_watchers.append(self.on_serving)
 
-    def on_serving(self, node: Node) -> None:
+    def on_serving(self, node: ContractNode) -> None:
         """Note which alerts a new process does not know."""
         self._unknown[node.index] = {rule.fingerprint for rule in self._world.rules()}
         self._note_known_alerts(node)
 
-    def _note_known_alerts(self, node: Node) -> None:
+    def _note_known_alerts(self, node: ContractNode) -> None:
         unknown = self._unknown[node.index]
         if unknown:
             unknown -= {f"{stored.fingerprint:016x}" for stored in node.app.store}
             self._unknown_us.update(dict.fromkeys(unknown, self._world.now_us))
 
-    def on_notification(self, notification: Notification) -> None:
+    def on_notification(self, notification: ReceivedNotification) -> None:
         """Keep the last notification of each alert."""
         for fires, fingerprints in ((True, notification.firing), (False, notification.resolved)):
             for fingerprint in fingerprints:
                 self._last[notification.receiver, fingerprint] = (fires, notification)
 
-    def _on_loss(self, node: Node, loss: Loss) -> None:
+    def _on_loss(self, node: ContractNode, loss: Loss) -> None:
         """Note the notifications of a node that loses its folder before any peer is sure to have had them."""
         world = self._world
         pairs = [sorted((node.index, other.index)) for other in world.nodes if other is not node]

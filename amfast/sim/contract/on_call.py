@@ -10,7 +10,7 @@ from amfast.sim.contract.decision_checker import DecisionChecker
 from amfast.sim.contract.escalation_checker import EscalationChecker, MissedEscalations
 from amfast.sim.contract.on_call_people import People
 from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.world import World
+from amfast.sim.contract.world import ContractWorld
 
 
 def with_min_age(promises: Promises, random: Random) -> Promises:
@@ -21,7 +21,7 @@ def with_min_age(promises: Promises, random: Random) -> Promises:
 class OnCallRun:
     """Has people act until ``end_s``, and checks what comes of it."""
 
-    def __init__(self, world: World, violations: Violations, random: Random, end_s: float) -> None:
+    def __init__(self, world: ContractWorld, violations: Violations, random: Random, end_s: float) -> None:
         self._decisions = DecisionChecker(world, violations, People(world, random, end_s))
         self._escalations = EscalationChecker(world, violations)
         self._misses = MissedEscalations(world, violations)

@@ -15,8 +15,8 @@ from amfast.oncall.acknowledgements import OnlyMuted
 from amfast.oncall.windows import window_id
 from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.loop import START_NS
-from amfast.sim.contract.node import Node
-from amfast.sim.contract.world import World
+from amfast.sim.contract.node import ContractNode
+from amfast.sim.contract.world import ContractWorld
 from amfast.web.ports import AlertFilter
 
 EDITED: Final = "edited"
@@ -38,7 +38,7 @@ _CHANGES: Final[tuple[Change, ...]] = get_args(Change)
 
 
 @dataclass(slots=True)
-class Plan:
+class SeriesPlan:
     """A daily series whose first window lies within the run, and what somebody has done to it."""
 
     first: Silence
@@ -53,8 +53,8 @@ class Plan:
 class People:
     """Acts until ``end_s``, and remembers what the checkers need."""
 
-    def __init__(self, world: World, random: Random, end_s: float) -> None:
-        self.plans: list[Plan] = []
+    def __init__(self, world: ContractWorld, random: Random, end_s: float) -> None:
+        self.plans: list[SeriesPlan] = []
         self.deadlines_ns: dict[str, int] = {}
         """By id, the deadline of each acknowledgement that somebody has asked for."""
         self.taken_back: set[str] = set()
@@ -68,7 +68,7 @@ class People:
             world.at(random.uniform(60, end_s / 2), self._plan, end_s)
         world.loss_watchers.append(self._on_crash)
 
-    def _node(self) -> Node | None:
+    def _node(self) -> ContractNode | None:
         serving = [node for node in self._world.nodes if node.serving]
         return self._random.choice(serving) if serving else None
 
@@ -122,14 +122,14 @@ class People:
         first = node.app.silences.get(node.process.run(node.app.on_call.series_edits.set, wish))
         assert first is not None  # noqa: S101 - it was just stored
         day = next(parse_schedule(repeat, annotations[UNTIL]).windows(ends_ns + NS)).day
-        plan = Plan(first, window_id(first.id, day.isoformat()), first)
+        plan = SeriesPlan(first, window_id(first.id, day.isoformat()), first)
         self.plans.append(plan)
         world.muted[rule.fingerprint].append(((starts_ns - START_NS) // 1000, (ends_ns - START_NS) // 1000))
         change = random.choice(_CHANGES)
         last_s = min((ends_ns - START_NS) / NS - 5, end_s) if change == "expire the first" else end_s
         world.at(random.uniform(world.now_s, last_s), self._change, plan, change)
 
-    def _change(self, plan: Plan, change: Change) -> None:
+    def _change(self, plan: SeriesPlan, change: Change) -> None:
         if change == "nothing" or (node := self._node()) is None or node.process is None:
             return
         silences = node.app.silences
@@ -152,7 +152,7 @@ class People:
             node.process.run(silences.expire, silence.id)
         plan.change, plan.latest = change, silences.get(silence.id) or silence
 
-    def _on_crash(self, _node: Node, _loss: Loss) -> None:
+    def _on_crash(self, _node: ContractNode, _loss: Loss) -> None:
         serving = [node.app.silences for node in self._world.nodes if node.serving]
         for plan in self.plans:
             plan.may_be_lost |= not any(one.get(plan.latest.id) == plan.latest for one in serving)

@@ -15,7 +15,7 @@ from amfast.notify.outgoing import BACKOFF_GROWTH, BACKOFF_JITTER, BACKOFF_MAX_S
 from amfast.sharing.link import CHECKS_BEFORE_SCAN, RETRY_S, WAIT_MAX_S
 from amfast.sharing.sharing import CHECK_S
 from amfast.sim.clock import MILLION
-from amfast.sim.timing import Timing
+from amfast.sim.timing import GossipTiming
 from amfast.storage.alerts import APART_S
 
 RESENT_WITHIN = 4
@@ -52,7 +52,7 @@ class Promises:
     """This is Prometheus' ``--rules.alert.resend-delay``."""
     transit_s: float = 1.0
     """An alert takes at most this long from Prometheus to a node."""
-    timing: Timing = Timing()  # noqa: RUF009 - frozen
+    timing: GossipTiming = GossipTiming()  # noqa: RUF009 - frozen
     fallback_after_s: float = 0.0
     """This is ``fallback_after``; 0 if no receiver has a fallback."""
     gc_s: float = 1800.0

@@ -14,7 +14,7 @@ from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
 from amfast.client.http import Sign
 from amfast.config.http import HttpConfig
-from amfast.sim.contract.loop import Process
+from amfast.sim.contract.loop import VirtualProcess
 
 Mode = Literal["well", "refuses", "fails", "hangs", "late", "denies", "swallows"]
 """What a receiver does with a request.
@@ -31,7 +31,7 @@ _OK, _UNAVAILABLE = 200, 503
 
 
 @dataclass(frozen=True, slots=True)
-class Notification:
+class ReceivedNotification:
     """A notification as a receiver got it. Alerts are named by their fingerprints."""
 
     number: int
@@ -45,14 +45,14 @@ class Notification:
     reason: str
 
 
-class Receiver:
+class SimReceiver:
     """A receiver of notifications."""
 
     def __init__(self, name: str, now_us: Callable[[], int], random: Random) -> None:
         self.name = name
         self.mode: Mode = "well"
         self.late_s = 0.0
-        self.on_notification: Callable[[Notification], None] = lambda _notification: None
+        self.on_notification: Callable[[ReceivedNotification], None] = lambda _notification: None
         self.logged: set[int] = set()
         """The numbers of notifications that were accepted, and whose sender knows that."""
         self.cut_off: set[int] = set()
@@ -84,14 +84,14 @@ class Receiver:
         )  # The sender still runs, or its end would have cancelled this task.
         return _OK
 
-    def _read(self, node: int, body: bytes) -> Notification:
+    def _read(self, node: int, body: bytes) -> ReceivedNotification:
         message = json.loads(body)
         by_status: dict[str, set[str]] = {"firing": set(), "resolved": set()}
         for alert in message["alerts"]:
             by_status[alert["status"]].add(alert["fingerprint"])
         firing, resolved = map(frozenset, (by_status["firing"], by_status["resolved"]))
         self._taken += 1
-        return Notification(
+        return ReceivedNotification(
             self._taken,
             self._now_us(),
             node,
@@ -106,7 +106,7 @@ class Receiver:
 class Client:
     """The HTTP client of one process of a node."""
 
-    def __init__(self, node: int, receivers: Mapping[str, Receiver], process: Process) -> None:
+    def __init__(self, node: int, receivers: Mapping[str, SimReceiver], process: VirtualProcess) -> None:
         self._node = node
         self._receivers = receivers
         self._process = process

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
 
-from amfast.sim.contract.run import Result
+from amfast.sim.contract.run import ContractResult
 from amfast.sim.table import aligned, number
 
 HEAD = (
@@ -22,13 +22,13 @@ HEAD = (
 )
 
 
-def rows(results: Iterable[Result]) -> list[tuple[str, ...]]:
+def rows(results: Iterable[ContractResult]) -> list[tuple[str, ...]]:
     """Return a row for each class of faults, and one for all together.
 
     ``latest`` is the longest delay of a correct notification, as a part of the promised time. ``equal after`` is the
     longest time in seconds from the last fault until all nodes had the same silences and log.
     """
-    by_class: dict[str, list[Result]] = {}
+    by_class: dict[str, list[ContractResult]] = {}
     for result in results:
         by_class.setdefault(result.faults, []).append(result)
     table = [_row(name, runs) for name, runs in by_class.items()]
@@ -37,7 +37,7 @@ def rows(results: Iterable[Result]) -> list[tuple[str, ...]]:
     return table
 
 
-def _row(name: str, runs: Sequence[Result]) -> tuple[str, ...]:
+def _row(name: str, runs: Sequence[ContractResult]) -> tuple[str, ...]:
     equal = [run.equal_s for run in runs if run.equal_s is not None]
     return (
         name,
@@ -53,18 +53,18 @@ def _row(name: str, runs: Sequence[Result]) -> tuple[str, ...]:
     )
 
 
-def text(results: Sequence[Result]) -> str:
+def text(results: Sequence[ContractResult]) -> str:
     """Return the table for a terminal, and the violations."""
     return "\n".join([aligned([HEAD, *rows(results)]), *violations(results)])
 
 
-def markdown(results: Sequence[Result]) -> str:
+def markdown(results: Sequence[ContractResult]) -> str:
     """Return the table for docs/guarantees.md."""
     lines = ["| " + " | ".join(row) + " |" for row in (HEAD, ("---",) * len(HEAD), *rows(results))]
     return "\n".join([*lines, *violations(results)])
 
 
-def violations(results: Iterable[Result]) -> list[str]:
+def violations(results: Iterable[ContractResult]) -> list[str]:
     """Return the violations, each with the command that repeats it."""
     return [
         f"VIOLATION at {found}\n  again: {again(result)}"
@@ -73,12 +73,12 @@ def violations(results: Iterable[Result]) -> list[str]:
     ]
 
 
-def again(result: Result) -> str:
+def again(result: ContractResult) -> str:
     """Return the command that repeats a run."""
     history = " --history" if result.has_history else ""
     return f"python -m amfast.sim contract {result.faults} --first {result.seed} --seeds 1{history}"
 
 
-def as_json(results: Iterable[Result]) -> list[dict[str, object]]:
+def as_json(results: Iterable[ContractResult]) -> list[dict[str, object]]:
     """Return all results as values for JSON."""
     return [{**asdict(result), "command": again(result)} for result in results]

@@ -23,7 +23,7 @@ from amfast.sim.contract.history_checker import HistoryChecker
 from amfast.sim.contract.notification_checker import MissedNotifications
 from amfast.sim.contract.on_call import OnCallRun, with_min_age
 from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.world import World
+from amfast.sim.contract.world import ContractWorld
 from amfast.sim.seeds import stream
 
 FAULTS_S = 900.0
@@ -31,7 +31,7 @@ _SKEWED = ("clocks", "chaos", BALANCER)
 
 
 @dataclass(frozen=True, slots=True)
-class Result:
+class ContractResult:
     """The result of a run."""
 
     faults: str
@@ -60,9 +60,9 @@ def run(
     seed: int,
     nodes: int | None = None,
     promises: Promises | None = None,
-    watch: Callable[[World], object] = id,
+    watch: Callable[[ContractWorld], object] = id,
     history_folder: Path | None = None,
-) -> Result:
+) -> ContractResult:
     """Run a class of faults with settings drawn from the seed, or with these ``promises``.
 
     ``watch`` gets the simulation before it starts. With an empty ``history_folder``, the nodes keep their
@@ -79,7 +79,7 @@ def run(
     if faults == ON_CALL:
         promises = with_min_age(promises, random)
     with without_collector(), listening() as defects:
-        world = World(promises, seed)
+        world = ContractWorld(promises, seed)
         try:
             watch(world)
             defects.found = world.failures
@@ -91,7 +91,7 @@ def run(
 class _Run:
     """A simulation with all checkers."""
 
-    def __init__(self, world: World, faults: str, seed: int, history_folder: Path | None) -> None:
+    def __init__(self, world: ContractWorld, faults: str, seed: int, history_folder: Path | None) -> None:
         self._world = world
         self._faults = faults
         self._seed = seed
@@ -114,7 +114,7 @@ class _Run:
             OnCallRun(world, self._violations, stream(seed, ON_CALL), FAULTS_S) if faults == ON_CALL else None
         )
 
-    def result(self) -> Result:
+    def result(self) -> ContractResult:
         """Run to the end."""
         world, promises = self._world, self._world.promises
         faults_end_s = FAULTS_S
@@ -160,7 +160,7 @@ class _Run:
             if mended_s is not None:
                 self._agreement.poll(mended_s)
 
-    def _finish(self) -> Result:
+    def _finish(self) -> ContractResult:
         world, violations = self._world, self._violations
         self._agreement.finish()
         if self._on_call is not None:
@@ -173,7 +173,7 @@ class _Run:
             violations.add(world.now_us, "some nodes do not serve long after the last fault")
         for text in (*world.failures, *world.loop.failures()):
             violations.add(world.now_us, text)
-        return Result(
+        return ContractResult(
             faults=self._faults,
             seed=self._seed,
             nodes=world.promises.nodes,

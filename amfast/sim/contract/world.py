@@ -13,36 +13,36 @@ from amfast.sim.contract.config import FALLBACK, LEAD, RECEIVERS, config_text, e
 from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.fault_log import ActiveFaults
 from amfast.sim.contract.loop import VirtualLoop
-from amfast.sim.contract.node import Node, SimContext
+from amfast.sim.contract.node import ContractContext, ContractNode
 from amfast.sim.contract.node_network import Port
 from amfast.sim.contract.prometheus import Prometheus, Rule
 from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.receiver import Mode, Notification, Receiver
+from amfast.sim.contract.receiver import Mode, ReceivedNotification, SimReceiver
 from amfast.sim.digest import Digest
-from amfast.sim.network import Link, Network
+from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
 from amfast.sim.seeds import stream
 
 _POST_WAY_S = 0.05
 
 
-class World:
+class ContractWorld:
     """A cluster that has not started yet. Times are microseconds of the simulation unless their names say otherwise."""
 
-    def __init__(self, promises: Promises, seed: int, link: Link = Link()) -> None:  # noqa: B008 - frozen
+    def __init__(self, promises: Promises, seed: int, link: LinkQuality = LinkQuality()) -> None:  # noqa: B008 - frozen
         self.promises = promises
         self.loop = VirtualLoop()
         self.digest = Digest()
-        self.network = Network(self.loop, seed, link)
+        self.network = SimNetwork(self.loop, seed, link)
         self.random = stream(seed, "world")
-        self.notifications: list[Notification] = []
-        self.notification_watchers: list[Callable[[Notification], None]] = []
-        self.serving_watchers: list[Callable[[Node], None]] = []
-        self.end_watchers: list[Callable[[Node], None]] = []
+        self.notifications: list[ReceivedNotification] = []
+        self.notification_watchers: list[Callable[[ReceivedNotification], None]] = []
+        self.serving_watchers: list[Callable[[ContractNode], None]] = []
+        self.end_watchers: list[Callable[[ContractNode], None]] = []
         """These are called before a process ends or begins to stop."""
-        self.stopped_watchers: list[Callable[[Node, dict[GroupName, int]], None]] = []
+        self.stopped_watchers: list[Callable[[ContractNode, dict[GroupName, int]], None]] = []
         """These are called after an orderly stop, with the timers that the groups had before it."""
-        self.loss_watchers: list[Callable[[Node, Loss], None]] = []
+        self.loss_watchers: list[Callable[[ContractNode, Loss], None]] = []
         self.failures: list[str] = []
         self.faults_end_s = 0.0
         self.starts = 0
@@ -57,7 +57,7 @@ class World:
         self._reloads = 0
         self._deaf: set[tuple[int, int]] = set()
         self.receivers = {name: self._receiver(name, seed) for name in (*RECEIVERS, FALLBACK, LEAD)}
-        context = SimContext(
+        context = ContractContext(
             self.loop,
             promises,
             self.receivers,
@@ -68,7 +68,7 @@ class World:
             lambda: extra_text(promises),
         )
         self.nodes = [
-            Node(index, context, Port(index, ip_of(index), self.network, self.digest))
+            ContractNode(index, context, Port(index, ip_of(index), self.network, self.digest))
             for index in range(promises.nodes)
         ]
         for node in self.nodes:
@@ -160,12 +160,12 @@ class World:
         for index in indexes:
             self.nodes[index].reload()
 
-    def _on_serving(self, node: Node) -> None:
+    def _on_serving(self, node: ContractNode) -> None:
         self.troubles.end("node", node.index)
         for watch in self.serving_watchers:
             watch(node)
 
-    def _on_failure(self, node: Node, text: str) -> None:
+    def _on_failure(self, node: ContractNode, text: str) -> None:
         self.failures.append(f"node{node.index} did not start: {text}")
 
     # Network
@@ -186,7 +186,7 @@ class World:
 
         return end
 
-    def weather(self, link: Link) -> Callable[[], None]:
+    def weather(self, link: LinkQuality) -> Callable[[], None]:
         """Change the properties of all links between nodes. Returns a function that ends this."""
         self.note(f"{link}")
         before, self.network.link = self.network.link, link
@@ -226,8 +226,8 @@ class World:
 
     # Receivers
 
-    def _receiver(self, name: str, seed: int) -> Receiver:
-        receiver = Receiver(name, lambda: self.now_us, stream(seed, f"receiver {name}"))
+    def _receiver(self, name: str, seed: int) -> SimReceiver:
+        receiver = SimReceiver(name, lambda: self.now_us, stream(seed, f"receiver {name}"))
         receiver.on_notification = self._on_notification
         return receiver
 
@@ -259,7 +259,7 @@ class World:
 
         return end
 
-    def _on_notification(self, notification: Notification) -> None:
+    def _on_notification(self, notification: ReceivedNotification) -> None:
         alerts = " ".join([*sorted(notification.firing), "/", *sorted(notification.resolved)])
         self.note(
             f"{notification.node} tells {notification.receiver} {notification.group} {notification.reason}: {alerts}"
@@ -294,7 +294,7 @@ class World:
         for node in self.nodes:
             self.later(self.random.random() * _POST_WAY_S, self._arrive, sender, node, body)
 
-    def _arrive(self, sender: int, node: Node, body: bytes) -> None:
+    def _arrive(self, sender: int, node: ContractNode, body: bytes) -> None:
         if (sender, node.index) not in self._deaf:
             node.post(body)
 

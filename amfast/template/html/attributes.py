@@ -7,10 +7,10 @@ from dataclasses import replace
 from enum import Enum, auto
 from typing import Final
 
-from .context import Attr, Context, Element, State
+from amfast.template.html.context import Attr, Context, Element, HtmlState
 
 
-class Kind(Enum):
+class AttributeKind(Enum):
     """What the value of an attribute is."""
 
     PLAIN = auto()
@@ -57,9 +57,19 @@ _UNSAFE: Final = frozenset(
         *("novalidate", "pattern", "rel", "sandbox", "type", "value"),
     ]
 )
-_OTHERS: Final = {"srcset": Kind.SRCSET, "style": Kind.CSS, "srcdoc": Kind.HTML, "srclang": Kind.PLAIN}
+_OTHERS: Final = {
+    "srcset": AttributeKind.SRCSET,
+    "style": AttributeKind.CSS,
+    "srcdoc": AttributeKind.HTML,
+    "srclang": AttributeKind.PLAIN,
+}
 _SMELLS_OF_URL: Final = re.compile("src|ur[il]")
-_ATTRS: Final = {Kind.URL: Attr.URL, Kind.SRCSET: Attr.SRCSET, Kind.CSS: Attr.STYLE, Kind.JS: Attr.SCRIPT}
+_ATTRS: Final = {
+    AttributeKind.URL: Attr.URL,
+    AttributeKind.SRCSET: Attr.SRCSET,
+    AttributeKind.CSS: Attr.STYLE,
+    AttributeKind.JS: Attr.SCRIPT,
+}
 
 _LOWER: Final = {ord("\u0130"): "i", ord("\u212a"): "k"} | {
     code: chr(code).lower() for code in range(ord("A"), ord("Z") + 1)
@@ -74,7 +84,7 @@ def lowered(name: str) -> str:
     return name.translate(_LOWER)
 
 
-def kind_of(name: str) -> Kind:
+def kind_of(name: str) -> AttributeKind:
     """Return what an attribute of this lower-case name holds. In doubt, the more dangerous kind is chosen."""
     if name.startswith("data-"):
         name = name[5:]
@@ -82,17 +92,17 @@ def kind_of(name: str) -> Kind:
         namespace, colon, local = name.partition(":")
         if colon:
             if namespace == "xmlns":
-                return Kind.URL
+                return AttributeKind.URL
             name = local
     if name in _URLS:
-        return Kind.URL
+        return AttributeKind.URL
     if name in _UNSAFE:
-        return Kind.UNSAFE
+        return AttributeKind.UNSAFE
     if name in _OTHERS:
         return _OTHERS[name]
     if name.startswith("on"):
-        return Kind.JS
-    return Kind.URL if _SMELLS_OF_URL.search(name) else Kind.PLAIN
+        return AttributeKind.JS
+    return AttributeKind.URL if _SMELLS_OF_URL.search(name) else AttributeKind.PLAIN
 
 
 def attr_of(element: Element, name: str) -> Attr:
@@ -108,10 +118,12 @@ def attr_of(element: Element, name: str) -> Attr:
 def meta_content(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read the content of a ``meta`` element, which may hold the URL of a redirection."""
     found = _META_URL.search(source, start, end)
-    return (context, end) if found is None else (replace(context, state=State.META_CONTENT_URL), found.end())
+    return (
+        (context, end) if found is None else (replace(context, state=HtmlState.META_CONTENT_URL), found.end())
+    )
 
 
 def meta_content_url(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read the URL in the ``content`` of a ``meta`` element."""
     found = source.find(";", start, end)
-    return (context, end) if found < 0 else (replace(context, state=State.META_CONTENT), found + 1)
+    return (context, end) if found < 0 else (replace(context, state=HtmlState.META_CONTENT), found + 1)

@@ -7,7 +7,7 @@ from enum import Enum
 from typing import Final
 
 
-class State(Enum):
+class HtmlState(Enum):
     """What kind of text is being read. The values are Go's names, which errors show."""
 
     TEXT = "stateText"
@@ -98,32 +98,36 @@ class Attr(Enum):
 
 COMMENTS: Final = frozenset(
     {
-        State.HTML_COMMENT,
-        State.JS_BLOCK_COMMENT,
-        State.JS_LINE_COMMENT,
-        State.JS_HTML_OPEN_COMMENT,
-        State.JS_HTML_CLOSE_COMMENT,
-        State.CSS_BLOCK_COMMENT,
-        State.CSS_LINE_COMMENT,
+        HtmlState.HTML_COMMENT,
+        HtmlState.JS_BLOCK_COMMENT,
+        HtmlState.JS_LINE_COMMENT,
+        HtmlState.JS_HTML_OPEN_COMMENT,
+        HtmlState.JS_HTML_CLOSE_COMMENT,
+        HtmlState.CSS_BLOCK_COMMENT,
+        HtmlState.CSS_LINE_COMMENT,
     }
 )
-SCRIPT_LITERALS: Final = frozenset({State.JS_DOUBLE, State.JS_SINGLE, State.JS_LITERAL, State.JS_REGEXP})
-TAG_PARTS: Final = frozenset({State.TAG, State.ATTR_NAME, State.AFTER_NAME, State.BEFORE_VALUE, State.ATTR})
+SCRIPT_LITERALS: Final = frozenset(
+    {HtmlState.JS_DOUBLE, HtmlState.JS_SINGLE, HtmlState.JS_LITERAL, HtmlState.JS_REGEXP}
+)
+TAG_PARTS: Final = frozenset(
+    {HtmlState.TAG, HtmlState.ATTR_NAME, HtmlState.AFTER_NAME, HtmlState.BEFORE_VALUE, HtmlState.ATTR}
+)
 
 VALUE_STATES: Final = {
-    Attr.NONE: State.ATTR,
-    Attr.SCRIPT: State.JS,
-    Attr.SCRIPT_TYPE: State.ATTR,
-    Attr.STYLE: State.CSS,
-    Attr.URL: State.URL,
-    Attr.SRCSET: State.SRCSET,
-    Attr.META_CONTENT: State.META_CONTENT,
+    Attr.NONE: HtmlState.ATTR,
+    Attr.SCRIPT: HtmlState.JS,
+    Attr.SCRIPT_TYPE: HtmlState.ATTR,
+    Attr.STYLE: HtmlState.CSS,
+    Attr.URL: HtmlState.URL,
+    Attr.SRCSET: HtmlState.SRCSET,
+    Attr.META_CONTENT: HtmlState.META_CONTENT,
 }
 """The value of each kind of attribute starts in this state."""
 
 
 @dataclass(frozen=True, slots=True)
-class Problem:
+class EscapeProblem:
     """Why a template cannot be escaped, and where: a place (``name:line:column``) or a line, if known."""
 
     text: str
@@ -140,7 +144,7 @@ class Problem:
 class Context:
     """The state of the HTML parser at one position, which decides how a value is escaped there."""
 
-    state: State = State.TEXT
+    state: HtmlState = HtmlState.TEXT
     delim: Delim = Delim.NONE
     url: UrlPart = UrlPart.NONE
     slash: Slash = Slash.REGEXP
@@ -148,7 +152,7 @@ class Context:
     """For each ``${`` of a JavaScript template literal we are in, the braces open inside it."""
     attr: Attr = Attr.NONE
     element: Element = Element.NONE
-    problem: Problem | None = None
+    problem: EscapeProblem | None = None
     """In the state ERROR, this says what is wrong."""
     saw_literal: bool = field(default=False, compare=False)
     """This is true after a ``${``. It shows only in the names of derived templates."""
@@ -161,7 +165,7 @@ class Context:
 
     def derived(self, name: str) -> str:
         """Return the name of the template ``name`` when it is called in this context."""
-        if self.state is State.TEXT:
+        if self.state is HtmlState.TEXT:
             return name
         parts = [f"{name}$htmltemplate_{self.state.value}"]
         if self.delim is not Delim.NONE:
@@ -180,27 +184,27 @@ class Context:
 
     def nudged(self) -> Context:
         """Return the context of the next character, if it is neither space nor markup."""
-        if self.state is State.TAG:
-            return replace(self, state=State.ATTR_NAME)
-        if self.state is State.BEFORE_VALUE:
+        if self.state is HtmlState.TAG:
+            return replace(self, state=HtmlState.ATTR_NAME)
+        if self.state is HtmlState.BEFORE_VALUE:
             return replace(self, state=VALUE_STATES[self.attr], delim=Delim.SPACE, attr=Attr.NONE)
-        if self.state is State.AFTER_NAME:
-            return replace(self, state=State.ATTR_NAME, attr=Attr.NONE)
+        if self.state is HtmlState.AFTER_NAME:
+            return replace(self, state=HtmlState.ATTR_NAME, attr=Attr.NONE)
         return self
 
 
-DEAD: Final = Context(State.DEAD)
+DEAD: Final = Context(HtmlState.DEAD)
 
 
 def failed(text: str, place: str = "") -> Context:
     """Return the error context for something that cannot be escaped."""
-    return Context(State.ERROR, problem=Problem(text, place))
+    return Context(HtmlState.ERROR, problem=EscapeProblem(text, place))
 
 
 def joined(one: Context, other: Context, keyword: str) -> Context:
     """Return the context after two branches, or an error if they would need different escaping afterwards."""
     for found, missing in ((one, other), (other, one)):
-        if found.state is State.ERROR or missing.state is State.DEAD:
+        if found.state is HtmlState.ERROR or missing.state is HtmlState.DEAD:
             return found
     if one == other or replace(one, url=other.url) == other:
         return one if one == other else replace(one, url=UrlPart.UNKNOWN)
@@ -209,6 +213,6 @@ def joined(one: Context, other: Context, keyword: str) -> Context:
     nudged = one.nudged(), other.nudged()
     if nudged != (one, other):
         meeting = joined(*nudged, keyword)
-        if meeting.state is not State.ERROR:
+        if meeting.state is not HtmlState.ERROR:
             return meeting
     return failed(f"{{{{{keyword}}}}} branches end in different contexts: {one}, {other}")

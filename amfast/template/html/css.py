@@ -7,31 +7,30 @@ from dataclasses import replace
 from typing import Final
 
 from amfast.template.content import CSS
+from amfast.template.html import urls
+from amfast.template.html.context import Context, HtmlState, failed
+from amfast.template.html.printed import FAILSAFE, printed
+from amfast.template.html.tags import SPACE, skip_space
 from amfast.template.quoting import quote
 from amfast.template.values import Value
-
-from . import urls
-from .context import Context, State, failed
-from .printed import FAILSAFE, printed
-from .tags import SPACE, skip_space
 
 _TOKEN: Final = re.compile(r"""["']|/[/*]|\(""")
 _NAME_CHARS: Final = "a-zA-Z0-9_\\-\x80-\ufffd\U00010000-\U0010ffff"
 _URL_WORD: Final = re.compile(f"(?<![{_NAME_CHARS}])[uU][rR][lL]\\Z")
 _URL_WORD_LENGTH: Final = 3
-_QUOTED_URL_STATES: Final = {'"': State.CSS_DOUBLE_URL, "'": State.CSS_SINGLE_URL}
+_QUOTED_URL_STATES: Final = {'"': HtmlState.CSS_DOUBLE_URL, "'": HtmlState.CSS_SINGLE_URL}
 _TOKEN_STATES: Final = {
-    '"': State.CSS_DOUBLE,
-    "'": State.CSS_SINGLE,
-    "//": State.CSS_LINE_COMMENT,
-    "/*": State.CSS_BLOCK_COMMENT,
+    '"': HtmlState.CSS_DOUBLE,
+    "'": HtmlState.CSS_SINGLE,
+    "//": HtmlState.CSS_LINE_COMMENT,
+    "/*": HtmlState.CSS_BLOCK_COMMENT,
 }
 _STRING_ENDS: Final = {
-    State.CSS_DOUBLE: re.compile(r'[\\"]'),
-    State.CSS_DOUBLE_URL: re.compile(r'[\\"]'),
-    State.CSS_SINGLE: re.compile(r"[\\']"),
-    State.CSS_SINGLE_URL: re.compile(r"[\\']"),
-    State.CSS_URL: re.compile(r"[\\\t\n\f\r )]"),
+    HtmlState.CSS_DOUBLE: re.compile(r'[\\"]'),
+    HtmlState.CSS_DOUBLE_URL: re.compile(r'[\\"]'),
+    HtmlState.CSS_SINGLE: re.compile(r"[\\']"),
+    HtmlState.CSS_SINGLE_URL: re.compile(r"[\\']"),
+    HtmlState.CSS_URL: re.compile(r"[\\\t\n\f\r )]"),
 }
 _LINE_END: Final = re.compile("[\n\f\r]")
 
@@ -55,7 +54,7 @@ def sheet(context: Context, source: str, start: int, end: int) -> tuple[Context,
         if _is_after_url(source, start, found.start()):
             at = skip_space(source, found.end(), end)
             quoted = _QUOTED_URL_STATES.get(source[at : min(at + 1, end)])
-            return replace(context, state=quoted or State.CSS_URL), at + (quoted is not None)
+            return replace(context, state=quoted or HtmlState.CSS_URL), at + (quoted is not None)
     return context, end
 
 
@@ -72,7 +71,7 @@ def literal(context: Context, source: str, start: int, end: int) -> tuple[Contex
     seen = at = start
     while found := _STRING_ENDS[context.state].search(source, at, end):
         if found[0] != "\\":
-            return replace(context, state=State.CSS), found.end()
+            return replace(context, state=HtmlState.CSS), found.end()
         at = found.end() + 1
         if at > end:
             return failed(f"unfinished escape sequence in CSS string: {quote(source[start:end])}"), end
@@ -90,13 +89,13 @@ def _after_url(context: Context, text: str) -> Context:
 def block_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a comment ``/* … */``."""
     found = source.find("*/", start, end)
-    return (context, end) if found < 0 else (replace(context, state=State.CSS), found + 2)
+    return (context, end) if found < 0 else (replace(context, state=HtmlState.CSS), found + 2)
 
 
 def line_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a comment ``// …``, which is in no standard but which browsers accept."""
     found = _LINE_END.search(source, start, end)
-    return (context, end) if found is None else (replace(context, state=State.CSS), found.start())
+    return (context, end) if found is None else (replace(context, state=HtmlState.CSS), found.start())
 
 
 def decoded(text: str) -> str:

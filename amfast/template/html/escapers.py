@@ -6,10 +6,9 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from amfast._ext.template.template_text import Escaper
+from amfast.template.html import css, jsvalues, markup, urls
+from amfast.template.html.printed import evaluated
 from amfast.template.values import ANY, STRING, Function
-
-from . import css, jsvalues, markup, urls
-from .printed import evaluated
 
 _BY_NAME: Final[dict[str, Callable[..., str]]] = {
     "_html_template_attrescaper": Escaper("html", markup.quoted),

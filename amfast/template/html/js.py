@@ -6,10 +6,9 @@ import re
 from dataclasses import replace
 from typing import Final
 
+from amfast.template.html.context import Context, HtmlState, Slash, failed
+from amfast.template.html.tags import QUOTED_MAX
 from amfast.template.quoting import quote
-
-from .context import Context, Slash, State, failed
-from .tags import QUOTED_MAX
 
 _SPACE: Final = (
     "\f\n\r\t\v \u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a"
@@ -17,14 +16,14 @@ _SPACE: Final = (
 )
 _TOKEN: Final = re.compile("//|/\\*|#!|<!--|-->|[\"`'/{}<#-]")
 _STATES: Final = {
-    '"': State.JS_DOUBLE,
-    "'": State.JS_SINGLE,
-    "`": State.JS_LITERAL,
-    "//": State.JS_LINE_COMMENT,
-    "#!": State.JS_LINE_COMMENT,
-    "/*": State.JS_BLOCK_COMMENT,
-    "<!--": State.JS_HTML_OPEN_COMMENT,
-    "-->": State.JS_HTML_CLOSE_COMMENT,
+    '"': HtmlState.JS_DOUBLE,
+    "'": HtmlState.JS_SINGLE,
+    "`": HtmlState.JS_LITERAL,
+    "//": HtmlState.JS_LINE_COMMENT,
+    "#!": HtmlState.JS_LINE_COMMENT,
+    "/*": HtmlState.JS_BLOCK_COMMENT,
+    "<!--": HtmlState.JS_HTML_OPEN_COMMENT,
+    "-->": HtmlState.JS_HTML_CLOSE_COMMENT,
 }
 _QUOTES: Final = "\"'`"
 
@@ -52,9 +51,9 @@ _KEYWORD_LENGTH_MAX: Final = 10
 _WORD: Final = re.compile("[$0-9A-Z_a-z]*$")
 
 _STRING_TOKENS: Final = {
-    State.JS_DOUBLE: re.compile(r'[\\"]'),
-    State.JS_SINGLE: re.compile(r"[\\']"),
-    State.JS_REGEXP: re.compile(r"[\\/\[\]]"),
+    HtmlState.JS_DOUBLE: re.compile(r'[\\"]'),
+    HtmlState.JS_SINGLE: re.compile(r"[\\']"),
+    HtmlState.JS_REGEXP: re.compile(r"[\\/\[\]]"),
 }
 _LITERAL_TOKEN: Final = re.compile(r"[\\`]|\$\{")
 _END_TAG: Final = re.compile("</script", re.ASCII | re.IGNORECASE)
@@ -81,7 +80,7 @@ def _slash(context: Context, slash: Slash, shown: str) -> Context:
     if slash is Slash.UNKNOWN:
         return failed(f"'/' could start a division or regexp: {quote(shown)}")
     if slash is Slash.REGEXP:
-        return replace(context, state=State.JS_REGEXP, slash=slash)
+        return replace(context, state=HtmlState.JS_REGEXP, slash=slash)
     return replace(context, slash=Slash.REGEXP)
 
 
@@ -91,7 +90,7 @@ def _brace(context: Context, brace: str, slash: Slash) -> Context:
         return replace(context, slash=Slash.REGEXP)
     *outer, depth = context.braces
     if brace == "}" and depth == 0:
-        return replace(context, state=State.JS_LITERAL, braces=tuple(outer), slash=slash)
+        return replace(context, state=HtmlState.JS_LITERAL, braces=tuple(outer), slash=slash)
     return replace(context, braces=(*outer, depth + (1 if brace == "{" else -1)), slash=Slash.REGEXP)
 
 
@@ -130,7 +129,7 @@ def literal(context: Context, source: str, start: int, end: int) -> tuple[Contex
         elif mark in "[]":
             in_class = mark == "["
         elif not in_class and not (mark == "/" and _is_end_tag(source, start, at - 1, end)):
-            return replace(context, state=State.JS, slash=Slash.DIVISION), at
+            return replace(context, state=HtmlState.JS, slash=Slash.DIVISION), at
     if in_class:
         return failed(f"unfinished JS regexp charset: {quote(source[start:end])}"), end
     return context, end
@@ -147,9 +146,9 @@ def template_literal(context: Context, source: str, start: int, end: int) -> tup
     while found := _LITERAL_TOKEN.search(source, at, end):
         mark, at = found[0], found.end()
         if mark == "`":
-            return replace(context, state=State.JS), at
+            return replace(context, state=HtmlState.JS), at
         if mark == "${":
-            return replace(context, state=State.JS, braces=(*context.braces, 0), saw_literal=True), at
+            return replace(context, state=HtmlState.JS, braces=(*context.braces, 0), saw_literal=True), at
         if at == end:
             return _unfinished(source, start, end)
         at += 1
@@ -163,10 +162,10 @@ def _unfinished(source: str, start: int, end: int) -> tuple[Context, int]:
 def block_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a comment ``/* … */``."""
     found = source.find("*/", start, end)
-    return (context, end) if found < 0 else (replace(context, state=State.JS), found + 2)
+    return (context, end) if found < 0 else (replace(context, state=HtmlState.JS), found + 2)
 
 
 def line_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a line comment, which begins with ``//``, ``<!--``, ``-->`` or ``#!``."""
     found = _LINE_END.search(source, start, end)
-    return (context, end) if found is None else (replace(context, state=State.JS), found.start())
+    return (context, end) if found is None else (replace(context, state=HtmlState.JS), found.start())

@@ -7,10 +7,9 @@ from typing import Final
 
 from amfast.template.content import JS, JS_STR
 from amfast.template.gojson import encode
+from amfast.template.html.printed import printed
 from amfast.template.printf import sprint, text
 from amfast.template.values import FunctionError, Value, type_of
-
-from .printed import printed
 
 _WORD_CHAR: Final = re.compile("[$0-9A-Z_a-z]")
 _TAG: Final = re.compile("<(/?)[sS\u017f]cript", re.ASCII | re.IGNORECASE)

@@ -7,13 +7,12 @@ from typing import Final
 
 from amfast._ext.template.template_text import html_escaped
 from amfast.template.content import HTML, HTML_ATTR
+from amfast.template.html import tags
+from amfast.template.html.attributes import AttributeKind, kind_of, lowered
+from amfast.template.html.context import TAG_PARTS, Context, Delim, Element, HtmlState
+from amfast.template.html.printed import FAILSAFE, printed
+from amfast.template.html.transitions import DELIM_ENDS, TRANSITIONS
 from amfast.template.values import Value
-
-from . import tags
-from .attributes import Kind, kind_of, lowered
-from .context import TAG_PARTS, Context, Delim, Element, State
-from .printed import FAILSAFE, printed
-from .transitions import DELIM_ENDS, TRANSITIONS
 
 _QUOTING: Final = {ord(char): f"&#{ord(char)};" for char in "\"'+"} | {
     0: "\ufffd",
@@ -65,7 +64,7 @@ def name(*values: Value) -> str:
     if content is HTML_ATTR:
         return found
     found = lowered(found)
-    if not _SAFE_NAME.fullmatch(found) or kind_of(found) is not Kind.PLAIN:
+    if not _SAFE_NAME.fullmatch(found) or kind_of(found) is not AttributeKind.PLAIN:
         return FAILSAFE
     return found
 
@@ -86,13 +85,13 @@ def stripped(html: str) -> str:
             if end is None:
                 break
             at = end.start() if context.delim is Delim.SPACE else end.end()
-            context = Context(State.TAG, element=context.element)
+            context = Context(HtmlState.TAG, element=context.element)
             continue
         # The body of a script or style sheet is passed over like one of a title, and not kept.
         in_body = context.element is not Element.NONE and context.state not in TAG_PARTS
         read: tags.Transition = tags.special_body if in_body else TRANSITIONS[context.state]
         after, end_at = read(context, html, at, len(html))
-        if context.state in (State.TEXT, State.RCDATA):
+        if context.state in (HtmlState.TEXT, HtmlState.RCDATA):
             markup = -1 if after.state is context.state else html.rfind("<", at, end_at)
             kept.append(html[at : end_at if markup < 0 else markup])
         else:

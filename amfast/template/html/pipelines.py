@@ -8,39 +8,38 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from amfast.template.nodes import Action, Command, Identifier, Node, Pipe
+from amfast.template.html.context import COMMENTS, Context, Delim, HtmlState, Slash, UrlPart, failed
+from amfast.template.nodes import ActionNode, CommandNode, IdentifierNode, Node, PipeNode
 from amfast.template.quoting import quote
-
-from .context import COMMENTS, Context, Delim, Slash, State, UrlPart, failed
 
 _PREFIX: Final = "_html_template_"
 EVALUATE: Final = "_eval_args_"
 
 _URL_STATES: Final = frozenset(
     {
-        State.URL,
-        State.CSS_DOUBLE,
-        State.CSS_SINGLE,
-        State.CSS_DOUBLE_URL,
-        State.CSS_SINGLE_URL,
-        State.CSS_URL,
+        HtmlState.URL,
+        HtmlState.CSS_DOUBLE,
+        HtmlState.CSS_SINGLE,
+        HtmlState.CSS_DOUBLE_URL,
+        HtmlState.CSS_SINGLE_URL,
+        HtmlState.CSS_URL,
     }
 )
-_CSS_STRINGS: Final = frozenset({State.CSS_DOUBLE, State.CSS_SINGLE})
+_CSS_STRINGS: Final = frozenset({HtmlState.CSS_DOUBLE, HtmlState.CSS_SINGLE})
 _BY_STATE: Final = {
-    State.TEXT: ("htmlescaper",),
-    State.RCDATA: ("rcdataescaper",),
-    State.ATTR: (),
-    State.ATTR_NAME: ("htmlnamefilter",),
-    State.SRCSET: ("srcsetescaper",),
-    State.META_CONTENT: (),
-    State.META_CONTENT_URL: ("urlfilter",),
-    State.JS: ("jsvalescaper",),
-    State.JS_DOUBLE: ("jsstrescaper",),
-    State.JS_SINGLE: ("jsstrescaper",),
-    State.JS_LITERAL: ("jstmpllitescaper",),
-    State.JS_REGEXP: ("jsregexpescaper",),
-    State.CSS: ("cssvaluefilter",),
+    HtmlState.TEXT: ("htmlescaper",),
+    HtmlState.RCDATA: ("rcdataescaper",),
+    HtmlState.ATTR: (),
+    HtmlState.ATTR_NAME: ("htmlnamefilter",),
+    HtmlState.SRCSET: ("srcsetescaper",),
+    HtmlState.META_CONTENT: (),
+    HtmlState.META_CONTENT_URL: ("urlfilter",),
+    HtmlState.JS: ("jsvalescaper",),
+    HtmlState.JS_DOUBLE: ("jsstrescaper",),
+    HtmlState.JS_SINGLE: ("jsstrescaper",),
+    HtmlState.JS_LITERAL: ("jstmpllitescaper",),
+    HtmlState.JS_REGEXP: ("jsregexpescaper",),
+    HtmlState.CSS: ("cssvaluefilter",),
 } | dict.fromkeys(COMMENTS, ("commentescaper",))
 _BY_DELIM: Final = {
     Delim.NONE: (),
@@ -69,16 +68,16 @@ _REDUNDANT: Final = frozenset(
 """In each of these pairs, the second escaper would not change the output of the first."""
 
 
-def escapers(context: Context, action: Action) -> tuple[Context, tuple[str, ...]]:
+def escapers(context: Context, action: ActionNode) -> tuple[Context, tuple[str, ...]]:
     """Return the context behind an action in ``context``, and the escapers that its value has to go through."""
     context = context.nudged()
     last = len(action.pipe.commands) - 1
     for number, command in enumerate(action.pipe.commands):
         name = _function(command)
-        unquoted = context.state is State.ATTR and context.delim is Delim.SPACE and name == "html"
+        unquoted = context.state is HtmlState.ATTR and context.delim is Delim.SPACE and name == "html"
         if name in PREDEFINED and (number < last or unquoted):
             return failed(f"predefined escaper {quote(name)} disallowed in template"), ()
-    if context.state is State.ERROR:
+    if context.state is HtmlState.ERROR:
         return context, ()
     if context.state in _URL_STATES:
         if context.url is UrlPart.UNKNOWN:
@@ -86,7 +85,7 @@ def escapers(context: Context, action: Action) -> tuple[Context, tuple[str, ...]
         names = _for_url(context)
     else:
         names = _BY_STATE[context.state]
-    if context.state is State.JS:  # A slash after a value is a division.
+    if context.state is HtmlState.JS:  # A slash after a value is a division.
         context = replace(context, slash=Slash.DIVISION)
     return context, tuple(_PREFIX + name for name in (*names, *_BY_DELIM[context.delim]))
 
@@ -98,13 +97,13 @@ def _for_url(context: Context) -> tuple[str, ...]:
     return ("urlfilter", *names) if context.url is UrlPart.NONE else names
 
 
-def _function(command: Command) -> str:
+def _function(command: CommandNode) -> str:
     """Return the name of the function that a command calls, or an empty text if it calls none by name."""
     first = command.arguments[0]
-    return first.name if isinstance(first, Identifier) else ""
+    return first.name if isinstance(first, IdentifierNode) else ""
 
 
-def escaped(pipe: Pipe, names: tuple[str, ...]) -> Pipe:
+def escaped(pipe: PipeNode, names: tuple[str, ...]) -> PipeNode:
     """Return ``pipe`` with escapers appended. A predefined escaper at its end replaces the equivalent one."""
     if not names:
         return pipe
@@ -124,10 +123,10 @@ def escaped(pipe: Pipe, names: tuple[str, ...]) -> Pipe:
     return replace(pipe, commands=commands)
 
 
-def _call(name: str, position: int) -> Command:
-    return Command(position, [Identifier(position, name)])
+def _call(name: str, position: int) -> CommandNode:
+    return CommandNode(position, [IdentifierNode(position, name)])
 
 
-def _with_function(command: Command, name: str) -> Command:
-    arguments: list[Node] = [Identifier(command.arguments[0].position, name), *command.arguments[1:]]
+def _with_function(command: CommandNode, name: str) -> CommandNode:
+    arguments: list[Node] = [IdentifierNode(command.arguments[0].position, name), *command.arguments[1:]]
     return replace(command, arguments=arguments)

@@ -6,7 +6,7 @@ from typing import Final
 
 from amfast.template.content import CSS, HTML, HTML_ATTR, JS, JS_STR, SRCSET, URL
 from amfast.template.printf import sprint, text
-from amfast.template.values import STRING, Type, Value, Word
+from amfast.template.values import STRING, Type, TypedString, Value
 
 FAILSAFE: Final = "ZgotmplZ"
 """This word is printed in place of an unsafe value. It is harmless everywhere, and easy to search for."""
@@ -21,7 +21,7 @@ def printed(values: tuple[Value, ...]) -> tuple[str, Type]:
         value = values[0]
         if type(value) is str:
             return value, STRING
-        if isinstance(value, Word) and value.go_type in _VOUCHED_FOR:
+        if isinstance(value, TypedString) and value.go_type in _VOUCHED_FOR:
             return str(value), value.go_type
         return ("" if value is None else text(value)), STRING
     return sprint([value for value in values if value is not None]), STRING

@@ -6,14 +6,23 @@ from collections.abc import Generator, Mapping
 from dataclasses import replace
 from typing import Any, TypeAlias
 
-from amfast.template.nodes import Action, Call, If, Listing, Node, Range, Text, Tree, With
+from amfast.template.html.pipelines import escaped
+from amfast.template.html.steps import run
+from amfast.template.html.walk import Walker
+from amfast.template.nodes import (
+    ActionNode,
+    CallNode,
+    IfNode,
+    ListNode,
+    Node,
+    RangeNode,
+    TextNode,
+    Tree,
+    WithNode,
+)
 from amfast.template.quoting import quote
 
-from .pipelines import escaped
-from .steps import run
-from .walk import Walker
-
-_Copying: TypeAlias = Generator[Any, Any, Listing]
+_Copying: TypeAlias = Generator[Any, Any, ListNode]
 
 
 def escape(trees: Mapping[str, Tree], name: str) -> dict[str, Tree]:
@@ -37,10 +46,10 @@ class _Copier:
         self._edits = edits
         self._name = name
 
-    def listing(self, listing: Listing) -> _Copying:
+    def listing(self, listing: ListNode) -> _Copying:
         nodes: list[Node] = []
         for node in listing.nodes:
-            if isinstance(node, If | With | Range):
+            if isinstance(node, IfNode | WithNode | RangeNode):
                 body = yield self.listing(node.body)
                 otherwise = None if node.otherwise is None else (yield self.listing(node.otherwise))
                 nodes.append(type(node)(node.position, node.pipe, body, otherwise))
@@ -52,10 +61,10 @@ class _Copier:
         edit = self._edits.get((self._name, id(node)))
         if edit is None:
             return node
-        if isinstance(node, Text):
-            return Text(node.position, edit)
-        if isinstance(node, Action):
-            return Action(node.position, escaped(node.pipe, edit))
-        if isinstance(node, Call):
-            return Call(node.position, quote(edit), edit, node.pipe)
+        if isinstance(node, TextNode):
+            return TextNode(node.position, edit)
+        if isinstance(node, ActionNode):
+            return ActionNode(node.position, escaped(node.pipe, edit))
+        if isinstance(node, CallNode):
+            return CallNode(node.position, quote(edit), edit, node.pipe)
         return node

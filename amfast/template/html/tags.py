@@ -11,10 +11,18 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final, TypeAlias
 
+from amfast.template.html.attributes import attr_of
+from amfast.template.html.context import (
+    COMMENTS,
+    SCRIPT_LITERALS,
+    VALUE_STATES,
+    Context,
+    Delim,
+    Element,
+    HtmlState,
+    failed,
+)
 from amfast.template.quoting import quote
-
-from .attributes import attr_of
-from .context import COMMENTS, SCRIPT_LITERALS, VALUE_STATES, Context, Delim, Element, State, failed
 
 Transition: TypeAlias = Callable[[Context, str, int, int], tuple[Context, int]]
 
@@ -35,10 +43,10 @@ _ELEMENTS: Final = {
     "meta": Element.META,
 }
 _BODY_STATES: Final = {
-    Element.SCRIPT: State.JS,
-    Element.STYLE: State.CSS,
-    Element.TEXTAREA: State.RCDATA,
-    Element.TITLE: State.RCDATA,
+    Element.SCRIPT: HtmlState.JS,
+    Element.STYLE: HtmlState.CSS,
+    Element.TEXTAREA: HtmlState.RCDATA,
+    Element.TITLE: HtmlState.RCDATA,
 }
 _END_TAGS: Final = {
     element: re.compile(
@@ -56,9 +64,9 @@ def text(context: Context, source: str, start: int, end: int) -> tuple[Context, 
         return context, end
     comment, slash, name = found.groups()
     if comment:
-        return Context(State.HTML_COMMENT), found.end()
+        return Context(HtmlState.HTML_COMMENT), found.end()
     element = Element.NONE if slash else _ELEMENTS.get(name.lower(), Element.NONE)
-    return Context(State.TAG, element=element), found.end()
+    return Context(HtmlState.TAG, element=element), found.end()
 
 
 def comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
@@ -100,14 +108,14 @@ def tag(context: Context, source: str, start: int, end: int) -> tuple[Context, i
     if source[at] == ">":
         if context.element is Element.META:  # A meta element has no body.
             return Context(), at + 1
-        return Context(_BODY_STATES.get(context.element, State.TEXT), element=context.element), at + 1
+        return Context(_BODY_STATES.get(context.element, HtmlState.TEXT), element=context.element), at + 1
     name_end, problem = _end_of_name(source, at, end, start)
     if problem is not None:
         return problem, end
     if name_end == at:
         return failed(f"expected space, attr name, or end of tag, but got {quote(source[at:end])}"), end
     attr = attr_of(context.element, source[at:name_end])
-    state = State.ATTR_NAME if name_end == end else State.AFTER_NAME
+    state = HtmlState.ATTR_NAME if name_end == end else HtmlState.AFTER_NAME
     return Context(state, attr=attr, element=context.element), name_end
 
 
@@ -116,7 +124,7 @@ def attr_name(context: Context, source: str, start: int, end: int) -> tuple[Cont
     name_end, problem = _end_of_name(source, start, end, start)
     if problem is not None:
         return problem, end
-    return (context if name_end == end else replace(context, state=State.AFTER_NAME)), name_end
+    return (context if name_end == end else replace(context, state=HtmlState.AFTER_NAME)), name_end
 
 
 def _end_of_name(source: str, at: int, end: int, start: int) -> tuple[int, Context | None]:
@@ -135,8 +143,8 @@ def after_name(context: Context, source: str, start: int, end: int) -> tuple[Con
     if at == end:
         return context, end
     if source[at] != "=":
-        return replace(context, state=State.TAG), at
-    return replace(context, state=State.BEFORE_VALUE), at + 1
+        return replace(context, state=HtmlState.TAG), at
+    return replace(context, state=HtmlState.BEFORE_VALUE), at + 1
 
 
 def before_value(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:

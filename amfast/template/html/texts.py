@@ -8,24 +8,28 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from .context import COMMENTS, SCRIPT_LITERALS, Context, Delim, State
-from .transitions import Reader
+from amfast.template.html.context import COMMENTS, SCRIPT_LITERALS, Context, Delim, HtmlState
+from amfast.template.html.transitions import ContextReader
 
 _STRAY: Final = re.compile("<(?!!doctype)", re.ASCII | re.IGNORECASE)
 _STRAY_LENGTH: Final = len("<!doctype")
 _SCRIPT_TAG: Final = re.compile("<([sS\u017f]cript|/[sS\u017f]cript|!--)", re.ASCII | re.IGNORECASE)
 _LINE_END: Final = re.compile("[\n\r\u2028\u2029]")
-_START_LENGTHS: Final = {State.HTML_COMMENT: 4, State.JS_HTML_OPEN_COMMENT: 4, State.JS_HTML_CLOSE_COMMENT: 3}
+_START_LENGTHS: Final = {
+    HtmlState.HTML_COMMENT: 4,
+    HtmlState.JS_HTML_OPEN_COMMENT: 4,
+    HtmlState.JS_HTML_CLOSE_COMMENT: 3,
+}
 """These comments begin with a mark of this length. All others have a mark of two characters."""
 
 
 def rewritten(context: Context, source: str) -> tuple[Context, str]:
     """Return the context behind a text that starts in ``context``, and what to print of it."""
-    reader, pieces = Reader(source), _Pieces(source)
+    reader, pieces = ContextReader(source), _Pieces(source)
     at = 0
     while at < len(source):
         after, end = reader.step(context, at)
-        if context.state in (State.TEXT, State.RCDATA):
+        if context.state in (HtmlState.TEXT, HtmlState.RCDATA):
             pieces.escape_stray(
                 at, _end_of_text(source, at, end) if after.state is not context.state else end
             )
@@ -38,7 +42,7 @@ def rewritten(context: Context, source: str) -> tuple[Context, str]:
             pieces.keep_to(at)
             pieces.replace_to(end, _SCRIPT_TAG.sub(r"\\x3C\1", source[at:end]))
         context, at = after, end
-    if not pieces.done or context.state is State.ERROR:
+    if not pieces.done or context.state is HtmlState.ERROR:
         return context, source
     if not _is_dropped(context):
         pieces.keep_to(len(source))
@@ -56,9 +60,9 @@ def _end_of_text(source: str, at: int, end: int) -> int:
 
 def _trace(context: Context, comment: str) -> str:
     """Return the replacement for a removed comment. In a script it may have to keep a line break."""
-    if context.state is State.JS_BLOCK_COMMENT:
+    if context.state is HtmlState.JS_BLOCK_COMMENT:
         return "\n" if _LINE_END.search(comment) else " "
-    return " " if context.state is State.CSS_BLOCK_COMMENT else ""
+    return " " if context.state is HtmlState.CSS_BLOCK_COMMENT else ""
 
 
 class _Pieces:

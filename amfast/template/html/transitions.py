@@ -6,44 +6,43 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
+from amfast.template.html import attributes, css, js, tags, urls
+from amfast.template.html.attributes import lowered
+from amfast.template.html.context import Attr, Context, Delim, Element, HtmlState, failed
+from amfast.template.html.entities import unescaped
 from amfast.template.quoting import quote
 
-from . import attributes, css, js, tags, urls
-from .attributes import lowered
-from .context import Attr, Context, Delim, Element, State, failed
-from .entities import unescaped
-
-TRANSITIONS: Final[dict[State, tags.Transition]] = {
-    State.TEXT: tags.text,
-    State.TAG: tags.tag,
-    State.ATTR_NAME: tags.attr_name,
-    State.AFTER_NAME: tags.after_name,
-    State.BEFORE_VALUE: tags.before_value,
-    State.HTML_COMMENT: tags.comment,
-    State.RCDATA: tags.special_body,
-    State.ATTR: tags.rest,
-    State.URL: urls.part_of_url,
-    State.SRCSET: urls.part_of_url,
-    State.META_CONTENT: attributes.meta_content,
-    State.META_CONTENT_URL: attributes.meta_content_url,
-    State.JS: js.script,
-    State.JS_DOUBLE: js.literal,
-    State.JS_SINGLE: js.literal,
-    State.JS_REGEXP: js.literal,
-    State.JS_LITERAL: js.template_literal,
-    State.JS_BLOCK_COMMENT: js.block_comment,
-    State.JS_LINE_COMMENT: js.line_comment,
-    State.JS_HTML_OPEN_COMMENT: js.line_comment,
-    State.JS_HTML_CLOSE_COMMENT: js.line_comment,
-    State.CSS: css.sheet,
-    State.CSS_DOUBLE: css.literal,
-    State.CSS_SINGLE: css.literal,
-    State.CSS_DOUBLE_URL: css.literal,
-    State.CSS_SINGLE_URL: css.literal,
-    State.CSS_URL: css.literal,
-    State.CSS_BLOCK_COMMENT: css.block_comment,
-    State.CSS_LINE_COMMENT: css.line_comment,
-    State.ERROR: tags.rest,
+TRANSITIONS: Final[dict[HtmlState, tags.Transition]] = {
+    HtmlState.TEXT: tags.text,
+    HtmlState.TAG: tags.tag,
+    HtmlState.ATTR_NAME: tags.attr_name,
+    HtmlState.AFTER_NAME: tags.after_name,
+    HtmlState.BEFORE_VALUE: tags.before_value,
+    HtmlState.HTML_COMMENT: tags.comment,
+    HtmlState.RCDATA: tags.special_body,
+    HtmlState.ATTR: tags.rest,
+    HtmlState.URL: urls.part_of_url,
+    HtmlState.SRCSET: urls.part_of_url,
+    HtmlState.META_CONTENT: attributes.meta_content,
+    HtmlState.META_CONTENT_URL: attributes.meta_content_url,
+    HtmlState.JS: js.script,
+    HtmlState.JS_DOUBLE: js.literal,
+    HtmlState.JS_SINGLE: js.literal,
+    HtmlState.JS_REGEXP: js.literal,
+    HtmlState.JS_LITERAL: js.template_literal,
+    HtmlState.JS_BLOCK_COMMENT: js.block_comment,
+    HtmlState.JS_LINE_COMMENT: js.line_comment,
+    HtmlState.JS_HTML_OPEN_COMMENT: js.line_comment,
+    HtmlState.JS_HTML_CLOSE_COMMENT: js.line_comment,
+    HtmlState.CSS: css.sheet,
+    HtmlState.CSS_DOUBLE: css.literal,
+    HtmlState.CSS_SINGLE: css.literal,
+    HtmlState.CSS_DOUBLE_URL: css.literal,
+    HtmlState.CSS_SINGLE_URL: css.literal,
+    HtmlState.CSS_URL: css.literal,
+    HtmlState.CSS_BLOCK_COMMENT: css.block_comment,
+    HtmlState.CSS_LINE_COMMENT: css.line_comment,
+    HtmlState.ERROR: tags.rest,
 }
 
 DELIM_ENDS: Final = {
@@ -71,7 +70,7 @@ _SCRIPT_TYPES: Final = frozenset(
 
 
 @dataclass(slots=True)
-class Reader:
+class ContextReader:
     """Reads one text from context to context."""
 
     source: str
@@ -108,13 +107,13 @@ class Reader:
             return _read_through(context, unescaped(source[at:])), size
         element = context.element
         if (
-            context.state is State.ATTR
+            context.state is HtmlState.ATTR
             and element is Element.SCRIPT
             and context.attr is Attr.SCRIPT_TYPE
             and not _is_script_type(source[at:end])
         ):
             element = Element.NONE
-        return Context(State.TAG, element=element), end if context.delim is Delim.SPACE else found.end()
+        return Context(HtmlState.TAG, element=element), end if context.delim is Delim.SPACE else found.end()
 
 
 def _read_through(context: Context, value: str) -> Context:

@@ -8,11 +8,10 @@ from dataclasses import replace
 from typing import Final
 
 from amfast.template.content import SRCSET, URL
+from amfast.template.html.context import Context, UrlPart
+from amfast.template.html.printed import FAILSAFE, printed
 from amfast.template.quoting import bytes_of
 from amfast.template.values import Value
-
-from .context import Context, UrlPart
-from .printed import FAILSAFE, printed
 
 _QUERY: Final = re.compile("[#?]")
 _NOT_SPACE: Final = re.compile("[^ \t\n\f\r]")

@@ -12,13 +12,24 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final, TypeAlias
 
 from amfast.template.errors import TemplateError
-from amfast.template.nodes import Action, Break, Call, Continue, If, Listing, Node, Range, Text, Tree, With
+from amfast.template.html.context import DEAD, Context, EscapeProblem, HtmlState, failed, joined
+from amfast.template.html.pipelines import escapers
+from amfast.template.html.steps import run
+from amfast.template.html.texts import rewritten
+from amfast.template.nodes import (
+    ActionNode,
+    BreakNode,
+    CallNode,
+    ContinueNode,
+    IfNode,
+    ListNode,
+    Node,
+    RangeNode,
+    TextNode,
+    Tree,
+    WithNode,
+)
 from amfast.template.quoting import bytes_of, quote
-
-from .context import DEAD, Context, Problem, State, failed, joined
-from .pipelines import escapers
-from .steps import run
-from .texts import rewritten
 
 WORK_MAX: Final = 200_000
 """A walk may visit this many nodes and pieces of text. Only nested loops that change the context come near."""
@@ -31,8 +42,8 @@ Walk: TypeAlias = Generator[Any, Any, Context]
 class Loop:
     """The contexts at each ``break`` and ``continue`` of a ``range``."""
 
-    breaks: list[tuple[Context, Break]] = field(default_factory=list)
-    continues: list[tuple[Context, Continue]] = field(default_factory=list)
+    breaks: list[tuple[Context, BreakNode]] = field(default_factory=list)
+    continues: list[tuple[Context, ContinueNode]] = field(default_factory=list)
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,8 +98,8 @@ class Walker:
         context = run(self._template(Context(), name, self.trees[name]))
         if context.problem is not None:
             raise TemplateError(context.problem.message(name))
-        if context.state is not State.TEXT:
-            raise TemplateError(Problem(f"ends in a non-text context: {context}").message(name))
+        if context.state is not HtmlState.TEXT:
+            raise TemplateError(EscapeProblem(f"ends in a non-text context: {context}").message(name))
 
     def _set(self, mapping: dict[Any, Any], key: Any, value: Any) -> None:  # noqa: ANN401
         self._log.append((mapping, key, mapping.get(key)))
@@ -102,56 +113,56 @@ class Walker:
             else:
                 mapping[key] = before
 
-    def _listing(self, context: Context, listing: Listing | None, body: Body) -> Walk:
+    def _listing(self, context: Context, listing: ListNode | None, body: Body) -> Walk:
         for node in [] if listing is None else listing.nodes:
             self._work += 1
             if self._work > WORK_MAX:
                 raise TemplateError(
                     f"html/template:{body.place(node)}: too entangled to be escaped; call and loop less deeply"
                 )
-            if isinstance(node, Call):
+            if isinstance(node, CallNode):
                 context = yield self._call(context, node, body)
-            elif isinstance(node, Range):
+            elif isinstance(node, RangeNode):
                 context = yield self._range(context, node, body)
-            elif isinstance(node, If | With):
+            elif isinstance(node, IfNode | WithNode):
                 context = yield self._branch(context, node, body)
             else:
                 context = self._leaf(context, node, body)
-            if context.state is State.DEAD:
+            if context.state is HtmlState.DEAD:
                 break
         return context
 
     def _leaf(self, context: Context, node: Node, body: Body) -> Context:
-        if isinstance(node, Text):
+        if isinstance(node, TextNode):
             return self._text(context, node, body)
-        if isinstance(node, Action):
+        if isinstance(node, ActionNode):
             return self._action(context, node, body)
-        if isinstance(node, Break):
+        if isinstance(node, BreakNode):
             body.loop.breaks.append((context, node))
-        elif isinstance(node, Continue):
+        elif isinstance(node, ContinueNode):
             body.loop.continues.append((context, node))
         return DEAD
 
-    def _text(self, context: Context, node: Text, body: Body) -> Context:
+    def _text(self, context: Context, node: TextNode, body: Body) -> Context:
         self._work += len(node.text) // _PIECE_LENGTH
         context, text = rewritten(context, node.text)
         if text != node.text:
             self._set(self.edits, (body.name, id(node)), text)
         return context
 
-    def _action(self, context: Context, node: Action, body: Body) -> Context:
+    def _action(self, context: Context, node: ActionNode, body: Body) -> Context:
         if node.pipe.variables:
             return context
         after, names = escapers(context, node)
         self._set(self.edits, (body.name, id(node)), names)
         return body.placed(after, node, context)
 
-    def _branch(self, context: Context, node: If | With, body: Body) -> Walk:
+    def _branch(self, context: Context, node: IfNode | WithNode, body: Body) -> Walk:
         one = yield self._listing(context, node.body, body)
         other = yield self._listing(context, node.otherwise, body)
         return body.placed(joined(one, other, node.keyword), node, one, other)
 
-    def _range(self, context: Context, node: Range, body: Body) -> Walk:
+    def _range(self, context: Context, node: RangeNode, body: Body) -> Walk:
         inner = replace(body, loop=Loop())
         once = yield self._listing(context, node.body, inner)
         once = _loop_joined(once, inner)
@@ -170,7 +181,7 @@ class Walker:
         never = yield self._listing(context, node.otherwise, body)
         return body.placed(joined(once, never, node.keyword), node, once, never)
 
-    def _call(self, context: Context, node: Call, body: Body) -> Walk:
+    def _call(self, context: Context, node: CallNode, body: Body) -> Walk:
         name = context.derived(node.name)
         if name != node.name:
             self._set(self.edits, (body.name, id(node)), name)
@@ -208,7 +219,7 @@ def _start(tree: Tree) -> int:
     first = tree.root.nodes[0]
     if tree.name == tree.parse_name:
         return 0
-    return first.position if isinstance(first, Text) else tree.source.rfind("{{", 0, first.position)
+    return first.position if isinstance(first, TextNode) else tree.source.rfind("{{", 0, first.position)
 
 
 def _loop_joined(context: Context, body: Body) -> Context:
@@ -224,5 +235,5 @@ def _loop_joined(context: Context, body: Body) -> Context:
     return context
 
 
-def _relined(problem: Problem, prefix: str, line: int) -> Context:
-    return Context(State.ERROR, problem=replace(problem, text=prefix + problem.text, line=line))
+def _relined(problem: EscapeProblem, prefix: str, line: int) -> Context:
+    return Context(HtmlState.ERROR, problem=replace(problem, text=prefix + problem.text, line=line))

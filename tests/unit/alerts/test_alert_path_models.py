@@ -9,7 +9,7 @@ from collections.abc import Collection
 import pytest
 
 from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
-from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import SILENCE_ANCHOR, TARGET_ANCHOR, StoredAlert, Table
 from amfast._ext.listing.listing import Listing
@@ -111,8 +111,8 @@ class Side:
         self.places = Places(self.table)
         self.places.begin(["a", "job"])
         self.mutes = Pairs(self.table)
-        self.groups: dict[tuple[str, str], Members] = {}
-        self.closing: list[Members] = []
+        self.groups: dict[tuple[str, str], GroupRows] = {}
+        self.closing: list[GroupRows] = []
         self.plain = PlainTable(is_classic_name if classic else is_utf8_name)
         self.latest: dict[Key, Alert] = {}
         self.plain_groups: dict[tuple[str, str], set[Key]] = {}
@@ -166,7 +166,7 @@ class Side:
             key = (name, stored.labels.get("job", ""))
             if key not in self.groups:
                 tail = encode_for_html({"labels": {"job": key[1]}})[1:].encode()
-                self.groups[key] = Members(self.places, name, lambda _members, tail=tail: tail)
+                self.groups[key] = GroupRows(self.places, name, lambda _members, tail=tail: tail)
             groups.append(self.groups[key])
         self.places.put(stored, tuple(groups), self.mutes.receivers_json(names), tuple(names))
 

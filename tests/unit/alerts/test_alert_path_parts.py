@@ -11,7 +11,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from amfast._ext.alerts.alert_parser import AlertParser, BodyEmpty, BodyError, BodyInvalid
-from amfast._ext.alerts.grouping import Members, Places
+from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import Table
 from amfast._ext.codec.instant import format_times_ms
@@ -36,7 +36,7 @@ class Native:
         self.table = Table(seed)
         self.places = Places(self.table)
         self.places.begin([])
-        self.group = Members(self.places, "r", lambda _members: b"")
+        self.group = GroupRows(self.places, "r", lambda _members: b"")
         self._intake = AlertParser(self.table, classic_names=False, is_uri=is_request_uri)
 
     def post(self, body: bytes, now_ns: int = START_NS) -> object:
@@ -52,7 +52,7 @@ class Native:
 # Groups
 
 
-def looked_at(group: Members, now_ns: int) -> Snapshot:
+def looked_at(group: GroupRows, now_ns: int) -> Snapshot:
     """What is in order of a group."""
     snapshot = Snapshot(group, now_ns, make_alert)
     assert snapshot.read(1 << 20, with_texts=True)
@@ -121,7 +121,7 @@ def test_an_alert_whose_other_group_ended_is_not_put_again_into_the_one_that_hol
     native = Native()
     table, places = native.table, native.places
     intake = AlertParser(table, classic_names=False, is_uri=is_request_uri)
-    one, other = (Members(places, "r", lambda _members: b"") for _ in range(2))
+    one, other = (GroupRows(places, "r", lambda _members: b"") for _ in range(2))
     intake.post(b'[{"labels":{"b":"1"}}]', START_NS, 0, TIMEOUT_NS)
     places.put(places.take_unplaced()[0], (one, other), b"[]", ("r", "r"))
     later_ns = START_NS + 2 * TIMEOUT_NS
@@ -129,7 +129,7 @@ def test_an_alert_whose_other_group_ended_is_not_put_again_into_the_one_that_hol
     assert looked_at(one, later_ns).forget_resolved() == 1
     one.close()
     intake.post(b'[{"labels":{"b":"1"}}]', later_ns, 0, TIMEOUT_NS)
-    new = Members(places, "r", lambda _members: b"")
+    new = GroupRows(places, "r", lambda _members: b"")
     places.put(places.take_unplaced()[0], (new, other), b"[]", ("r", "r"))
     assert (len(new), len(other)) == (1, 1)
 

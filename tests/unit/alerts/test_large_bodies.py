@@ -14,7 +14,7 @@ from amfast._ext.alerts.table import Table
 from amfast.alerts.store import ALERTS_MAX, PART_EFFORT, part_of
 from amfast.model.alert import Alert
 from amfast.runtime.slices import STEP_ITEMS
-from amfast.web.message import Request, Response, parse_target
+from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.alert_side import FAR_NS, AlertSide, body_of, make_store, stored
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
@@ -31,7 +31,7 @@ ALERTS = [
 
 def ask(site: object, body: bytes) -> Response:
     head = [(b"content-type", b"application/json")]
-    return site.handle(Request("POST", parse_target(b"/api/v2/alerts"), head, body))  # type: ignore[attr-defined]
+    return site.handle(WebRequest("POST", parse_target(b"/api/v2/alerts"), head, body))  # type: ignore[attr-defined]
 
 
 def parser() -> AlertParser:
@@ -173,7 +173,7 @@ def test_a_large_silence_that_is_none_is_refused() -> None:
     async def main() -> Response:
         body = json.dumps({"matchers": "x" * 20_000}).encode()
         head = [(b"content-type", b"application/json")]
-        return await site.handle(Request("POST", parse_target(b"/api/v2/silences"), head, body))  # type: ignore[misc, no-any-return]
+        return await site.handle(WebRequest("POST", parse_target(b"/api/v2/silences"), head, body))  # type: ignore[misc, no-any-return]
 
     assert asyncio.run(main()).status == 400
 

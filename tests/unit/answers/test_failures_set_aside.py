@@ -6,7 +6,7 @@ from aiosmtplib import SMTPResponseException
 from amfast.client.errors import HttpError
 from amfast.config.addresses import HostPort
 from amfast.receivers.mail.errors import refusal
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 from tests.unit.answers.test_failing import ALERT, CONFIG, failing, lose_a_page, retest
 
@@ -263,8 +263,8 @@ def mail_config(monkeypatch, to, code):
             error = refusal(HostPort("mail", "25"), "the recipient", SMTPResponseException(code, "not now"))
             return {recipient: error for recipient in mail.recipients if recipient.startswith("gone@")}
 
-    clients = Node.clients
-    monkeypatch.setattr(Node, "clients", lambda node, process: (clients(node, process)[0], Server()))
+    clients = ContractNode.clients
+    monkeypatch.setattr(ContractNode, "clients", lambda node, process: (clients(node, process)[0], Server()))
     mail = f"{{to: '{to}', from: a@example.org, smarthost: 'mail:25'}}"
     return CONFIG.replace("webhook_configs: [{url: 'http://page/'}]", f"email_configs: [{mail}]")
 

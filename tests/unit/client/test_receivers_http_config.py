@@ -18,7 +18,7 @@ import pytest
 import uvloop
 
 from amfast.client.answers import Answer
-from amfast.client.connection import Connection
+from amfast.client.connection import ClientConnection
 from amfast.client.credentials import left_domain, own_headers, secret_text
 from amfast.client.errors import HttpError
 from amfast.client.http import NetworkClient
@@ -113,7 +113,7 @@ def post(servers: list[Server], how: HttpConfig, url: str = "", times: int = 1) 
 def test_a_port_in_the_url_is_named_though_it_is_the_usual_one(monkeypatch: pytest.MonkeyPatch) -> None:
     server = Server()
 
-    async def to_the_server(connection: Connection, host: str, _port: int, *tls: Any) -> None:
+    async def to_the_server(connection: ClientConnection, host: str, _port: int, *tls: Any) -> None:
         await dial(connection, host, server.port, *tls)
 
     monkeypatch.setattr("amfast.client.http_route.dial", to_the_server)

@@ -13,7 +13,7 @@ from amfast.cluster.advertise import InterfaceAddress, advertise_ip
 from amfast.cluster.errors import describe
 from amfast.cluster.interfaces import interface_addresses
 from amfast.cluster.joining import Joining
-from amfast.cluster.options import Options
+from amfast.cluster.options import ClusterOptions
 from amfast.cluster.resolve import addresses_of, has_nonlocal, resolve_each, system_lookup
 from amfast.cluster.ulid import new_ulid
 from amfast.model.errors import AmfastError
@@ -142,7 +142,7 @@ def test_a_first_node_warns_of_no_names_that_the_others_get_when_they_start(capl
 
     for lookup in (lookup_example, broken):
         joining = Joining(
-            options=Options(listen_address=":0"),
+            options=ClusterOptions(listen_address=":0"),
             node=None,
             exchanges=None,
             lookup=lookup,

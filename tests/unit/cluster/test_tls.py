@@ -12,10 +12,10 @@ from hypothesis import strategies as st
 
 from amfast._ext.codec.pb import encode_gossip_frame
 from amfast.cluster.tls import pool as pool_module
-from amfast.cluster.tls.context import Contexts
+from amfast.cluster.tls.context import GossipTlsContexts
 from amfast.cluster.tls.counters import Counters
-from amfast.cluster.tls.frame import FRAME_BYTES_MAX, FrameError, FrameReader, packet_frame, stream_frame
-from amfast.cluster.tls.pool import Pool
+from amfast.cluster.tls.frame import FRAME_BYTES_MAX, FrameError, TlsFrameReader, packet_frame, stream_frame
+from amfast.cluster.tls.pool import PeerConnections
 from amfast.cluster.tls.session import Session
 from amfast.config.cluster_tls import load_cluster_tls
 from amfast.daemon.loop_clock import LoopClock
@@ -31,7 +31,7 @@ def framed(message):
 
 def frames_of(*pieces):
     """The frames and what is left of bytes that come in pieces."""
-    reader, found = FrameReader(), []
+    reader, found = TlsFrameReader(), []
     for piece in pieces:
         reader.add(piece)
         while frame := reader.next():
@@ -51,7 +51,7 @@ def test_frames_are_found_wherever_the_bytes_are_cut(packets, cuts):
     data = b"".join(packet_frame(packet, "127.0.0.1:9094") for packet in packets) + stream_frame() + b"raw"
     edges = sorted({0, len(data), *(cut for cut in cuts if cut < len(data))})
     pieces = [data[start:end] for start, end in itertools.pairwise(edges)]
-    reader, found = FrameReader(), []
+    reader, found = TlsFrameReader(), []
     for piece in pieces:
         reader.add(piece)
         while found[-1:] != ["stream"] and (frame := reader.next()):
@@ -137,7 +137,7 @@ def contexts(tmp_path):
             server=server,
             client=client,
         )
-        return Contexts(load_cluster_tls(path), logging.getLogger("test.cluster"))
+        return GossipTlsContexts(load_cluster_tls(path), logging.getLogger("test.cluster"))
 
     return make
 
@@ -269,7 +269,7 @@ def test_names_of_a_certificate_read_as_in_the_reference(contexts, authority):
 def test_whoever_is_listed_is_trusted_even_if_no_authority(tmp_path, authority):
     pair = authority.sign("node")
     path = tls_file(tmp_path, "tls", trusted=pair[0], pair=pair)
-    node = Contexts(load_cluster_tls(path), logging.getLogger("test.cluster"))
+    node = GossipTlsContexts(load_cluster_tls(path), logging.getLogger("test.cluster"))
     assert Pair(node, node).refused == {}
 
 
@@ -394,7 +394,7 @@ def with_pool():
 
     async def main(body):
         dialler, counters = Dialler(), Counters()
-        pool = Pool(
+        pool = PeerConnections(
             dialler,
             from_addr="127.0.0.1:9094",
             counters=counters,

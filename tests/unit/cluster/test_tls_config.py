@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from amfast.cluster.tls.context import Contexts
+from amfast.cluster.tls.context import GossipTlsContexts
 from amfast.config.cluster_tls import load_cluster_tls
 from amfast.model.errors import AmfastError, ConfigError
 from tests.support.certificates import Authority, encrypt, tls_file
@@ -38,7 +38,7 @@ def contexts(tmp_path, authority):
 
     def make(**lines):
         path = tls_file(tmp_path, "tls", trusted=authority.file, pair=pair, **lines)
-        return Contexts(load_cluster_tls(path), LOG)
+        return GossipTlsContexts(load_cluster_tls(path), LOG)
 
     return make
 
@@ -154,14 +154,14 @@ def test_no_error_or_printed_form_shows_a_key(load):
     )
     assert "SECRET" not in repr(tls)
     with pytest.raises(AmfastError) as caught:
-        Contexts(tls, LOG)
+        GossipTlsContexts(tls, LOG)
     assert str(caught.value) == "tls.yml:1:27: tls_server_config.cert: holds no PEM certificate"
 
 
 def test_what_is_inline_works_as_well(load, authority):
     cert, key = (path.read_text() for path in authority.sign("node"))
     text = "tls_server_config:\n  cert: |\n" + indent(cert) + "  key: |\n" + indent(key)
-    Contexts(load(text), LOG)
+    GossipTlsContexts(load(text), LOG)
 
 
 def indent(text):
@@ -202,14 +202,14 @@ def test_a_certificate_that_cannot_be_used_is_reported_with_its_place(tmp_path, 
     path = tls_file(tmp_path, "tls", trusted=authority.file, pair=pair)
     spoil(*pair, authority.file)
     with pytest.raises(AmfastError, match=f"^tls.yml:{error}"):
-        Contexts(load_cluster_tls(path), LOG)
+        GossipTlsContexts(load_cluster_tls(path), LOG)
 
 
 def test_a_key_of_another_certificate_is_reported(tmp_path, authority):
     (cert, _), (_, other) = authority.sign("one"), authority.sign("two")
     path = tls_file(tmp_path, "tls", trusted=authority.file, pair=(cert, other))
     with pytest.raises(AmfastError, match="key_file: the key is not that of the certificate"):
-        Contexts(load_cluster_tls(path), LOG)
+        GossipTlsContexts(load_cluster_tls(path), LOG)
 
 
 def test_the_contexts_have_what_was_configured(contexts):

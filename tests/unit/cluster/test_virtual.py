@@ -11,7 +11,7 @@ from amfast._ext.codec.pb import decode_full_state, encode_full_state, encode_pa
 from amfast._ext.gossip import lzw
 from amfast._ext.gossip.swim import Member, RemoteError, StreamMessage, StreamReader
 from amfast.cluster.address import format_address, parse_ip
-from amfast.cluster.options import Options
+from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.cluster.resolve import system_lookup
 from amfast.cluster.streams import PUSH_PULLS_MAX, STREAMS_MAX
@@ -152,7 +152,7 @@ class Node:
         chosen = {"peer_name": f"node{number}", "listen_address": self.address}
         chosen |= {"peers": tuple(f"10.0.0.{peer}:{PORT}" for peer in peers) + hosts} | options
         self.peer = Peer(
-            Options(**chosen),
+            ClusterOptions(**chosen),
             clock=wire.clock,
             log=logging.getLogger(f"test.cluster.{number}"),
             random=random.Random(number),

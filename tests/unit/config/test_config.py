@@ -15,7 +15,7 @@ from amfast.config.compose import DEPTH_MAX
 from amfast.config.load import load, loads
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.receivers.webhook import WebhookConfig
-from amfast.config.types import Config, InhibitRule, Receiver, Route
+from amfast.config.types import Config, InhibitRule, Receiver, RouteConfig
 from amfast.config.url import url_problem
 from amfast.matching.matcher import MatcherMode, format_matchers
 from amfast.model.errors import ConfigError
@@ -29,12 +29,12 @@ def read(text: str, mode: MatcherMode = MatcherMode.FALLBACK) -> Config:
     return loads(text, "am.yml", mode, problem)
 
 
-def route(body: str) -> Route:
+def route(body: str) -> RouteConfig:
     """The root route with more keys."""
     return read(f"route:\n  receiver: r\n{body}\n{RECEIVER}").route
 
 
-def child(body: str) -> Route:
+def child(body: str) -> RouteConfig:
     """A child route written in one line of flow style."""
     return route(f"  routes: [{{{body}}}]").routes[0]
 
@@ -101,7 +101,7 @@ def test_null_means_the_zero_value_of_a_key_that_has_a_default() -> None:
     text = f"route: {{receiver: r, group_wait: ~, match: , routes: null}}\n{RECEIVER}global: {{resolve_timeout: }}"
     config = read(text)
     assert config.global_.resolve_timeout_ns == 0
-    assert config.route == Route(receiver="r")
+    assert config.route == RouteConfig(receiver="r")
     assert read(f"route: {{receiver: r}}\n{RECEIVER}global:").global_.resolve_timeout_ns == 300 * SECOND
 
 

@@ -14,7 +14,7 @@ from amfast.config.compose import YamlError, compose
 from amfast.config.containers import ANYTHING
 from amfast.config.documents import extra_json_schema, json_schema, markdown
 from amfast.config.load import loads
-from amfast.config.places import Place, Walk
+from amfast.config.places import ConfigWalk, YamlCursor
 from amfast.matching.matcher import MatcherMode
 from amfast.program import main
 from tests.support.corpus import cases
@@ -86,7 +86,7 @@ def test_the_schema_takes_every_good_configuration_and_finds_most_of_what_is_wro
 def read(text: str) -> object:
     """The file as plain values, the way our reader of free-form values sees it."""
     node = compose(text.encode())
-    return plain(None if node is None else ANYTHING.value(Place(Walk(MatcherMode.FALLBACK), node)))
+    return plain(None if node is None else ANYTHING.value(YamlCursor(ConfigWalk(MatcherMode.FALLBACK), node)))
 
 
 def plain(value: object) -> object:

@@ -9,7 +9,7 @@ import pytest
 
 from amfast.config.web_config import parse_web_config
 from amfast.model.errors import AmfastError, ConfigError
-from amfast.web.settings import Settings
+from amfast.web.settings import WebSettings
 from tests.support.web import LOG
 from tests.support.web_configs import Case, cases, folder_of, write
 
@@ -39,7 +39,7 @@ def test_a_file_is_taken_that_alertmanager_takes_and_no_other(folder: Path, case
     elif case.name in IS_ABOUT_HTTP2:
         expected = True
     with nullcontext() if expected else pytest.raises(AmfastError):
-        Settings(str(path), LOG)
+        WebSettings(str(path), LOG)
 
 
 def messages(text: str) -> list[str]:

@@ -22,11 +22,11 @@ import pytest
 from amfast.client.answers import Answer
 from amfast.configtest.file import read_tests
 from amfast.configtest.messages import Messages
-from amfast.configtest.run import Result, run_test
+from amfast.configtest.run import ConfigTestResult, run_test
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sim.contract.loop import START_NS
-from amfast.sim.contract.receiver import Client, Receiver
+from amfast.sim.contract.receiver import Client, SimReceiver
 from tests.support.nodes import Nodes
 
 SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "0 1 2 3 4 5 6 7").split()]
@@ -203,7 +203,7 @@ def with_units(value: Any) -> Any:
     return f"{value}ms" if isinstance(value, int) else value
 
 
-class Prompt(Receiver):
+class Prompt(SimReceiver):
     """A service that answers at once, as those of a test do."""
 
     def __init__(self, whom: str, kind: str, node: WholeNode) -> None:
@@ -247,7 +247,7 @@ class WholeNode(Nodes):
         self.has_refused = False
         self._test = test
 
-    def _receiver(self, name: str) -> Receiver:
+    def _receiver(self, name: str) -> SimReceiver:
         kind = self._kinds[name[:-2]]
         return Prompt(f"{name[:-2]}/{kind}[{name[-1]}]", kind, self)
 
@@ -305,7 +305,9 @@ class WholeNode(Nodes):
                 self._report(alert, 240)
 
 
-def result_of(config: object, extra: object, test: dict[str, Any], notified: object, folder: Path) -> Result:
+def result_of(
+    config: object, extra: object, test: dict[str, Any], notified: object, folder: Path
+) -> ConfigTestResult:
     head = {"name": "it", "start": format_nano(Time(START_NS + BEGIN_S * NS)), "duration": f"{DURATION_S}s"}
     tests = {
         "config": "am.yml",

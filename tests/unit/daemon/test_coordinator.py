@@ -22,13 +22,13 @@ from amfast.client.http import Answer
 from amfast.config.load import loads
 from amfast.config.observability import Tracing
 from amfast.config.types import Config
-from amfast.daemon.coordinator import Coordinator, Parts
+from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.model.timestamp import NS
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.stages import Inhibit
 from amfast.queries.alert_queries import AlertQueries
@@ -109,7 +109,7 @@ class Node:
         self.text = ROUTE
         self.folder = folder
         self.http = http or Sink()
-        self.counts = Counts()
+        self.counts = NotifyCounts()
         log = logging.getLogger("test")
         self.store = make_store(clock)
         silences = Silences(clock=clock, retention_ns=10**15, new_id=lambda: "s", log=log)
@@ -124,7 +124,7 @@ class Node:
             external_url="http://am:9093",
         )
         self.running = Coordinator(
-            Parts(
+            LastingParts(
                 clock=clock,
                 load_config=self._load,
                 load_templates=lambda config: load_templates(config.templates, lambda: gotime.ZERO),

@@ -8,7 +8,7 @@ import pytest
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Refusal
 from amfast.cluster.requests import RefusedError
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 from tests.unit.answers.test_health import health, problems, reload
 from tests.unit.oncall import test_heartbeats as heartbeats
@@ -25,8 +25,8 @@ PRIVATE = {"alertname": "Down", "customer": "for-members-only"}
 @pytest.fixture
 def flags(monkeypatch):
     """More options for the nodes that start from now on. Sharing is off unless a test changes that."""
-    more, usual = {"cluster_share_alerts": False}, Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), **more))
+    more, usual = {"cluster_share_alerts": False}, ContractNode.options
+    monkeypatch.setattr(ContractNode, "options", lambda node: replace(usual(node), **more))
     return more
 
 

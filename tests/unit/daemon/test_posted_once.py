@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 
 CONFIG = """
@@ -717,8 +717,10 @@ def test_a_request_waits_no_longer_than_half_a_second_for_a_disk_that_hangs(monk
 def test_an_alert_that_an_integration_never_got_still_fires_after_a_stop_of_all_nodes(
     monkeypatch, is_silenced
 ):
-    usual = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=False))
+    usual = ContractNode.options
+    monkeypatch.setattr(
+        ContractNode, "options", lambda node: replace(usual(node), cluster_share_alerts=False)
+    )
     config = CONFIG.replace("send_resolved: true}", "send_resolved: true}, {url: 'http://chat/'}")
     extra = "receivers: {page: {fallback: lead}}"
     with Nodes(config, 3, "page chat lead", extra, peer_timeout_s=2.0, settle_timeout_s=3.0) as nodes:

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from amfast.cli.flags import parse
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 
 ROOT = Path(__file__).parents[3]
@@ -45,8 +45,10 @@ def test_an_alert_is_notified_right_after_a_rollout_that_ignores_min_ready_secon
 
 def test_pods_without_volumes_keep_their_alerts_in_an_upgrade_that_changes_the_configuration(monkeypatch):
     sharing = [argument for argument in arguments_of("kube-prometheus-stack") if "share-alerts" in argument]
-    usual, shares = Node.options, parse(sharing).cluster_share_alerts
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), cluster_share_alerts=shares))
+    usual, shares = ContractNode.options, parse(sharing).cluster_share_alerts
+    monkeypatch.setattr(
+        ContractNode, "options", lambda node: replace(usual(node), cluster_share_alerts=shares)
+    )
     with Nodes(CONFIG, 3) as nodes:
         nodes.silence("alertname=BackupFailed", for_s=100)
         nodes.post({"alertname": "BackupFailed"}, only=0)

@@ -9,7 +9,7 @@ from functools import partial
 
 import pytest
 
-from amfast.config.types import Route as RouteConfig
+from amfast.config.types import RouteConfig
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group

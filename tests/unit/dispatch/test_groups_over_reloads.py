@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Coroutine
 from typing import Any
 
-from amfast.config.types import Route as RouteConfig
+from amfast.config.types import RouteConfig
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.route import build_routes
 from amfast.model.notification import NotifyError

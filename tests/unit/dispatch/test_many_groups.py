@@ -7,7 +7,7 @@ import weakref
 
 import pytest
 
-from amfast._ext.messages.changes import Changes
+from amfast._ext.messages.changes import ChangeFinder
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from tests.support.alert_side import AlertSide, post
@@ -129,7 +129,7 @@ def test_the_history_records_thousands_of_resolutions_in_slices() -> None:
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock)
         post(side.store, *[alert(team=str(number), ends=1.0) for number in range(10_000)])
-        changes = Changes(side.store.places)
+        changes = ChangeFinder(side.store.places)
         while not changes.take(clock.now_ns(), id, 1 << 20)[0]:
             pass
         await clock.sleep(2)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from amfast.explain.explanation import Explanation, Group, Integration, NextNotification
+from amfast.explain.explanation import ExplainedGroup, ExplainedIntegration, Explanation, NextNotification
 from amfast.explain.sentences import sentences
 from tests.support.nodes import Nodes
 
@@ -348,10 +348,12 @@ def test_an_alert_that_comes_while_a_receiver_fails_waits_for_the_next_flush():
 
 
 def test_attempts_that_wait_at_a_tripped_circuit_breaker_are_explained():
-    integration = Integration(
+    integration = ExplainedIntegration(
         "slack", 0, True, None, NextNotification(True, 0, "first notification"), None, True
     )
-    group = Group("", {}, "page", (), (), 0, 0, 0, True, True, False, None, 0, True, None, (), (integration,))
+    group = ExplainedGroup(
+        "", {}, "page", (), (), 0, 0, 0, True, True, False, None, 0, True, None, (), (integration,)
+    )
     about = Explanation(0, {}, "", "firing", 0, None, (), None, (group,), None)
     assert sentences(about) == [
         "page/slack[0] has not been notified yet: its latest attempts have all failed, so this one waits in line."

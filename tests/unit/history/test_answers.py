@@ -15,7 +15,7 @@ import pytest
 from amfast.history import answers
 from amfast.history.database import Database
 from amfast.history.query import HistoryQuery
-from amfast.history.store import DamageError, Store
+from amfast.history.store import DamageError, HistoryStore
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, answer_of, run_node
@@ -134,7 +134,7 @@ def test_a_resolution_that_a_peer_has_notified_costs_no_labels_of_what_fires_her
 
 
 def test_an_export_of_a_large_group_takes_little_memory_and_is_complete(tmp_path: Path) -> None:
-    store, alerts = Store(tmp_path / "history.db", ROOM), range(1, 5001)
+    store, alerts = HistoryStore(tmp_path / "history.db", ROOM), range(1, 5001)
     store.write(
         [fired(1, *alerts, text="x" * 100), *(notified(at, alerts, size=1) for at in range(2, 62))], 0
     )
@@ -154,7 +154,7 @@ def test_large_annotations_shorten_the_page_and_at_last_the_entry(
 ) -> None:
     monkeypatch.setattr(answers, "PAGE_BYTES_MAX", 100_000)
     monkeypatch.setattr("amfast.history.descriptions.DETAIL_BYTES_MAX", 25_000)
-    store = Store(tmp_path / "history.db", ROOM)
+    store = HistoryStore(tmp_path / "history.db", ROOM)
     batch = [fired(1, *range(100, 200), text="x" * 10_000), fired(2, 1, text="x" * 30_000)]
     store.write([*batch, *(fired(at, at, text="x" * 10_000) for at in range(3, 50))], 0)
     entries, after = [], ""
@@ -171,7 +171,7 @@ def test_large_annotations_shorten_the_page_and_at_last_the_entry(
 # Damage
 
 
-def everything(store: Store) -> list[str]:
+def everything(store: HistoryStore) -> list[str]:
     found = answer_of(lambda lookup: store.serve(lookup, 0), HistoryQuery(limit=1000))
     return [json.dumps(entry) for entry in found["entries"]]
 
@@ -179,9 +179,9 @@ def everything(store: Store) -> list[str]:
 def test_zeros_anywhere_in_the_file_are_found_or_harmless_and_mostly_cost_one_row(tmp_path: Path) -> None:
     original = tmp_path / "whole.db"
     for at in range(1, 16):
-        with contextlib.closing(Store(original, ROOM)) as store:
+        with contextlib.closing(HistoryStore(original, ROOM)) as store:
             store.write([fired(at, at, text=long_text(3000, at)), notified(at, [at], size=6000)], 0)
-    with contextlib.closing(Store(original, ROOM)) as store:
+    with contextlib.closing(HistoryStore(original, ROOM)) as store:
         whole = everything(store)
     costs = []
     for place in random.Random(1).sample(range(4096, original.stat().st_size, 512), 30):
@@ -189,7 +189,7 @@ def test_zeros_anywhere_in_the_file_are_found_or_harmless_and_mostly_cost_one_ro
         with file.open("r+b") as opened:
             opened.seek(place)
             opened.write(bytes(512))
-        with contextlib.closing(Store(file, ROOM)) as store:
+        with contextlib.closing(HistoryStore(file, ROOM)) as store:
             try:
                 assert everything(store) == whole, place
             except DamageError:
@@ -222,17 +222,17 @@ def test_damage_is_logged_and_shown_in_every_answer(tmp_path: Path, caplog: pyte
 def test_a_file_from_before_the_checksums_is_read_and_its_damage_is_found(tmp_path: Path) -> None:
     file = tmp_path / "history.db"
     for at in (1, 2):
-        with contextlib.closing(Store(file, ROOM)) as store:
+        with contextlib.closing(HistoryStore(file, ROOM)) as store:
             store.write([fired(at, at), notified(at, [at], size=at * 600)], 0)
             whole = everything(store)
     with contextlib.closing(sqlite3.connect(file)) as old:
         old.executescript(
             "ALTER TABLE entries DROP checksum; ALTER TABLE alerts DROP checksum; PRAGMA user_version = 2;"
         )
-    with contextlib.closing(Store(file, ROOM)) as store:
+    with contextlib.closing(HistoryStore(file, ROOM)) as store:
         assert everything(store) == whole
     file.write_bytes(file.read_bytes().replace(b"x" * 1200, b"x" * 688 + bytes(512)))
-    with contextlib.closing(Store(file, ROOM)) as store:
+    with contextlib.closing(HistoryStore(file, ROOM)) as store:
         with pytest.raises(DamageError):
             everything(store)
         store.write([], 0)

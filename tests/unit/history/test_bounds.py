@@ -12,7 +12,7 @@ import pytest
 
 from amfast.history import chosen_alerts, lookups
 from amfast.history.query import HistoryQuery, NoHistory, TooMuch
-from amfast.history.store import Store
+from amfast.history.store import HistoryStore
 from amfast.matching.matcher import Matcher
 from tests.support.alert_side import post
 from tests.support.alerts import alert
@@ -41,7 +41,7 @@ def test_a_filtered_history_does_not_try_each_alert_against_each_silence(
 
 
 def test_a_look_up_stops_once_it_is_given_up(tmp_path: Path) -> None:
-    store, given_up = Store(tmp_path / "history.db", ROOM), threading.Event()
+    store, given_up = HistoryStore(tmp_path / "history.db", ROOM), threading.Event()
     store.write([fired(1, 10)], 0)
     given_up.set()
     with pytest.raises(TooMuch):

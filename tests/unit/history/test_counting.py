@@ -74,7 +74,7 @@ def test_the_failures_of_all_nodes_add_up_and_a_dead_node_is_named(nodes: Nodes)
 def test_a_node_that_stops_counting_says_how_far_back_it_has_come(
     nodes: Nodes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(rows.Block, "size", property(lambda _: 1 << 20, lambda *_: None), raising=False)
+    monkeypatch.setattr(rows.EntryBlock, "size", property(lambda _: 1 << 20, lambda *_: None), raising=False)
     flap(nodes, 4)
     whole = nodes.get("history/counts")
     monkeypatch.setattr(counting, "WORK_MAX", 3)

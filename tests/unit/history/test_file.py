@@ -14,13 +14,13 @@ from typing import Any, Final
 import pytest
 
 from amfast.events import GroupInfo
-from amfast.history.batch import Changes, Row
+from amfast.history.batch import Changes, EventRow
 from amfast.history.database import Database
 from amfast.history.lookups import serve
 from amfast.history.packing import hash_bytes, number_bytes
 from amfast.history.query import HistoryQuery
 from amfast.history.reading import Reader
-from amfast.history.store import Store
+from amfast.history.store import HistoryStore
 from amfast.matching.matcher import MatcherMode
 from amfast.web.api_history import read_question
 from amfast.web.params import Params
@@ -43,7 +43,7 @@ def old_file(tmp_path: Path) -> Path:
     return file
 
 
-def ask(store: Store, query: str = "") -> Any:
+def ask(store: HistoryStore, query: str = "") -> Any:
     question = read_question(Params(query), MatcherMode.FALLBACK, ANSWERS["now_ns"])
     return answer_of(lambda lookup: store.serve(lookup, 0), question)
 
@@ -53,7 +53,7 @@ def ask(store: Store, query: str = "") -> Any:
 
 def test_a_file_of_version_1_answers_as_it_did(old_file: Path) -> None:
     for _ in range(2):  # the second time it has been moved already
-        store = Store(old_file, ROOM)
+        store = HistoryStore(old_file, ROOM)
         for query, answered in ANSWERS.items():
             if query != "now_ns":
                 found = ask(store, query)
@@ -85,7 +85,7 @@ Database(Path(sys.argv[1]), 100_000_000)
 def test_a_process_that_is_killed_while_it_moves_a_file_loses_nothing(old_file: Path) -> None:
     killed = subprocess.run([sys.executable, "-c", KILLED, str(old_file)], check=False)
     assert killed.returncode == -signal.SIGKILL
-    store = Store(old_file, ROOM)
+    store = HistoryStore(old_file, ROOM)
     answer = ask(store)
     assert not answer.pop("coverage")["complete"]
     assert answer == ANSWERS[""]
@@ -93,7 +93,7 @@ def test_a_process_that_is_killed_while_it_moves_a_file_loses_nothing(old_file: 
 
 
 def test_a_damaged_row_that_a_question_comes_upon_has_the_file_set_aside(tmp_path: Path) -> None:
-    store = Store(tmp_path / "history.db", ROOM)
+    store = HistoryStore(tmp_path / "history.db", ROOM)
     store.write([fired(1, 10)], 0)
     store._opened().connection.execute("UPDATE entries SET said = x'28b52ffd00'")
     with pytest.raises(OSError, match="damaged"):
@@ -128,9 +128,11 @@ def ended(at_ns: int, *alerts: int) -> Changes:
     return Changes(at_ns, b"", b"", b"", hash_bytes(alerts), number_bytes([at_ns] * len(alerts)))
 
 
-def notified(at_ns: int, firing: Iterable[int] = (), resolved: Iterable[int] = (), size: int = 40_000) -> Row:
+def notified(
+    at_ns: int, firing: Iterable[int] = (), resolved: Iterable[int] = (), size: int = 40_000
+) -> EventRow:
     """The entry of a notification, so long that the next entry begins another row."""
-    return Row(at_ns, "notified", GROUP, f',"reason":"{"x" * size}"', tuple(firing), tuple(resolved))
+    return EventRow(at_ns, "notified", GROUP, f',"reason":"{"x" * size}"', tuple(firing), tuple(resolved))
 
 
 def entries(database: Database, keep_from_ns: int = 0) -> list[tuple[str, list[str]]]:

@@ -15,7 +15,7 @@ import pytest
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.events import Silenced
 from amfast.history import history as module
-from amfast.history.batch import Row
+from amfast.history.batch import EventRow
 from amfast.history.event_format import EventFormatter
 from amfast.history.history import in_order
 from amfast.history.query import NoHistory
@@ -554,7 +554,9 @@ def test_a_batch_has_everything_in_the_order_in_which_it_happened(
 ) -> None:
     monkeypatch.setattr(module, "STEP_ITEMS", 10)
     rng = random.Random(seed)
-    rows = [Row(rng.randrange(50), "silenced", None, str(number)) for number in range(rng.choice((0, 45)))]
+    rows = [
+        EventRow(rng.randrange(50), "silenced", None, str(number)) for number in range(rng.choice((0, 45)))
+    ]
     notified = sorted((rng.randrange(50), number) for number in range(rng.choice((0, 30))))
     putting = in_order([*rows], notified)  # type: ignore[arg-type]
     steps = 0

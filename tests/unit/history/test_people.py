@@ -12,7 +12,7 @@ import pytest
 
 from amfast.model.silence import REPEAT, UNTIL
 from amfast.tool.history import describe
-from amfast.web.message import Request, parse_target
+from amfast.web.message import WebRequest, parse_target
 from tests.support.nodes import Nodes
 from tests.unit.history.test_cluster import CONFIG, DOWN
 
@@ -215,7 +215,9 @@ def test_a_page_after_the_end_of_an_acknowledgement_has_that_reason(nodes: Nodes
 
 def test_the_tool_of_c85b1dd_gets_only_the_kinds_that_it_can_print(nodes: Nodes) -> None:
     async def kinds(query: str, agent: bytes) -> set[str]:
-        request = Request("GET", parse_target(f"/api/v2/history?{query}".encode()), [(b"user-agent", agent)])
+        request = WebRequest(
+            "GET", parse_target(f"/api/v2/history?{query}".encode()), [(b"user-agent", agent)]
+        )
         response = await nodes.nodes[0].app._answer(request)
         return {entry["event"] for entry in json.loads(response.body)["entries"]}
 

@@ -14,7 +14,7 @@ from types import SimpleNamespace
 import pytest
 
 from amfast.history.files import ROOM_MIN
-from amfast.history.store import Store
+from amfast.history.store import HistoryStore
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
@@ -62,17 +62,17 @@ def disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Disk:
 
 
 @contextlib.contextmanager
-def opened(disk: Disk, size_max: int = 100 * MIB) -> Iterator[Store]:
-    with contextlib.closing(Store(disk.folder / "history.db", size_max)) as store:
+def opened(disk: Disk, size_max: int = 100 * MIB) -> Iterator[HistoryStore]:
+    with contextlib.closing(HistoryStore(disk.folder / "history.db", size_max)) as store:
         yield store
 
 
-def fill(store: Store, count: int) -> None:
+def fill(store: HistoryStore, count: int) -> None:
     """Write so many alerts in one batch, of which each takes 32 kB."""
     store.write([fired(at, at, text=long_text(64_000, at)) for at in range(1, count + 1)], 0)
 
 
-def newest(store: Store) -> str:
+def newest(store: HistoryStore) -> str:
     return ask(store, "event=fired")["entries"][0]["alerts"][0]["labels"]["instance"]
 
 

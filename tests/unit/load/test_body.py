@@ -7,7 +7,7 @@ import json
 import pytest
 
 from amfast.load.batch import Batch, stamp
-from amfast.load.shape import Shape, alert_json, external_url, go_json
+from amfast.load.shape import AlertShape, alert_json, external_url, go_json
 from amfast.load.target import POST_TAIL, Target
 
 PROMETHEUS_POST = (
@@ -32,8 +32,8 @@ NOON_NS = 1_795_608_000 * 10**9
 START = "2026-11-25T12:00:00.000Z"
 
 
-def made(number: int, shape: Shape | None = None) -> dict:
-    text = (shape or Shape()).json_of(number, START, START, external_url(0))
+def made(number: int, shape: AlertShape | None = None) -> dict:
+    text = (shape or AlertShape()).json_of(number, START, START, external_url(0))
     return json.loads(text)
 
 
@@ -86,14 +86,14 @@ def test_a_time_has_three_digits_of_a_second_even_when_they_are_zero():
 
 
 def test_no_two_alerts_have_the_same_labels_whatever_their_number():
-    shape = Shape(labels=2)
+    shape = AlertShape(labels=2)
     numbers = [*range(20_000), *range(62_400, 62_600), *range(10_000_000, 10_000_100)]
     assert len({tuple(shape.labels_of(number).items()) for number in numbers}) == len(numbers)
 
 
 @pytest.mark.parametrize(("labels", "annotations"), [(2, 0), (10, 3), (25, 7)])
 def test_an_alert_has_as_many_labels_and_annotations_as_asked_for_in_order(labels, annotations):
-    alert = made(12345, Shape(labels, annotations))
+    alert = made(12345, AlertShape(labels, annotations))
     assert len(alert["labels"]) == labels
     assert len(alert.get("annotations", {})) == annotations
     assert list(alert["labels"]) == sorted(alert["labels"])
@@ -101,29 +101,29 @@ def test_an_alert_has_as_many_labels_and_annotations_as_asked_for_in_order(label
 
 
 def test_an_alert_of_ten_labels_has_about_880_bytes():
-    sizes = [len(Shape().json_of(number, START, START, external_url(0))) for number in range(1000)]
+    sizes = [len(AlertShape().json_of(number, START, START, external_url(0))) for number in range(1000)]
     assert 840 < sum(sizes) / len(sizes) < 920
 
 
 def test_a_quarter_by_team_and_a_third_of_it_by_region_is_a_twelfth():
-    labels = [Shape().labels_of(number) for number in range(2400)]
+    labels = [AlertShape().labels_of(number) for number in range(2400)]
     chosen = [one for one in labels if one["team"] == "team-1" and one["cluster"].startswith("eu-")]
     assert len(chosen) == 200
 
 
 def test_the_same_seed_gives_the_same_alerts_and_another_one_others():
-    assert made(7, Shape(seed=5)) == made(7, Shape(seed=5))
-    assert made(7, Shape(seed=5)) != made(7, Shape(seed=6))
+    assert made(7, AlertShape(seed=5)) == made(7, AlertShape(seed=5))
+    assert made(7, AlertShape(seed=5)) != made(7, AlertShape(seed=6))
 
 
 def test_every_sender_has_its_own_generator_url():
-    first, second = (Shape().json_of(1, START, START, external_url(i)) for i in (0, 1))
+    first, second = (AlertShape().json_of(1, START, START, external_url(i)) for i in (0, 1))
     assert b'"generatorURL":"http://prometheus-1.example:9090/graph?' in first
     assert first.replace(b"prometheus-1", b"prometheus-2") == second
 
 
 def test_a_new_end_changes_all_ends_and_nothing_else():
-    alerts = [Shape().json_of(number, START, START, external_url(0)) for number in range(3)]
+    alerts = [AlertShape().json_of(number, START, START, external_url(0)) for number in range(3)]
     batch = Batch(alerts)
     assert batch.alerts == 3
     assert batch.body(START) == b"[" + b",".join(alerts) + b"]"

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 
 import pytest
 
-from amfast.load.client import Answer, Connection
+from amfast.load.client import LoadAnswer, LoadConnection
 from amfast.load.target import Target
 from tests.support.waiting import PATIENCE_S
 
@@ -16,12 +16,12 @@ ASKED = (b"GET / HTTP/1.1\r\n", b"Host: x\r\n\r\n")
 
 
 def against(
-    handler: Handler, talk: Callable[[Connection], Awaitable[None]], timeout_s: float = PATIENCE_S
+    handler: Handler, talk: Callable[[LoadConnection], Awaitable[None]], timeout_s: float = PATIENCE_S
 ) -> None:
     async def main() -> None:
         server = await asyncio.start_server(handler, "127.0.0.1", 0)
         async with server:
-            connection = Connection(Target("127.0.0.1", server.sockets[0].getsockname()[1]), timeout_s)
+            connection = LoadConnection(Target("127.0.0.1", server.sockets[0].getsockname()[1]), timeout_s)
             await talk(connection)
             connection.close()
 
@@ -41,13 +41,13 @@ def answers(*texts: bytes) -> Handler:
     return handle
 
 
-async def ask(connection: Connection) -> Answer:
+async def ask(connection: LoadConnection) -> LoadAnswer:
     await connection.open()
     return await connection.ask(ASKED)
 
 
 def test_one_connection_answers_one_request_after_the_other():
-    async def talk(connection: Connection) -> None:
+    async def talk(connection: LoadConnection) -> None:
         first = await ask(connection)
         assert (first.status, first.read_bytes, first.problem) == (200, len(texts[0]), "")
         assert first.took_ns > 0
@@ -62,14 +62,14 @@ def test_one_connection_answers_one_request_after_the_other():
 
 
 def test_a_refusal_keeps_what_the_server_said():
-    async def talk(connection: Connection) -> None:
+    async def talk(connection: LoadConnection) -> None:
         assert (await ask(connection)).problem == 'status 400: "bad"'
 
     against(answers(b'HTTP/1.1 400 Bad\r\nContent-Length: 5\r\n\r\n"bad"'), talk)
 
 
 def test_after_an_answer_that_closes_the_next_request_dials_again():
-    async def talk(connection: Connection) -> None:
+    async def talk(connection: LoadConnection) -> None:
         for _ in range(3):
             assert (await ask(connection)).status == 200
             assert not connection.is_open
@@ -86,7 +86,7 @@ def test_after_an_answer_that_closes_the_next_request_dials_again():
     ],
 )
 def test_what_is_no_answer_is_a_problem_and_no_status(text, problem):
-    async def talk(connection: Connection) -> None:
+    async def talk(connection: LoadConnection) -> None:
         answer = await ask(connection)
         assert answer.status == 0
         assert answer.problem.startswith(problem)
@@ -99,7 +99,7 @@ def test_a_server_that_says_nothing_is_given_up():
         await reader.read()
         writer.close()
 
-    async def talk(connection: Connection) -> None:
+    async def talk(connection: LoadConnection) -> None:
         answer = await ask(connection)
         assert (answer.status, answer.problem) == (0, "no answer in 0.1 s")
 
@@ -107,8 +107,8 @@ def test_a_server_that_says_nothing_is_given_up():
 
 
 def test_asking_a_connection_that_was_lost_is_a_problem_and_not_an_exception():
-    async def talk(connection: Connection) -> None:
+    async def talk(connection: LoadConnection) -> None:
         answer = await connection.ask(ASKED)
-        assert answer == Answer(0, 0, 0, "connection lost")
+        assert answer == LoadAnswer(0, 0, 0, "connection lost")
 
     against(answers(), talk)

@@ -7,30 +7,30 @@ import json
 import pytest
 
 from amfast.load.__main__ import main
-from amfast.load.outage.alerts import Alerts, group_of
-from amfast.load.outage.ledger import Changes, Ledger
-from amfast.load.outage.result import Result
-from amfast.load.outage.scenario import GROUP_BY, Scenario
+from amfast.load.outage.alerts import OutageAlerts, group_of
+from amfast.load.outage.ledger import ChangeTimes, Ledger
+from amfast.load.outage.result import OutageResult
+from amfast.load.outage.scenario import GROUP_BY, OutageScenario
 from amfast.load.outage.search import next_size
 
-ALERTS = Alerts("abc")
+ALERTS = OutageAlerts("abc")
 PLAIN, SILENCED, SOURCE, TARGET = 1, 97, 0, 899
 """The source is silenced too, so that it needs no notification of its own."""
 
 
 def outage(begins: dict[int, float], ends: dict[int, float], allow_copies: bool = False) -> Ledger:
-    def send(changes: Changes, times: dict[int, float]) -> None:
+    def send(changes: ChangeTimes, times: dict[int, float]) -> None:
         for number, at_s in times.items():
             changes.sent(range(number, number + 1), at_s)
             changes.answered(range(number, number + 1), at_s)
 
-    ledger = Ledger(Scenario(alerts=2000, allow_copies=allow_copies), ALERTS, 3, 0)
+    ledger = Ledger(OutageScenario(alerts=2000, allow_copies=allow_copies), ALERTS, 3, 0)
     send(ledger.begins, begins)
     send(ledger.ends, ends)
     return ledger
 
 
-def message(status: str, *numbers: int, alerts: Alerts = ALERTS) -> bytes:
+def message(status: str, *numbers: int, alerts: OutageAlerts = ALERTS) -> bytes:
     group = {name: alerts.labels(numbers[0])[name] for name in GROUP_BY}
     listed = [json.loads(alerts.json(number, "", "")) | {"status": status} for number in numbers]
     return json.dumps({"status": status, "groupLabels": group, "alerts": listed}).encode()
@@ -113,8 +113,8 @@ def test_a_group_is_not_resolved_while_a_notified_alert_of_it_fires(other_begins
 
 def test_notifications_of_another_run_are_no_fault_and_no_pass():
     ledger = outage({PLAIN: 0}, {})
-    ledger.read(message("firing", PLAIN, alerts=Alerts("def")), 10)
-    result = Result(1, 3, ledger.verdict(15), False, [], [], {}, 0, 0, [])
+    ledger.read(message("firing", PLAIN, alerts=OutageAlerts("def")), 10)
+    result = OutageResult(1, 3, ledger.verdict(15), False, [], [], {}, 0, 0, [])
     assert result.failures == ["the notifications were not seen"]
 
 
@@ -131,7 +131,7 @@ def test_copies_that_are_allowed_are_counted_and_excuse_nothing_else():
 
 
 def test_the_usual_outage_has_1798_groups():
-    assert len(set(map(group_of, range(Scenario().alerts)))) == 1798
+    assert len(set(map(group_of, range(OutageScenario().alerts)))) == 1798
 
 
 @pytest.mark.parametrize("capacity", [0, 10, 11, 2000, 30_000, 250_000, 1_000_000])

@@ -8,15 +8,15 @@ import pytest
 
 from amfast.load.plan import Plan
 from amfast.load.population import Population
-from amfast.load.sender import AGAIN, CHURN, NEW, RESOLVED, Job, Sender, SenderConnection
+from amfast.load.sender import AGAIN, CHURN, NEW, RESOLVED, Job, LoadSender, SenderConnection
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
 Taken = list[tuple[float, str]]
 
 
-async def prepared(plan: Plan) -> tuple[Sender, Population]:
+async def prepared(plan: Plan) -> tuple[LoadSender, Population]:
     population = Population(plan.alerts, START_NS)
-    sender = Sender(0, plan, population)
+    sender = LoadSender(0, plan, population)
     await sender.prepare()
     return sender, population
 

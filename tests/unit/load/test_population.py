@@ -9,8 +9,8 @@ from collections import Counter
 import pytest
 
 from amfast.load.plan import Plan
-from amfast.load.population import Change, Population
-from amfast.load.sender import AGAIN, CHURN, NEW, RESOLVED, Job, Sender
+from amfast.load.population import Population, SlotChange
+from amfast.load.sender import AGAIN, CHURN, NEW, RESOLVED, Job, LoadSender
 
 START_NS = 1_795_608_000 * 10**9
 LATER_NS = START_NS + 60 * 10**9
@@ -22,10 +22,10 @@ def firing(population: Population) -> list[int]:
 
 def test_the_longest_firing_are_resolved_first_and_new_ones_take_their_places():
     population = Population(3, START_NS)
-    assert population.replace(2, LATER_NS) == [Change(0, 0, START_NS, 3), Change(1, 1, START_NS, 4)]
+    assert population.replace(2, LATER_NS) == [SlotChange(0, 0, START_NS, 3), SlotChange(1, 1, START_NS, 4)]
     assert firing(population) == [3, 4, 2]
     changes = population.replace(2, LATER_NS + 1)
-    assert changes == [Change(2, 2, START_NS, 5), Change(0, 3, LATER_NS, 6)]
+    assert changes == [SlotChange(2, 2, START_NS, 5), SlotChange(0, 3, LATER_NS, 6)]
     assert firing(population) == [6, 4, 5]
 
 
@@ -59,8 +59,8 @@ def test_a_fraction_of_an_alert_waits_until_it_is_a_whole_one(seconds):
     assert total in (34, 35)  # 35, if the floating sum did not end just below
 
 
-def sender_of(plan: Plan, population: Population) -> Sender:
-    sender = Sender(0, plan, population)
+def sender_of(plan: Plan, population: Population) -> LoadSender:
+    sender = LoadSender(0, plan, population)
     asyncio.run(sender.prepare())
     return sender
 

@@ -13,7 +13,7 @@ import time
 from amfast.load.measure import measured
 from amfast.load.plan import Plan
 from amfast.load.process import cpu_ns, on_core, pid_of, rss_bytes
-from amfast.load.run import Outcome
+from amfast.load.run import LoadOutcome
 from amfast.load.tally import Tally
 from amfast.load.target import Target
 
@@ -42,10 +42,10 @@ def test_a_process_that_is_gone_has_cost_nothing():
 def test_what_a_server_cost_that_ended_under_way_is_not_known():
     with subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE) as server:
 
-        async def end_it() -> Outcome:
+        async def end_it() -> LoadOutcome:
             server.kill()
             server.wait()
-            return Outcome(Plan((), alerts=1), 0, 1.0, Tally(), False)
+            return LoadOutcome(Plan((), alerts=1), 0, 1.0, Tally(), False)
 
         assert asyncio.run(measured(end_it, server.pid, 0.0)).cost is None
 

@@ -9,29 +9,31 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from amfast.load import pairs, report
-from amfast.load.client import Answer
-from amfast.load.flags import Comparison
-from amfast.load.measure import Cost, Measured
-from amfast.load.pairs import Pair
+from amfast.load.client import LoadAnswer
+from amfast.load.flags import ServerComparison
+from amfast.load.measure import Cost, MeasuredRun
+from amfast.load.pairs import RunPair
 from amfast.load.plan import Plan
-from amfast.load.progress import Progress
-from amfast.load.run import Outcome
+from amfast.load.progress import ProgressDisplay
+from amfast.load.run import LoadOutcome
 from amfast.load.tally import Second, Tally
 from amfast.svg import Bar, bars
 
 BEGAN_NS = 1_795_608_000 * 10**9
 
 
-def run_of(*, ms: float = 2.0, cpu_us: float = 1280.0, seconds: int = 3, stopped: bool = False) -> Measured:
+def run_of(
+    *, ms: float = 2.0, cpu_us: float = 1280.0, seconds: int = 3, stopped: bool = False
+) -> MeasuredRun:
     """128 alerts a second, and one GET that the server refused."""
     tally = Tally()
     for second in range(seconds):
         for _ in range(2):
-            tally.add("re-sent" if second else "new", Answer(200, 0, int(ms * 1e6)), 64)
+            tally.add("re-sent" if second else "new", LoadAnswer(200, 0, int(ms * 1e6)), 64)
         tally.tick(second + 1.0)
-    tally.add("GET /x", Answer(503, 10, 5_000_000, "status 503: later"))
-    outcome = Outcome(Plan(alerts=128), BEGAN_NS, float(seconds), tally, stopped)
-    return Measured(outcome, Cost(cpu_us * seconds, 10 * 2**20, 12 * 2**20))
+    tally.add("GET /x", LoadAnswer(503, 10, 5_000_000, "status 503: later"))
+    outcome = LoadOutcome(Plan(alerts=128), BEGAN_NS, float(seconds), tally, stopped)
+    return MeasuredRun(outcome, Cost(cpu_us * seconds, 10 * 2**20, 12 * 2**20))
 
 
 def test_the_text_says_what_was_done_how_fast_and_what_went_wrong():
@@ -77,36 +79,36 @@ def test_a_run_too_short_for_a_curve_has_no_plots(tmp_path):
 
 def test_a_ratio_is_taken_within_a_pair_and_above_one_when_the_first_is_cheaper():
     found = [
-        Pair(run_of(cpu_us=1280), run_of(cpu_us=2560, ms=6.0)),
-        Pair(run_of(cpu_us=2560), run_of(cpu_us=2560, ms=4.0)),
-        Pair(run_of(cpu_us=1280), run_of(cpu_us=5120, ms=2.0)),
+        RunPair(run_of(cpu_us=1280), run_of(cpu_us=2560, ms=6.0)),
+        RunPair(run_of(cpu_us=2560), run_of(cpu_us=2560, ms=4.0)),
+        RunPair(run_of(cpu_us=1280), run_of(cpu_us=5120, ms=2.0)),
     ]
     cpu, p50, p99, *_ = pairs.rows(found)
     assert (cpu.name, cpu.first, cpu.against) == ("CPU time of the server, µs an alert", 10.0, 20.0)
     assert (cpu.ratio, cpu.ratio_min, cpu.ratio_max) == (2.0, 1.0, 4.0)
     assert (p50.ratio, p99.ratio, p50.ratio_max) == (2.0, 2.0, 3.0)
-    text = pairs.markdown(found, Comparison("us {port}", "them:1", 3, None, 1.0))
+    text = pairs.markdown(found, ServerComparison("us {port}", "them:1", 3, None, 1.0))
     assert "First: `us {port}`" in text
     assert "3 pairs, 6 requests failed" in text
     assert "\n1 pair, 2 requests failed" in pairs.markdown(
-        found[:1], Comparison("us {port}", "them:1", 1, None, 1.0)
+        found[:1], ServerComparison("us {port}", "them:1", 1, None, 1.0)
     )
     assert "| CPU time of the server, µs an alert | 10.00 | 20.00 | 2.00 | 1.00 | 4.00 |" in text
-    data = pairs.comparison(found, Comparison("us", "them", 3, None, 1.0))
+    data = pairs.comparison(found, ServerComparison("us", "them", 3, None, 1.0))
     assert data["measures"]["POST p50, ms"]["ratio"] == {"median": 2.0, "min": 1.0, "max": 3.0}
     ET.fromstring(pairs.plot(found)["ratios.svg"])
 
 
 def test_a_server_that_cannot_be_seen_has_latencies_only():
     run = run_of()
-    unseen = Measured(run.outcome, None)
-    assert pairs.rows([Pair(unseen, run)])[0].name == "POST p50, ms"
+    unseen = MeasuredRun(run.outcome, None)
+    assert pairs.rows([RunPair(unseen, run)])[0].name == "POST p50, ms"
     assert report.as_json(unseen)["server"] is None
     assert "Server:" not in report.markdown(unseen)
 
 
 def test_the_line_on_the_terminal_has_the_rate_of_the_last_stretch():
-    progress = Progress(io.StringIO())
+    progress = ProgressDisplay(io.StringIO())
     tally = Tally()
     tally.alerts = 5000
     progress.text(Second(1.0, 1000, 20, 1.5, 2.5), tally)
@@ -120,8 +122,8 @@ def test_the_line_on_the_terminal_has_the_rate_of_the_last_stretch():
 def test_progress_is_for_terminals_only(terminal):
     out = io.StringIO()
     out.isatty = lambda: terminal  # type: ignore[method-assign]
-    Progress(out)(Second(1.0, 0, 0, None, None), Tally())
-    Progress(out, quiet=True)(Second(9.0, 0, 0, None, None), Tally())
+    ProgressDisplay(out)(Second(1.0, 0, 0, None, None), Tally())
+    ProgressDisplay(out, quiet=True)(Second(9.0, 0, 0, None, None), Tally())
     assert out.getvalue().startswith("\r\x1b[K1 s") is terminal
     assert "9 s" not in out.getvalue()
 

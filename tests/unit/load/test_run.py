@@ -9,8 +9,8 @@ import sys
 from pathlib import Path
 
 from amfast.load.plan import Plan
-from amfast.load.process import Server
-from amfast.load.run import Outcome, Run
+from amfast.load.process import ServerProcess
+from amfast.load.run import LoadOutcome, LoadRun
 from amfast.load.target import Target
 
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
@@ -36,7 +36,7 @@ async def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> 
 
 
 def test_a_target_that_is_gone_does_not_keep_the_others_waiting():
-    async def main() -> Outcome:
+    async def main() -> LoadOutcome:
         alive = await asyncio.start_server(accept, "127.0.0.1", 0)
         gone = await asyncio.start_server(lambda _, writer: gone_for_good(writer), "127.0.0.1", 0)
 
@@ -45,7 +45,7 @@ def test_a_target_that_is_gone_does_not_keep_the_others_waiting():
             writer.close()
 
         targets = tuple(Target("127.0.0.1", one.sockets[0].getsockname()[1]) for one in (alive, gone))
-        outcome = await Run(Plan(targets, alerts=100, batch=1, duration_s=1.0)).go()
+        outcome = await LoadRun(Plan(targets, alerts=100, batch=1, duration_s=1.0)).go()
         alive.close()
         return outcome
 
@@ -61,10 +61,10 @@ def test_a_page_finds_no_news_where_there_is_no_stream_of_events_and_says_so():
             writer.write(b"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n")
         writer.close()
 
-    async def main() -> Outcome:
+    async def main() -> LoadOutcome:
         async with await asyncio.start_server(refuse, "127.0.0.1", 0) as other:
             target = Target("127.0.0.1", other.sockets[0].getsockname()[1])
-            return await Run(Plan((target,), alerts=0, pages=2, duration_s=0.3)).go()
+            return await LoadRun(Plan((target,), alerts=0, pages=2, duration_s=0.3)).go()
 
     (events,) = asyncio.run(asyncio.wait_for(main(), 30)).tally.kinds.values()
     assert events.statuses == {"404": 2}
@@ -83,10 +83,10 @@ def test_a_page_asks_again_when_too_many_ask_at_one_time():
                     writer.write(answers.pop(0))
         writer.close()
 
-    async def main() -> Outcome:
+    async def main() -> LoadOutcome:
         async with await asyncio.start_server(answer, "127.0.0.1", 0) as server:
             target = Target("127.0.0.1", server.sockets[0].getsockname()[1])
-            return await Run(Plan((target,), alerts=0, pages=1, duration_s=1.0)).go()
+            return await LoadRun(Plan((target,), alerts=0, pages=1, duration_s=1.0)).go()
 
     kinds = asyncio.run(asyncio.wait_for(main(), 30)).tally.kinds
     assert kinds["GET /api/v2/alerts/groups/summary?incidents=true&limit=50&live=true"].statuses == {
@@ -99,7 +99,7 @@ def test_what_a_terminal_sends_to_all_in_the_foreground_does_not_reach_the_serve
     (tmp_path / "ready.py").write_text(READY)
 
     async def main() -> int:
-        async with Server(f"{sys.executable} {tmp_path}/ready.py {{port}}") as server:
+        async with ServerProcess(f"{sys.executable} {tmp_path}/ready.py {{port}}") as server:
             return os.getpgid(server.pid)
 
     assert asyncio.run(main()) != os.getpgid(0)

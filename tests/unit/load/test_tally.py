@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from amfast.load.client import Answer
+from amfast.load.client import LoadAnswer
 from amfast.load.tally import Tally, percentile
 
 
-def answer(ms: float, status: int = 200, problem: str = "") -> Answer:
-    return Answer(status, 10, int(ms * 1_000_000), problem)
+def answer(ms: float, status: int = 200, problem: str = "") -> LoadAnswer:
+    return LoadAnswer(status, 10, int(ms * 1_000_000), problem)
 
 
 @pytest.mark.parametrize(
@@ -33,7 +33,7 @@ def test_only_alerts_in_requests_that_were_accepted_count_as_taken():
     tally = Tally()
     tally.add("new", answer(1), 64)
     tally.add("new", answer(1, 400, "status 400: bad"), 64)
-    tally.add("new", Answer(0, 0, 5, "connection lost"), 64)
+    tally.add("new", LoadAnswer(0, 0, 5, "connection lost"), 64)
     kind = tally.kinds["new"]
     assert (tally.alerts, kind.alerts, kind.posted) == (64, 64, 192)
     assert dict(kind.statuses) == {"200": 1, "400": 1, "0": 1}
@@ -43,7 +43,7 @@ def test_only_alerts_in_requests_that_were_accepted_count_as_taken():
 
 def test_requests_that_were_refused_or_got_no_answer_have_no_latency():
     tally = Tally()
-    tally.add("new", Answer(0, 0, 10**10, "no answer in 10 s"), 1)
+    tally.add("new", LoadAnswer(0, 0, 10**10, "no answer in 10 s"), 1)
     tally.add("new", answer(1, 503, "status 503: later"), 1)
     assert tally.kinds["new"].percentiles_ms() == {}
     assert tally.tick(1.0).p50_ms is None
@@ -84,7 +84,7 @@ def test_a_stretch_has_what_came_since_the_last_one():
 def test_a_flood_of_different_problems_stays_a_short_list():
     tally = Tally()
     for number in range(1000):
-        tally.add("new", Answer(0, 0, 1, f"problem {number}"), 1)
+        tally.add("new", LoadAnswer(0, 0, 1, f"problem {number}"), 1)
     problems = tally.kinds["new"].problems
     assert len(problems) == 21
     assert problems["other"] == 980

@@ -17,7 +17,7 @@ from amfast.model.alert import Alert
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.runtime.slices import exhaust
-from amfast.web.ports import AlertFilter, LabelsAsked, Page
+from amfast.web.ports import AlertFilter, LabelsAsked, SummaryPage
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
@@ -171,7 +171,7 @@ def test_no_flush_waits_long_to_learn_whether_another_alert_inhibits(held: HeldS
         assert clock.elapsed_s == pytest.approx(WAIT_S, abs=0.01)
         assert (await listed(side))["target"][1] == "unprocessed"
         await side.dispatcher.run()
-        total = json.loads(await side.queries.summary(AlertFilter(), Page(1)))["total"]
+        total = json.loads(await side.queries.summary(AlertFilter(), SummaryPage(1)))["total"]
         assert (total["unprocessed"], total["alerts"]["inhibited"]) == (1, 0)
         held.release()
         await clock.sleep(1)
@@ -278,7 +278,7 @@ def test_a_list_waits_a_second_to_learn_whether_an_alert_is_muted(
 QUERIES: dict[str, Callable[[AlertSide, AlertFilter], Awaitable[bytes]]] = {
     "alerts": lambda side, wanted: joined(side.queries.alerts(wanted)),
     "groups": lambda side, wanted: joined(side.queries.groups(wanted)),
-    "summary": lambda side, wanted: side.queries.summary(wanted, Page(20, None, 5)),
+    "summary": lambda side, wanted: side.queries.summary(wanted, SummaryPage(20, None, 5)),
     "labels": lambda side, wanted: side.queries.labels(wanted, LabelsAsked("", "a", 20)),
 }
 

@@ -7,7 +7,7 @@ import tracemalloc
 
 import pytest
 
-from amfast.config.types import Route as RouteConfig
+from amfast.config.types import RouteConfig
 from amfast.dispatch.destination import LETTERS_REMEMBERED, REMEMBERED, Destinations
 from amfast.dispatch.route import build_routes
 from amfast.dispatch.value_kinds import KINDS_MAX

@@ -16,7 +16,7 @@ from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.alert import Alert
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import COMPARED_MAX, Inhibitor
-from amfast.mute.inhibition_buckets import Source, Sources, Targets
+from amfast.mute.inhibition_buckets import InhibitionSource, InhibitionSources, Targets
 from amfast.mute.source_ends import EXPIRED_MAX, NEVER
 from amfast.runtime.slices import exhaust
 from tests.models.inhibition import inhibitors
@@ -243,7 +243,7 @@ def test_an_inhibitor_that_is_let_go_leaves_nothing_to_the_cycle_collector_and_m
     for _ in range(2):
         inhibitor.observe(CRITICAL)
         assert who(inhibitor, WARNING) == named(CRITICAL)
-        kinds = Source, Sources, Targets
+        kinds = InhibitionSource, InhibitionSources, Targets
         gc.collect()
         gc.disable()
         try:

@@ -15,7 +15,7 @@ import pytest
 from amfast.config.load import loads
 from amfast.model.flush_alerts import Alerts
 from amfast.model.interval import Range, TimeInterval, find_location
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.notify.stages import ActiveIntervals, MuteIntervals, Muters
 from tests.models import minutes
 from tests.models.flush_alerts import PlainAlerts
@@ -147,7 +147,7 @@ def test_without_a_location_utc_is_meant_whatever_the_zone_of_the_machine() -> N
 
 
 MONDAY_NS = int(dt.datetime(2026, 11, 23, 12, tzinfo=dt.UTC).timestamp()) * NS
-NAMED = NamedIntervals(
+NAMED = IntervalsByName(
     (
         ("mondays", (TimeInterval(weekdays=(Range(1, 1),)), TimeInterval(weekdays=(Range(1, 2),)))),
         ("tuesdays", (TimeInterval(weekdays=(Range(2, 2),)),)),

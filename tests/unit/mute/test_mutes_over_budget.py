@@ -14,7 +14,7 @@ from amfast.events import Recording, SilenceMuted
 from amfast.matching import budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.silence import MatcherSpec, Silence
-from amfast.web.ports import AlertFilter, LabelsAsked, Page
+from amfast.web.ports import AlertFilter, LabelsAsked, SummaryPage
 from tests.models.flush_alerts import PlainAlerts
 from tests.models.matching import fulfils
 from tests.support.alert_side import AlertSide, post
@@ -81,7 +81,7 @@ async def counted(side: AlertSide, _wanted: AlertFilter) -> bytes:
 ASKING: dict[str, Callable[[AlertSide, AlertFilter], Awaitable[bytes]]] = {
     "alerts": partial(listed, "alerts"),
     "groups": partial(listed, "groups"),
-    "a summary": lambda side, wanted: side.queries.summary(wanted, Page(20, None, 5)),
+    "a summary": lambda side, wanted: side.queries.summary(wanted, SummaryPage(20, None, 5)),
     "labels": lambda side, wanted: side.queries.labels(wanted, LabelsAsked("", "", 20)),
     "counts by silence": lambda side, wanted: side.queries.silenced(wanted),
     "metrics": counted,

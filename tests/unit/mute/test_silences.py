@@ -14,7 +14,7 @@ from amfast._ext.codec.pb import encode_silence
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import label_key
 from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
-from amfast.mute.silences import CREATED_BYTES_MAX, MATCHERS_MAX, Limits, Silences
+from amfast.mute.silences import CREATED_BYTES_MAX, MATCHERS_MAX, SilenceLimits, Silences
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit._ext.test_pb import OFFICIAL, delimited, undelimited
 
@@ -31,7 +31,7 @@ def build(
         retention_ns=retention_ns,
         new_id=lambda: next(ids),
         log=logging.getLogger("test"),
-        limits=Limits(**limits),
+        limits=SilenceLimits(**limits),
     )
     if changes is not None:
         silences.on_change = changes.append

@@ -11,7 +11,7 @@ import pytest
 from amfast.config.load import loads
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.replay.node import replay
-from amfast.replay.past import Change, Past
+from amfast.replay.past import AlertChange, Past
 from amfast.replay.sources import of_node
 from amfast.sim.contract.loop import START_NS
 from tests.support.nodes import Nodes
@@ -724,7 +724,7 @@ def test_replay_gives_what_a_node_sends(seed):
             labels, began_ns = {"alertname": "Down", "host": host}, starts_ns.pop(host, None)
             if began_ns is None:
                 starts_ns[host] = now_ns
-            changes.append(Change(now_ns, labels, began_ns or now_ns, began_ns and now_ns))
+            changes.append(AlertChange(now_ns, labels, began_ns or now_ns, began_ns and now_ns))
             nodes.post(labels, ends_in_s=0 if began_ns else 100_000)
             if began_ns is None and host != "0" and random.random() < 0.3:
                 nodes.pass_s(random.choice((100, 1000)))

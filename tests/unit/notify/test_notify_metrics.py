@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import product
 
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 
 KINDS = [
     "discord", "email", "incidentio", "jira", "mattermost", "msteams", "msteamsv2", "opsgenie", "pagerduty",
@@ -19,7 +19,7 @@ REASONS = [
 def test_every_kind_has_its_series_from_the_start_and_its_failures_by_reason() -> None:
     found = {
         family.name: (family.labels, sorted(labels for labels, _ in family.samples))
-        for family in Counts().metrics()
+        for family in NotifyCounts().metrics()
     }
     by_kind = ("integration",), [(kind,) for kind in KINDS]
     assert found == {
@@ -38,7 +38,7 @@ def test_every_kind_has_its_series_from_the_start_and_its_failures_by_reason() -
 def test_counted_by_receiver_there_are_series_for_those_in_force_and_they_go_on_counting_when_they_return() -> (
     None
 ):
-    counts = Counts(by_receiver=True)
+    counts = NotifyCounts(by_receiver=True)
 
     def shown() -> dict[tuple[str, ...], object]:
         (family,) = (one for one in counts.metrics() if one.name == "alertmanager_notifications_total")

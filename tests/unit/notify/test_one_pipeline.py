@@ -8,7 +8,7 @@ from amfast.config.load import loads
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.notify import stages
 from amfast.replay.node import replay
-from amfast.replay.past import Change, Past
+from amfast.replay.past import AlertChange, Past
 from amfast.sim.contract.loop import START_NS, VirtualLoop, WallClock
 from tests.support.nodes import Nodes
 
@@ -84,7 +84,7 @@ def test_an_unknown_stage_runs_in_the_summary():
 @pytest.mark.usefixtures("opening_hours")
 def test_an_unknown_stage_runs_in_replay_which_then_skips_no_flush():
     begins_ns = START_NS + WARM_S * NS
-    past = Past(START_NS, START_NS + 700 * NS, [Change(begins_ns, {"alertname": "Down"}, begins_ns)])
+    past = Past(START_NS, START_NS + 700 * NS, [AlertChange(begins_ns, {"alertname": "Down"}, begins_ns)])
     assert [(one.at_ns - START_NS) // NS for one in replay(loads(CONFIG, "test"), past)] == [510]
 
 

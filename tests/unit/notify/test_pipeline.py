@@ -19,11 +19,11 @@ from amfast.model.labels import Labels
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
 from amfast.model.pace import UNPACED
 from amfast.model.span import Span
-from amfast.mute.intervals import NamedIntervals
+from amfast.mute.intervals import IntervalsByName
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX
 from amfast.notify.line import Ticket
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import Muters, build_stages
@@ -94,7 +94,7 @@ class Node:
 
     def __init__(self, clock: VirtualClock, *integrations: FakeIntegration, wait_s: float = 0.0) -> None:
         self.clock = clock
-        self.counts = Counts()
+        self.counts = NotifyCounts()
         self.settled = asyncio.Event()
         self.settled.set()
         self.nflog = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
@@ -110,7 +110,9 @@ class Node:
         )
         self.muted: set[str] = set()
         self.inhibited: dict[int, str] = {}
-        stages = build_stages(Muters(MutedIf(self._inhibiting), MutedIf(self._silencing), NamedIntervals(())))
+        stages = build_stages(
+            Muters(MutedIf(self._inhibiting), MutedIf(self._silencing), IntervalsByName(()))
+        )
         self.pipeline: Pipeline = Pipeline(stages, integrations, context)
 
     def _inhibiting(self, labels: Labels, fingerprint: int) -> tuple[str, ...]:

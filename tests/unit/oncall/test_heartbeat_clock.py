@@ -10,7 +10,7 @@ import pytest
 from amfast.daemon.own_alerts import KIND
 from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.timestamp import NS
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 from tests.unit.oncall.test_heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 
@@ -186,8 +186,10 @@ def test_a_node_with_other_labels_does_not_resolve_its_copy_when_it_restarts():
 
 
 def test_a_node_without_reminders_does_not_resolve_those_of_its_peer_when_it_restarts(monkeypatch):
-    options = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(options(node), web_external_url="http://all"))
+    options = ContractNode.options
+    monkeypatch.setattr(
+        ContractNode, "options", lambda node: replace(options(node), web_external_url="http://all")
+    )
     with Nodes(CONFIG, 2, extra="silences: {remind_before: 1h}") as nodes:
         nodes.post({"alertname": "Down"})
         nodes.silence("alertname=Down", for_s=1800)

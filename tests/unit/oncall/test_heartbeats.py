@@ -9,7 +9,7 @@ import pytest
 from amfast.config.load import loads
 from amfast.daemon.own_alerts import KIND, decode_sightings
 from amfast.model.errors import ConfigError
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 
 CONFIG = """
@@ -50,9 +50,9 @@ def missing(nodes: Nodes, node: int = 0) -> list[dict]:
 @pytest.fixture
 def sharing(request, monkeypatch):
     """Have the nodes share their alerts, or not."""
-    options = Node.options
+    options = ContractNode.options
     monkeypatch.setattr(
-        Node, "options", lambda node: replace(options(node), cluster_share_alerts=request.param)
+        ContractNode, "options", lambda node: replace(options(node), cluster_share_alerts=request.param)
     )
 
 
@@ -196,8 +196,10 @@ def test_an_answer_of_another_form_is_not_taken(data):
 
 @pytest.mark.parametrize("count", [1, 2])
 def test_the_limit_per_alertname_drops_no_missing_heartbeat(count, monkeypatch):
-    options = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(options(node), alerts_per_alertname_limit=1))
+    options = ContractNode.options
+    monkeypatch.setattr(
+        ContractNode, "options", lambda node: replace(options(node), alerts_per_alertname_limit=1)
+    )
     extra = "expect: [{name: a, matchers: [job=a], within: 1m}, {name: b, matchers: [job=b], within: 1m}]"
     with Nodes(CONFIG, count, extra=extra) as nodes:
         nodes.post(*({"alertname": "HeartbeatMissing", "job": job} for job in "xy"))

@@ -12,7 +12,7 @@ from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.mute.stored_silences import record_of
 from amfast.receivers.webhook import Webhook
 from amfast.sim.contract.loop import START_NS
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
 
@@ -387,8 +387,8 @@ def test_a_message_that_is_cut_keeps_the_alert_whose_acknowledgement_has_ended()
 
 
 def test_an_acknowledgement_that_the_limit_of_silences_refuses_uses_none_of_it(monkeypatch):
-    options = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(options(node), silences_max_silences=3))
+    options = ContractNode.options
+    monkeypatch.setattr(ContractNode, "options", lambda node: replace(options(node), silences_max_silences=3))
     with Nodes(ONLY_PAGER, 1, "pager lead sms") as nodes:
         nodes.post(*[{"alertname": f"A{number}", "team": "db"} for number in range(5)])
         assert nodes.request("POST", "/acknowledgements?filter=team%3Ddb", {"createdBy": "ada"})[0] == 400

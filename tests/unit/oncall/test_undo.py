@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 from tests.unit.oncall.test_acknowledgements import DB1, DB2, DB3, SELDOM, ack, after, path
 from tests.unit.oncall.test_named_incidents import active, post_silence
@@ -110,8 +110,8 @@ def test_expiring_twice_restores_once_also_for_an_alert_in_a_gap() -> None:
 
 
 def test_the_limit_on_silences_refuses_no_undo_and_the_alert_pages(monkeypatch: pytest.MonkeyPatch) -> None:
-    options = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(options(node), silences_max_silences=2))
+    options = ContractNode.options
+    monkeypatch.setattr(ContractNode, "options", lambda node: replace(options(node), silences_max_silences=2))
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1)
         nodes.pass_s(60)
@@ -125,8 +125,8 @@ def test_the_limit_on_silences_refuses_no_undo_and_the_alert_pages(monkeypatch: 
 def test_at_the_limit_on_silences_a_refused_part_says_how_to_take_it_back(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    options = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(options(node), silences_max_silences=1))
+    options = ContractNode.options
+    monkeypatch.setattr(ContractNode, "options", lambda node: replace(options(node), silences_max_silences=1))
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1, DB1 | {"instance": "db2"})
         nodes.pass_s(60)

@@ -16,7 +16,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.web.ports import AlertFilter, Page
+from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, body_of, post, route_to
 from tests.support.alerts import alert, at
 from tests.support.random_matchers import any_labels
@@ -159,7 +159,7 @@ def test_groups_are_summed_up_in_slices(monkeypatch: pytest.MonkeyPatch) -> None
             await slept(seconds)
 
         monkeypatch.setattr(clock, "sleep", sleep)
-        answer = json.loads(await side.queries.summary(AlertFilter(), Page(1)))
+        answer = json.loads(await side.queries.summary(AlertFilter(), SummaryPage(1)))
         assert answer["groups"][0]["alerts"]["active"] == ALERTS
         assert 0 < max(slices) <= ASKED_MAX
         assert sum(slices) + asked.take() == ALERTS
@@ -191,7 +191,7 @@ def test_many_more_alerts_may_come_while_a_summary_is_made(monkeypatch: pytest.M
 
         monkeypatch.setattr(clock, "sleep", sleep)
         for least in (4, 24):
-            answer = json.loads(await side.queries.summary(AlertFilter(), Page(1)))
+            answer = json.loads(await side.queries.summary(AlertFilter(), SummaryPage(1)))
             assert least * ALERTS <= answer["total"]["alerts"]["active"] <= 24 * ALERTS
 
     run_virtual(scenario)
@@ -205,7 +205,9 @@ def test_the_worst_alerts_of_a_large_group_are_found_in_slices(monkeypatch: pyte
         for _ in range(3):
             side.silences.set(Silence("", (specs,), clock.now_ns(), clock.now_ns() + 100 * NS, 0, "", "", {}))
         await side.dispatcher.run()
-        await side.queries.summary(AlertFilter(), Page(1))  # which silence matches which alert is known since
+        await side.queries.summary(
+            AlertFilter(), SummaryPage(1)
+        )  # which silence matches which alert is known since
         slept, turns = clock.sleep, 0
 
         async def sleep(seconds: float) -> None:
@@ -214,9 +216,9 @@ def test_the_worst_alerts_of_a_large_group_are_found_in_slices(monkeypatch: pyte
             await slept(seconds)
 
         monkeypatch.setattr(clock, "sleep", sleep)
-        await side.queries.summary(AlertFilter(), Page(1))
+        await side.queries.summary(AlertFilter(), SummaryPage(1))
         turns_without, turns = turns, 0
-        (group,) = json.loads(await side.queries.summary(AlertFilter(), Page(1, alerts=3)))["groups"]
+        (group,) = json.loads(await side.queries.summary(AlertFilter(), SummaryPage(1, alerts=3)))["groups"]
         assert len(group["worst"]) == 3
         assert list(group["silencedBy"].values()) == [ALERTS] * 3
         assert turns > turns_without + 2, (turns, turns_without)

@@ -20,7 +20,7 @@ from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.web.filters import read_page
 from amfast.web.params import Params
-from amfast.web.ports import AlertFilter, Page
+from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
@@ -131,7 +131,7 @@ def order_of(group: dict[str, Any]) -> tuple[object, ...]:
 async def pages(side: AlertSide, wanted: AlertFilter, limit: int) -> tuple[list[Any], dict[str, Any]]:
     """All groups of all pages, as a client goes through them, and the totals."""
     groups: list[Any] = []
-    page = Page(limit)
+    page = SummaryPage(limit)
     while True:
         answer = json.loads(await side.queries.summary(wanted, page))
         groups += answer["groups"]
@@ -195,7 +195,7 @@ def test_the_summary_says_what_the_full_list_says(posted, silenced, muted, flags
             (alone,) = json.loads(b"".join(side.queries.groups(by_id)))
             twin = twin_of_group(alone)
             assert alone in listed
-            answer = json.loads(await side.queries.summary(by_id, Page(1, alerts=limit)))
+            answer = json.loads(await side.queries.summary(by_id, SummaryPage(1, alerts=limit)))
             assert answer["total"] == twin_of_total([alone])
             assert answer["groups"] == [{**shown, **twin_of_worst(alone["alerts"], limit)}]
             assert rank_of(group.pop("severity")) == twin.pop("rank")
@@ -298,8 +298,8 @@ def test_what_open_pages_with_different_filters_share_says_what_each_would_find(
                 side.store.table.sweep(0, 1 << 30)
             for number in rng.sample(range(len(FILTERS)), 3):
                 wanted = FILTERS[number]
-                live = await side.queries.summary(wanted, Page(50), str(number), is_live=True)
-                fresh = await side.queries.summary(wanted, Page(50))
+                live = await side.queries.summary(wanted, SummaryPage(50), str(number), is_live=True)
+                fresh = await side.queries.summary(wanted, SummaryPage(50))
                 assert json.loads(live) == json.loads(fresh), (step, wanted)
                 totals.add(live)
         assert len(totals) > 30
@@ -331,7 +331,7 @@ def test_all_clients_of_the_same_page_get_one_answer_until_something_changes() -
         await side.dispatcher.run()
 
         async def ask(query: str = "limit=9") -> bytes:
-            return await side.queries.summary(AlertFilter(), Page(9), query)
+            return await side.queries.summary(AlertFilter(), SummaryPage(9), query)
 
         def total(answer: bytes) -> dict[str, int]:
             return json.loads(answer)["total"]["alerts"]
@@ -366,7 +366,7 @@ def test_a_slow_answer_is_made_once_for_all_waiting_clients_and_again_after_a_ch
         post(side.store, *(alert(alertname="x", pod=str(number), ends=1000) for number in range(12_000)))
 
         async def ask() -> bytes:
-            return await side.queries.summary(AlertFilter(), Page(9), "limit=9")
+            return await side.queries.summary(AlertFilter(), SummaryPage(9), "limit=9")
 
         waiting = [asyncio.create_task(ask()) for _ in range(5)]
         await clock.sleep(0)
@@ -388,7 +388,8 @@ def test_a_client_that_gives_up_leaves_the_answer_to_the_next() -> None:
         await side.dispatcher.run()
         post(side.store, *(alert(alertname="x", pod=str(number), ends=1000) for number in range(12_000)))
         first, second = (
-            asyncio.create_task(side.queries.summary(AlertFilter(), Page(9), "limit=9")) for _ in range(2)
+            asyncio.create_task(side.queries.summary(AlertFilter(), SummaryPage(9), "limit=9"))
+            for _ in range(2)
         )
         await clock.sleep(0)
         first.cancel()

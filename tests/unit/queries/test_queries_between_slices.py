@@ -11,7 +11,7 @@ import pytest
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, format_nano
-from amfast.web.ports import AlertFilter, LabelsAsked, Page
+from amfast.web.ports import AlertFilter, LabelsAsked, SummaryPage
 from tests.support.alert_side import FAR_NS, AlertSide, Nobody
 from tests.support.alerts import at
 from tests.support.virtual import VirtualClock, run_virtual
@@ -119,8 +119,10 @@ async def counted(life: Life) -> bytes:
 ASKING: dict[str, Callable[[Life], Awaitable[bytes]]] = {
     "alerts": lambda life: listed(life, "alerts"),
     "groups": lambda life: listed(life, "groups"),
-    "summary": lambda life: life.side.queries.summary(life.wanted(), Page(50)),
-    "worst alerts": lambda life: life.side.queries.summary(life.wanted(), Page(5, None, 5), "the same"),
+    "summary": lambda life: life.side.queries.summary(life.wanted(), SummaryPage(50)),
+    "worst alerts": lambda life: life.side.queries.summary(
+        life.wanted(), SummaryPage(5, None, 5), "the same"
+    ),
     "labels": lambda life: life.side.queries.labels(life.wanted(), LabelsAsked("1", "", 20)),
     "silences": lambda life: life.side.queries.silenced(life.wanted()),
     "metrics": counted,

@@ -9,7 +9,7 @@ from random import Random
 import pytest
 
 from amfast.queries.summary_cache import SummaryCache
-from amfast.web.ports import AlertFilter, Page
+from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
@@ -21,7 +21,7 @@ def test_a_node_without_a_stream_gives_a_live_client_the_alert_that_has_just_com
         await side.dispatcher.run()
         for count in range(1, 5):
             post(side.store, alert(alertname=str(count), ends=1000))
-            answer = await side.queries.summary(AlertFilter(), Page(9), "", is_live=True)
+            answer = await side.queries.summary(AlertFilter(), SummaryPage(9), "", is_live=True)
             assert json.loads(answer)["total"]["alerts"]["active"] == count
 
     run_virtual(main)

@@ -12,7 +12,7 @@ from amfast.config.url import Url
 from amfast.model.alert import Alert
 from amfast.model.notification import NotifyError
 from amfast.receivers.jira import Jira
-from amfast.template.gotime import Time
+from amfast.template.gotime import GoTime
 from tests.support.alerts import alert
 from tests.support.http import at_once, notification
 from tests.support.services.base import Rate, ServiceHttp, as_text
@@ -43,7 +43,7 @@ class Group:
 
     def change_node(self) -> None:
         templates = renderer()
-        templates.now = lambda: Time.of(START_NS + int(self.now_s * 1e9))  # type: ignore[method-assign]
+        templates.now = lambda: GoTime.of(START_NS + int(self.now_s * 1e9))  # type: ignore[method-assign]
         self._jira = Jira(self._config, 0, ServiceHttp(self.service), templates, at_once)
 
     def notify(self, *alerts: Alert, after_s: float = 1.0) -> str:

@@ -44,7 +44,7 @@ class Group:
         entry = keys if "url_file" in keys else {"url": robot_url(kind), **keys}
         extra = json.dumps({"receivers": {"ops": {f"{kind}_configs": [entry]}}}, ensure_ascii=False)
         (receiver,) = loads(FIRST, "alertmanager.yml", extra=extra).receivers
-        templates = load_templates([], lambda: gotime.Time(START_NS + self.elapsed_s * 10**9))
+        templates = load_templates([], lambda: gotime.GoTime(START_NS + self.elapsed_s * 10**9))
         (self.integration,) = build(receiver, ServiceHttp(self.service), SmtpPool(), templates, at_once)
 
     def attempt(self, made: Notification) -> None:

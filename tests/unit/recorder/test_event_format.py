@@ -38,7 +38,7 @@ from amfast.model.labels import make_labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, ZERO, Time
 from amfast.recorder.event_format import V1, V2, data_of, kind_of
-from amfast.recorder.protobuf_json import Message, as_json, varint
+from amfast.recorder.protobuf_json import ProtoMessage, as_json, varint
 
 F = descriptor_pb2.FieldDescriptorProto
 KINDS = {"string": F.TYPE_STRING, "uint64": F.TYPE_UINT64, "int64": F.TYPE_INT64, "uint32": F.TYPE_UINT32,
@@ -169,7 +169,7 @@ EVENTS: list[Event] = [
 ]  # fmt: skip
 
 
-def envelope(event: Event, position: int = 0, schema: Message = V1) -> dict[str, Any]:
+def envelope(event: Event, position: int = 0, schema: ProtoMessage = V1) -> dict[str, Any]:
     return {
         "@timestamp": NOW_NS,
         "instance": "host",

@@ -30,7 +30,7 @@ from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import Counts
+from amfast.notify.metrics import NotifyCounts
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.stages import build_stages
@@ -105,7 +105,7 @@ class Node:
             random=random.Random(1),
             log=LOG,
             nflog=NotificationLog(clock=self.clock, retention_ns=HOUR_NS),
-            counts=Counts(),
+            counts=NotifyCounts(),
             cluster_wait_s=lambda: self.wait_s,
             external_url="",
             recording=self.recording,

@@ -29,12 +29,11 @@ from amfast.recorder import kafka as kafka_output
 from amfast.recorder import outputs
 from amfast.recorder import recorder as recorder_module
 from amfast.recorder.kafka import check_kafka, error_kind
-from amfast.recorder.metrics import Counts
-from amfast.recorder.outputs import Entry, stdout_output
+from amfast.recorder.metrics import RecorderCounts
+from amfast.recorder.outputs import RecordedEvent, stdout_output
 from amfast.recorder.queued import QUEUE_MAX
-from amfast.recorder.recorder import Environment, Recorder, check_can_record
-from amfast.recorder.webhook import WebhookOutput as Webhook
-from amfast.recorder.webhook import shown_url
+from amfast.recorder.recorder import Recorder, RecorderEnvironment, check_can_record
+from amfast.recorder.webhook import WebhookSink, shown_url
 from amfast.replay.sources import of_file
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
@@ -94,7 +93,7 @@ def webhook(**changed: Any) -> WebhookOutput:
 def make(clock: Any, server: Server | None = None, **environment: Any) -> tuple[Recorder, Recording]:
     recording = Recording()
     given = {"post": (server or Server(clock)).post, "check": nothing_wrong, "tls": no_tls, **environment}
-    return Recorder(recording, "host", Environment(**given), clock=clock, log=LOG), recording
+    return Recorder(recording, "host", RecorderEnvironment(**given), clock=clock, log=LOG), recording
 
 
 def counted(recorder: Recorder) -> dict[tuple[str, ...], float]:
@@ -344,9 +343,9 @@ def test_a_disk_that_is_full_is_an_error_that_is_counted():
 # Webhooks
 
 
-def posting(config: WebhookOutput, server: Server, clock: VirtualClock) -> tuple[Webhook, Counts]:
-    counts = Counts()
-    return Webhook(config, server.post, clock=clock, counts=counts, log=LOG), counts
+def posting(config: WebhookOutput, server: Server, clock: VirtualClock) -> tuple[WebhookSink, RecorderCounts]:
+    counts = RecorderCounts()
+    return WebhookSink(config, server.post, clock=clock, counts=counts, log=LOG), counts
 
 
 def test_a_webhook_is_sent_one_event_at_a_time_by_four_workers():
@@ -492,9 +491,11 @@ def kafka(**changed: Any) -> KafkaOutput:
     return replace(KafkaOutput(brokers=("b:1", "a:1"), topic="t"), **changed)
 
 
-def producing(config: KafkaOutput, producer: Any, clock: Any) -> tuple[kafka_output.KafkaOutput, Counts]:
-    counts = Counts()
-    made = kafka_output.KafkaOutput(config, "host", lambda: producer, clock=clock, counts=counts, log=LOG)
+def producing(
+    config: KafkaOutput, producer: Any, clock: Any
+) -> tuple[kafka_output.KafkaSink, RecorderCounts]:
+    counts = RecorderCounts()
+    made = kafka_output.KafkaSink(config, "host", lambda: producer, clock=clock, counts=counts, log=LOG)
     return made, counts
 
 
@@ -515,7 +516,7 @@ def test_events_reach_the_topic_with_the_host_as_their_key():
 def test_the_format_of_the_records_is_json_or_protobuf(form, start):
     async def main(clock):
         output, _ = producing(kafka(format=form), Producer([]), clock)
-        assert output.encode(Entry("k", lambda _schema: {"instance": "h"})) == start
+        assert output.encode(RecordedEvent("k", lambda _schema: {"instance": "h"})) == start
         await output.close()
 
     run_virtual(main)

@@ -23,7 +23,7 @@ from amfast.config.types import Config
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.replay.compare import compare
-from amfast.replay.node import Node, longest_wait_ns
+from amfast.replay.node import DryNode, longest_wait_ns
 from amfast.replay.past import Past, with_repeats
 from amfast.replay.sources import of_node
 from amfast.sim.contract.loop import START_NS
@@ -196,7 +196,7 @@ def fingerprints(alerts: list[Labels]) -> list[str]:
 
 
 def replayed(old: Config, new: Config, past: Past, end_s: float) -> list[Notified]:
-    with Node(old, past.begin_ns) as node:
+    with DryNode(old, past.begin_ns) as node:
         node.play(replace(past, changes=with_repeats(past.changes)))
         node.run_until(past.end_ns)
         node.reload(new)

@@ -522,7 +522,7 @@ def test_an_edit_of_a_template_file_alone_is_a_change(tool: Replay) -> None:
 def test_templates_that_both_sides_name_are_compared_with_those_of_the_export(tool: Replay) -> None:
     config = f"{CONFIG}templates: [a.tmpl]\n"
     Path("a.tmpl").write_text('{{ define "to" }}a@x.example{{ end }}')
-    digest = load_templates([str(Path("a.tmpl").resolve())], lambda: gotime.Time(0)).digest
+    digest = load_templates([str(Path("a.tmpl").resolve())], lambda: gotime.GoTime(0)).digest
     snapshot = json.loads(exported(*STORY))["snapshot"] | {"templates": digest}
     status, out = tool(config, *STORY, old=config, snapshot=snapshot)
     assert (status, "are those that the node had at the export" in out) == (0, True), out

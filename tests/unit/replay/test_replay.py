@@ -16,7 +16,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.replay.compare import Difference, compare
 from amfast.replay.node import RecordedNotification, replay
-from amfast.replay.past import Change, Past
+from amfast.replay.past import AlertChange, Past
 from amfast.replay.sources import of_file, of_node
 from amfast.tool.__main__ import main
 from amfast.web.ports import AlertFilter
@@ -120,9 +120,9 @@ def day(seed: int, alerts: int = 120) -> Past:
         }
         at_ns = BEGIN_NS + int(draw.random() * 86400) * NS
         ends_ns = at_ns + int(draw.lognormvariate(8, 1.5)) * NS
-        changes.append(Change(at_ns, labels, at_ns))
+        changes.append(AlertChange(at_ns, labels, at_ns))
         if ends_ns < BEGIN_NS + 86400 * NS:
-            changes.append(Change(ends_ns, labels, at_ns, ends_ns))
+            changes.append(AlertChange(ends_ns, labels, at_ns, ends_ns))
     return Past(BEGIN_NS, BEGIN_NS + 86400 * NS, sorted(changes, key=lambda change: change.at_ns))
 
 
@@ -145,13 +145,13 @@ def test_flushes_that_are_skipped_would_have_notified_nothing(
 # What is different
 
 
-def differences(before: str, after: str, *changes: Change) -> dict[str, Difference]:
+def differences(before: str, after: str, *changes: AlertChange) -> dict[str, Difference]:
     past = Past(BEGIN_NS, BEGIN_NS + 3 * HOUR_S * NS, changes)
     return {one.whom: one for one in compare(loads(before, "x"), loads(after, "x"), past)}
 
 
-def fires(after_s: int, **labels: str) -> Change:
-    return Change(BEGIN_NS + after_s * NS, labels, BEGIN_NS + after_s * NS)
+def fires(after_s: int, **labels: str) -> AlertChange:
+    return AlertChange(BEGIN_NS + after_s * NS, labels, BEGIN_NS + after_s * NS)
 
 
 def test_receivers_that_are_notified_more_less_or_later_are_named() -> None:
@@ -259,7 +259,7 @@ def test_the_tool_says_what_changes_and_so_does_its_status(
 def test_a_resolution_at_any_nanosecond_is_notified(more_ns: int) -> None:
     ends_ns = BEGIN_NS + 600 * NS + more_ns
     begins = fires(60, alertname="Disk")
-    changes = (begins, Change(ends_ns, begins.labels, begins.starts_ns, ends_ns))
+    changes = (begins, AlertChange(ends_ns, begins.labels, begins.starts_ns, ends_ns))
     notifications = replay(loads(CONFIG, "x"), Past(BEGIN_NS, BEGIN_NS + 9 * HOUR_S * NS, changes))
     assert [(len(one.firing), len(one.resolved)) for one in notifications] == [(1, 0), (0, 1)]
 

@@ -19,11 +19,11 @@ from amfast.config.secret_digests import digests, secrets_by_file
 from amfast.config.types import Config
 from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import ConfigError
-from amfast.replay.past import Change, Past
+from amfast.replay.past import AlertChange, Past
 from amfast.replay.printed import UnreadableError, extra_as_in_a_file, read_printed
 from amfast.replay.routing import routes_alike
 from amfast.replay.settings import compare_settings, prints_as
-from amfast.replay.verdict import Outcome, Verdict, judge, without_present
+from amfast.replay.verdict import ReplayOutcome, ReplayVerdict, judge, without_present
 from amfast.tool.replay_report import in_words
 from tests.support.corpus import cases
 from tests.support.every_kind import entry
@@ -61,7 +61,7 @@ def at_node(first: str = FIRST) -> tuple[Config, dict[str, str]]:
 
 def judged(
     first: str, extra: str = EXTRA, *, chosen: str = "", has_digests: bool = True, old: str = FIRST
-) -> Verdict:
+) -> ReplayVerdict:
     printed, answer = at_node(old)
     new = loads(first, "", extra=extra, keeps_variables=True)
     return judge(
@@ -80,36 +80,36 @@ def test_comments_and_another_order_change_nothing_although_the_node_hides_its_s
         "X-A: {files: [.token]}, X-B: {secrets: [hunter4]}",
     )
     verdict = judged(f"# A comment\n{first}", f"{EXTRA} # Another one")
-    assert verdict.outcome is Outcome.UNCHANGED, verdict
+    assert verdict.outcome is ReplayOutcome.UNCHANGED, verdict
 
 
 @pytest.mark.parametrize("secret", ["hunter1", "hunter2", "hunter3", "hunter4", "hunter5"])
 def test_any_other_secret_is_a_change(secret: str) -> None:
     verdict = judged(FIRST.replace(secret, "other"), EXTRA.replace(secret, "other"))
-    assert (verdict.outcome, verdict.changes_secret) == (Outcome.CHANGES, True)
+    assert (verdict.outcome, verdict.changes_secret) == (ReplayOutcome.CHANGES, True)
     assert ("team/wecom[0]" in verdict.hidden) == (secret == "hunter5")
 
 
 def test_a_changed_secret_that_may_be_that_of_another_receiver_is_not_known() -> None:
-    assert judged(FIRST.replace("hunter2", "other"), chosen="mail/").outcome is Outcome.UNKNOWN
+    assert judged(FIRST.replace("hunter2", "other"), chosen="mail/").outcome is ReplayOutcome.UNKNOWN
 
 
 def test_a_variable_in_place_of_a_written_secret_is_not_known() -> None:
-    assert judged(FIRST.replace("hunter2", "${TOKEN}")).outcome is Outcome.UNKNOWN
+    assert judged(FIRST.replace("hunter2", "${TOKEN}")).outcome is ReplayOutcome.UNKNOWN
 
 
 @pytest.mark.parametrize(
     ("before", "after", "outcome"),
     [
-        ("global:", "# A comment\nglobal:", Outcome.UNCHANGED),
-        ("hunter1", "other", Outcome.CHANGES),
-        ("team/${TOKEN}", "other/${TOKEN}", Outcome.CHANGES),
-        ("${TOKEN}", "${OTHER}", Outcome.UNKNOWN),
-        ("${TOKEN}", "hunter2", Outcome.UNKNOWN),
+        ("global:", "# A comment\nglobal:", ReplayOutcome.UNCHANGED),
+        ("hunter1", "other", ReplayOutcome.CHANGES),
+        ("team/${TOKEN}", "other/${TOKEN}", ReplayOutcome.CHANGES),
+        ("${TOKEN}", "${OTHER}", ReplayOutcome.UNKNOWN),
+        ("${TOKEN}", "hunter2", ReplayOutcome.UNKNOWN),
     ],
 )
 def test_the_variables_of_a_node_are_compared_by_their_names(
-    monkeypatch: pytest.MonkeyPatch, before: str, after: str, outcome: Outcome
+    monkeypatch: pytest.MonkeyPatch, before: str, after: str, outcome: ReplayOutcome
 ) -> None:
     monkeypatch.setenv("TOKEN", "hunter2")
     old = FIRST.replace("hunter2", "${TOKEN}")
@@ -130,12 +130,12 @@ def test_no_kind_of_secret_puts_the_value_of_a_variable_into_the_digest(
         monkeypatch.setenv("TOKEN", value)
         answers.append(digests(loads(old, "", expand_env=True)))
     assert answers[0] == answers[1]
-    assert judged(f"# A comment\n{old}", old=old).outcome is Outcome.UNCHANGED
+    assert judged(f"# A comment\n{old}", old=old).outcome is ReplayOutcome.UNCHANGED
 
 
 def test_without_digests_the_secrets_are_not_known() -> None:
     verdict = judged(FIRST, has_digests=False)
-    assert verdict.outcome is Outcome.UNKNOWN
+    assert verdict.outcome is ReplayOutcome.UNKNOWN
     assert verdict.hidden["mail/email[0]"] == ["auth_password"]
 
 
@@ -194,22 +194,24 @@ def test_global_settings_that_only_robots_inherit_are_compared() -> None:
     old, answer = at_node(first)
     assert old.printed_extra is not None
     new = loads(first.replace("//a", "//b"), "", extra=old.printed_extra.text)
-    assert judge(old, new, NO_PAST, (), is_chosen=bool, digests=lambda: answer).outcome is Outcome.CHANGES
+    assert (
+        judge(old, new, NO_PAST, (), is_chosen=bool, digests=lambda: answer).outcome is ReplayOutcome.CHANGES
+    )
 
 
 def test_a_mask_that_was_copied_from_the_status_is_another_secret() -> None:
     copied = re.sub(r"http://team/hunter2|hunter[14]", "<secret>", FIRST).replace("u:hunter3", "u:xxxxx")
-    assert judged(copied, chosen="mail/").outcome is Outcome.UNKNOWN
+    assert judged(copied, chosen="mail/").outcome is ReplayOutcome.UNKNOWN
     old = FIRST.replace("u:hunter3@", "")
-    assert judged(copied.replace("u:xxxxx@", ""), old=old).outcome is Outcome.CHANGES
+    assert judged(copied.replace("u:xxxxx@", ""), old=old).outcome is ReplayOutcome.CHANGES
 
 
 @pytest.mark.parametrize("printed", ["route: {receiver: a, of_a_later_version: 1}", "receivers: 7", "{", ""])
 def test_a_configuration_that_cannot_be_read_leaves_the_outcome_open(printed: str) -> None:
     with pytest.raises(UnreadableError) as raised:
         read_printed(printed, None, MatcherMode.FALLBACK)
-    verdict = without_present(Past(0, 1, [Change(0, {"a": "b"}, 0)]), str(raised.value))
-    assert verdict.outcome is Outcome.UNKNOWN
+    verdict = without_present(Past(0, 1, [AlertChange(0, {"a": "b"}, 0)]), str(raised.value))
+    assert verdict.outcome is ReplayOutcome.UNKNOWN
     assert in_words(verdict).endswith("Give its file as --present.\n")
     assert "would be notified" not in in_words(verdict)
 
@@ -249,10 +251,16 @@ WITH_TOKEN = FIRST.replace(
 
 @pytest.mark.parametrize(
     ("token", "outcome"),
-    [("hunter6", Outcome.UNCHANGED), ("hunter7", Outcome.CHANGES), ("${TOKEN}", Outcome.UNKNOWN)],
+    [
+        ("hunter6", ReplayOutcome.UNCHANGED),
+        ("hunter7", ReplayOutcome.CHANGES),
+        ("${TOKEN}", ReplayOutcome.UNKNOWN),
+    ],
 )
 @pytest.mark.parametrize("is_node_older", [False, True])
-def test_a_refresh_token_is_compared_and_not_shown(token: str, outcome: Outcome, is_node_older: bool) -> None:
+def test_a_refresh_token_is_compared_and_not_shown(
+    token: str, outcome: ReplayOutcome, is_node_older: bool
+) -> None:
     printed, answer = at_node(WITH_TOKEN)
     if is_node_older:  # It prints the token, and leaves it out of its digest.
         printed = loads(

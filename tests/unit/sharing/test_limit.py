@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 
 CONFIG = """
@@ -17,8 +17,10 @@ LIMIT = 5
 @pytest.fixture
 def nodes(monkeypatch):
     """Three nodes, each of which has admitted other alerts at the same moment."""
-    usual = Node.options
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), alerts_per_alertname_limit=LIMIT))
+    usual = ContractNode.options
+    monkeypatch.setattr(
+        ContractNode, "options", lambda node: replace(usual(node), alerts_per_alertname_limit=LIMIT)
+    )
     with Nodes(CONFIG, 3) as cluster:
         for index in range(3):
             cluster.post(*batch(index), only=index)
@@ -111,8 +113,10 @@ def test_nodes_agree_after_restarts_while_a_member_is_away(nodes, steps):
 @pytest.mark.parametrize("size", [1, 3])
 @pytest.mark.parametrize("before", [0, 50])
 def test_a_limit_that_is_added_or_lowered_stops_a_runaway_rule(size, before, monkeypatch):
-    usual, limit = Node.options, before
-    monkeypatch.setattr(Node, "options", lambda node: replace(usual(node), alerts_per_alertname_limit=limit))
+    usual, limit = ContractNode.options, before
+    monkeypatch.setattr(
+        ContractNode, "options", lambda node: replace(usual(node), alerts_per_alertname_limit=limit)
+    )
     with Nodes(CONFIG, size) as nodes:
         nodes.post(*batch(0, 300))
         nodes.pass_s(70)

@@ -10,9 +10,9 @@ from amfast._ext.sharing.records import pack
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sharing import link, messages
 from amfast.sharing.sharing import HAND_OVER_S
-from amfast.sim.contract.node import Node
+from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.world import World
+from amfast.sim.contract.world import ContractWorld
 from tests.support.nodes import Nodes
 
 PROMISES = Promises(3, group_wait_s=5, group_interval_s=30, peer_timeout_s=3, settle_timeout_s=30)
@@ -23,16 +23,18 @@ PASSWORDS = "basic_auth_users: {night: '$2b$04$" + "a" * 53 + "'}\n"
 @pytest.fixture
 def flags(monkeypatch):
     """More options for all nodes, or by the index of one."""
-    more, usual = {}, Node.options
+    more, usual = {}, ContractNode.options
     monkeypatch.setattr(
-        Node, "options", lambda node: replace(usual(node), **more.get(node.index, more.get("all", {})))
+        ContractNode,
+        "options",
+        lambda node: replace(usual(node), **more.get(node.index, more.get("all", {}))),
     )
     return more
 
 
 @pytest.fixture
 def world():
-    made = World(PROMISES, 1)
+    made = ContractWorld(PROMISES, 1)
     yield made
     failures = [*made.failures, *made.loop.failures()]
     made.close()

@@ -6,12 +6,12 @@ from amfast._ext.gossip.swim import ALIVE, Event, Member
 from amfast._ext.gossip.unpack import Unpacker
 from amfast.sim.checkers import FalseDeaths, MembershipChecker, Refutations, Settling, Violations
 from amfast.sim.faults import Pause
-from amfast.sim.network import Link
+from amfast.sim.network import LinkQuality
 from amfast.sim.node import PORT
 from amfast.sim.run import run
 from amfast.sim.scenarios import Scenario
-from amfast.sim.timing import Timing
-from amfast.sim.world import World, seconds
+from amfast.sim.timing import GossipTiming
+from amfast.sim.world import GossipWorld, seconds
 from tests.support.message_bodies import decode_body
 
 ALIVE_MESSAGE = 4
@@ -51,7 +51,7 @@ def test_canary_the_same_run_on_a_sound_network_has_no_violation():
 
 @pytest.fixture
 def world():
-    world = World(5, 1, Timing(), Link())
+    world = GossipWorld(5, 1, GossipTiming(), LinkQuality())
     world.start_warm()
     return world
 

@@ -6,10 +6,10 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from amfast.sim import __main__ as command
-from amfast.sim.report import FalseRow, Report, SizeRow, expected_death_s, plots, tables
+from amfast.sim.report import CurveData, FalseRow, SizeRow, expected_death_s, plots, tables
 from amfast.sim.run import run
 from amfast.sim.scenarios import SCENARIOS
-from amfast.svg import Line, chart
+from amfast.svg import Curve, chart
 
 
 def test_a_run_prints_a_table_and_how_to_repeat_it(capsys):
@@ -73,7 +73,9 @@ ROWS = tuple(
     SizeRow(n, 0.1, 0.2, None if n == 10 else 0.3, 5, 5, 0.2, 0.4, 6.0, 7.0, 3, 2.0, 90.0, 10.0)
     for n in (10, 30, 1000)
 )
-DATA = Report(1, 10, ROWS, (FalseRow(0.0, 0, 0, 0), FalseRow(0.3, 9, 1, 1)), (FalseRow(0.1, 3, 2, 1),) * 2, 0)
+DATA = CurveData(
+    1, 10, ROWS, (FalseRow(0.0, 0, 0, 0), FalseRow(0.3, 9, 1, 1)), (FalseRow(0.1, 3, 2, 1),) * 2, 0
+)
 
 
 def test_the_report_is_written_as_tables_and_plots():
@@ -91,7 +93,7 @@ def test_the_expected_detection_time_grows_with_the_logarithm_of_the_cluster():
 
 
 def test_a_chart_puts_its_points_where_they_belong():
-    root = ET.fromstring(chart("a < b", "x", "y", [Line("up", [(10, 0), (100, 5), (1000, 10)])], log_x=True))
+    root = ET.fromstring(chart("a < b", "x", "y", [Curve("up", [(10, 0), (100, 5), (1000, 10)])], log_x=True))
     (line,) = root.iter("{http://www.w3.org/2000/svg}polyline")
     points = [tuple(map(float, pair.split(","))) for pair in line.get("points").split()]
     (x1, y1), (x2, y2), (x3, y3) = points

@@ -22,12 +22,12 @@ from amfast.sim import __main__ as command
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.checkers import RepeatedNotifications
-from amfast.sim.contract.disk import Disk
+from amfast.sim.contract.disk import VirtualDisk
 from amfast.sim.contract.faults import FAULTS, NAMES
 from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.receiver import Notification
+from amfast.sim.contract.receiver import ReceivedNotification
 from amfast.sim.contract.run import run
-from amfast.sim.contract.world import World
+from amfast.sim.contract.world import ContractWorld
 from amfast.storage.alerts import AlertsFile, Restored
 
 pytestmark = pytest.mark.slow
@@ -223,7 +223,7 @@ def test_nothing_is_left_of_a_node_that_has_ended(faults):
 @pytest.mark.parametrize(("apart_s", "violations"), [(1, 0), (5, 1)])
 def test_an_alert_on_which_colliding_nodes_contradicted_each_other_may_be_notified_again(apart_s, violations):
     """Later, the nodes know from the log which of them was the last."""
-    world, found = World(Promises(3), 1), Violations()
+    world, found = ContractWorld(Promises(3), 1), Violations()
     for index in range(3):
         world.troubles.end("node", index)
     copies = RepeatedNotifications(world, found, 0.0)
@@ -232,7 +232,9 @@ def test_an_alert_on_which_colliding_nodes_contradicted_each_other_may_be_notifi
     for number, (at_s, node, *hashes) in enumerate(
         [(2000, 0, alert, none), (2000 + apart_s, 1, none, alert), (2300, 0, none, alert)], 1
     ):
-        copies.on_notification(Notification(number, at_s * MILLION, node, "page", "{}:{}", *hashes, "any"))
+        copies.on_notification(
+            ReceivedNotification(number, at_s * MILLION, node, "page", "{}:{}", *hashes, "any")
+        )
     world.close()
     assert found.count == violations
 
@@ -308,7 +310,7 @@ def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
 
 def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
     monkeypatch.setattr("amfast.mute.silences.Silences.marshal", lambda _silences: b"")
-    monkeypatch.setattr("amfast.notify.stages.Silence.__call__", pass_everything)
+    monkeypatch.setattr("amfast.notify.stages.SilenceStage.__call__", pass_everything)
     assert "is not silenced, and has known better" in found("calm", 101)
 
 
@@ -324,12 +326,12 @@ async def pass_everything(_stage, _flush, alerts):
 
 
 def test_a_journal_that_is_not_synced_is_noticed(monkeypatch):
-    monkeypatch.setattr(Disk, "fdatasync", lambda _disk, _file: None)
+    monkeypatch.setattr(VirtualDisk, "fdatasync", lambda _disk, _file: None)
     assert "has forgotten" in found("disks", 101)
 
 
 def test_a_file_that_gets_its_name_before_it_is_synced_is_noticed(monkeypatch):
-    monkeypatch.setattr(Disk, "fsync", lambda _disk, _file: None)
+    monkeypatch.setattr(VirtualDisk, "fsync", lambda _disk, _file: None)
     assert "damaged" in found("disks", 101)
 
 

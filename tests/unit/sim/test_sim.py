@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from amfast.sim.faults import Crash, Cut, LinkConditions, Pause, Slow
-from amfast.sim.network import Link
+from amfast.sim.network import LinkQuality
 from amfast.sim.node import SimNode
 from amfast.sim.run import run
 from amfast.sim.scenarios import SCENARIOS, Scenario, scenario
-from amfast.sim.timing import Timing
-from amfast.sim.world import World, seconds
+from amfast.sim.timing import GossipTiming
+from amfast.sim.world import GossipWorld, seconds
 
 pytestmark = pytest.mark.slow
 
@@ -94,7 +94,7 @@ def test_watching_a_run_does_not_change_it():
 def test_a_crash_is_noticed_by_all_and_measured():
     result = run(Scenario("one crash", 20, 60, (Crash((7,), 10),)), 3)
     (death,) = result.detections
-    shortest_us, longest_us = Timing().suspicion_us(20)
+    shortest_us, longest_us = GossipTiming().suspicion_us(20)
     assert death.node == 7
     assert shortest_us / 1e6 <= death.first_s <= death.half_s <= death.all_s <= longest_us / 1e6 + 10
     assert result.false_deaths == result.suspicions == 0
@@ -136,9 +136,9 @@ def test_slow_nodes_are_suspected_but_their_neighbours_are_not_killed():
 
 
 def test_overlapping_weather_ends_in_a_calm():
-    world = World(2, 1, Timing(), Link())
-    LinkConditions(1, 3, Link(loss=0.1)).inject(world)
-    LinkConditions(2, 4, Link(loss=0.5)).inject(world)
+    world = GossipWorld(2, 1, GossipTiming(), LinkQuality())
+    LinkConditions(1, 3, LinkQuality(loss=0.1)).inject(world)
+    LinkConditions(2, 4, LinkQuality(loss=0.5)).inject(world)
     seen = []
     for at_s in (0.5, 1.5, 2.5, 3.5, 4.5):
         world.timeline.run_until(seconds(at_s))
@@ -147,7 +147,7 @@ def test_overlapping_weather_ends_in_a_calm():
 
 
 def test_a_duplicated_and_reordered_packet_arrives_twice():
-    world = World(2, 1, Timing(), Link(duplicate=1.0, reorder=1.0))
+    world = GossipWorld(2, 1, GossipTiming(), LinkQuality(duplicate=1.0, reorder=1.0))
     got = []
 
     class Sink:
@@ -164,7 +164,7 @@ def test_a_duplicated_and_reordered_packet_arrives_twice():
 
 
 def test_a_restarted_node_begins_with_nothing_and_gets_everything_back():
-    world = World(5, 1, Timing(push_pull_interval_us=5_000_000), Link())
+    world = GossipWorld(5, 1, GossipTiming(push_pull_interval_us=5_000_000), LinkQuality())
     world.start_warm()
     world.update(0, 10)
     world.run_for(seconds(5))
@@ -179,7 +179,7 @@ def test_a_restarted_node_begins_with_nothing_and_gets_everything_back():
 
 
 def test_a_warm_start_is_a_settled_cluster_with_nothing_to_say():
-    world = World(50, 1, Timing(), Link())
+    world = GossipWorld(50, 1, GossipTiming(), LinkQuality())
     world.start_warm()
     assert world.agreed()
     world.run_for(seconds(0.9))
@@ -196,7 +196,7 @@ def test_skewed_clocks_count_the_same_seconds_differently():
 
 @pytest.mark.parametrize("nodes", [10, 30, 100, 1000])
 def test_the_bounds_follow_from_the_flags(nodes):
-    slow, fast = Timing(), Timing(push_pull_interval_us=1_000_000)
+    slow, fast = GossipTiming(), GossipTiming(push_pull_interval_us=1_000_000)
     assert fast.false_death_us(nodes) < slow.false_death_us(nodes)
     assert slow.agreed_us(nodes) > slow.detection_us(nodes) > slow.suspicion_us(nodes)[1]
     assert slow.push_pull_us(nodes) == {10: 1, 30: 1, 100: 3, 1000: 6}[nodes] * 60_000_000

@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 import pytest
 
 from amfast.runtime.slices import completed
-from amfast.sim.contract.disk import Disk, Machine
+from amfast.sim.contract.disk import VirtualDisk, VirtualFiles
 from amfast.storage import disk as storage
 from amfast.storage.disk import MACHINE
 from amfast.storage.journal import WAIT_MAX_S, Journal
@@ -202,9 +202,9 @@ def test_a_crash_at_any_call_forgets_nothing_that_was_answered(tmp_path: Path) -
 def test_power_that_goes_at_any_call_takes_nothing_that_was_answered() -> None:
     seen = set()
     for number in range(500):
-        machine = Machine(Random(number))
+        machine = VirtualFiles(Random(number))
         power = SimpleNamespace(alive=True)
-        disk = Disk(machine, power, Random(number))  # type: ignore[arg-type]
+        disk = VirtualDisk(machine, power, Random(number))  # type: ignore[arg-type]
         disk.calls_left, disk.cut = number // 5, lambda: setattr(power, "alive", False)  # noqa: B023
         answered: set[str] = set()
 
@@ -218,7 +218,7 @@ def test_power_that_goes_at_any_call_takes_nothing_that_was_answered() -> None:
         machine.lose("unsynced")
 
         async def look(clock: VirtualClock) -> None:
-            again = Life(Path(), clock, Disk(machine, SimpleNamespace(alive=True), Random(1)))  # type: ignore[arg-type]  # noqa: B023
+            again = Life(Path(), clock, VirtualDisk(machine, SimpleNamespace(alive=True), Random(1)))  # type: ignore[arg-type]  # noqa: B023
             assert again.ids() >= answered  # noqa: B023
             assert again.damages() == 0
 

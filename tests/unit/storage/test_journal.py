@@ -20,7 +20,7 @@ from amfast.storage.frames import frame
 from amfast.storage.journal import HEADER, Journal
 from amfast.storage.snapshot import LOOK_S
 from amfast.web.api_silences import SilencesApi
-from amfast.web.message import Request, parse_target
+from amfast.web.message import WebRequest, parse_target
 from tests.support.alert_restarts import at_once
 from tests.support.silence_restarts import Life, contents_of
 from tests.support.virtual import VirtualClock, run_virtual
@@ -449,13 +449,13 @@ def test_a_client_is_answered_when_its_silence_is_on_disk(tmp_path: Path) -> Non
             "createdBy": "me",
             "comment": "why",
         }
-        request = Request("POST", parse_target(b"/api/v2/silences"), [], json.dumps(body).encode())
+        request = WebRequest("POST", parse_target(b"/api/v2/silences"), [], json.dumps(body).encode())
         answer = api.post(request)
         assert isinstance(answer, Awaitable)
         assert (await answer).status == 200
         assert clock.elapsed_s == 1
         answer = api.delete(
-            Request("DELETE", parse_target(f"/api/v2/silence/{uuid.UUID(int=1)}".encode()), [])
+            WebRequest("DELETE", parse_target(f"/api/v2/silence/{uuid.UUID(int=1)}".encode()), [])
         )
         assert isinstance(answer, Awaitable)
         assert (await answer).status == 200

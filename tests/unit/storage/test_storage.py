@@ -25,7 +25,7 @@ from amfast.notify.nflog import LogKey, NotificationLog
 from amfast.runtime.persistence import NoPersistence
 from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import NewFile, remove_leftovers, set_aside, take_folder, write_atomically
-from amfast.storage.disk import Machine
+from amfast.storage.disk import MachineDisk
 from amfast.storage.recovery import salvage
 from amfast.storage.snapshot import SnapshotFile
 from tests.support.alert_restarts import at_once
@@ -246,7 +246,7 @@ def test_a_file_system_that_cannot_sync_keeps_what_it_can_and_the_log_says_so_on
 
     monkeypatch.setattr(os, "fsync", refuse)
     monkeypatch.setattr(os, "fdatasync", refuse)
-    disk = Machine()
+    disk = MachineDisk()
 
     async def main(clock: VirtualClock) -> None:
         log = NotificationLog(clock=clock, retention_ns=HOUR_NS)

@@ -10,13 +10,13 @@ from amfast.template.errors import TemplateError
 from amfast.template.meter import DEPTH_MAX
 from amfast.template.parser import NESTING_MAX, PARENTHESES_MAX, RANGES_MAX
 from amfast.template.templates import Templates
-from amfast.template.values import ANY, ANYS, STRING, STRINGS, Function, Sequence
+from amfast.template.values import ANY, ANYS, STRING, STRINGS, Function, TypedSlice
 
 FUNCTIONS = {
     "list": Function("list", (ANY,), ANYS, lambda *values: list(values), variadic=True),
     "append": Function("append", (ANYS, ANY), ANYS, lambda values, *more: [*values, *more], variadic=True),
     "join": Function("join", (STRING, STRINGS), STRING, lambda sep, words: sep.join(words)),
-    "words": Function("words", (STRING,), STRINGS, lambda *words: Sequence(words, STRINGS), variadic=True),
+    "words": Function("words", (STRING,), STRINGS, lambda *words: TypedSlice(words, STRINGS), variadic=True),
 }
 DATA = {"a": {"b": 1}, "list": [1, "x", None, 2.5], "s": "text", "n": None, "i": 3}
 GROWING = "{{$x := `0123456789abcdef`}}{{range 15}}{{$x = print $x $x}}{{end}}"

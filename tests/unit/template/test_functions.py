@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 from amfast.model.timestamp import NS
 from amfast.template import content, data, durations, gojson, gotime, printf, quoting, values
 from amfast.template.functions import FUNCTIONS, timed
-from amfast.template.gotime import Time
-from amfast.template.values import FunctionError, Integer, Kind, Mapping, Sequence, Type
+from amfast.template.gotime import GoTime
+from amfast.template.values import FunctionError, GoKind, Integer, Type, TypedMap, TypedSlice
 from tests.support.go_values import Pair, go_string
 
 VECTORS = Path(__file__).parents[2] / "vectors" / "templates" / "strings.json"
@@ -121,18 +121,18 @@ def test_what_is_no_duration_is_refused_in_go_s_words(value, error):
         ),
         ([1, -0.0, 1e21, 1e-7, 123456789.0, True], "[1,-0,1e+21,1e-7,123456789,true]"),
         ({"b": {}, "a": [], "\u00e9": None}, '{"a":[],"b":{},"\u00e9":null}'),
-        (Sequence([], values.STRINGS, nil=True), "null"),
-        (Sequence([], values.STRINGS), "[]"),
-        (Sequence([104, 105], values.BYTES), '"aGk="'),
+        (TypedSlice([], values.STRINGS, nil=True), "null"),
+        (TypedSlice([], values.STRINGS), "[]"),
+        (TypedSlice([104, 105], values.BYTES), '"aGk="'),
         (
-            Mapping({10: 1, 9: 2}, Type("map[int]int", Kind.MAP, key=values.INT, elem=values.INT)),
+            TypedMap({10: 1, 9: 2}, Type("map[int]int", GoKind.MAP, key=values.INT, elem=values.INT)),
             '{"10":1,"9":2}',
         ),
         (Pair("n", "v"), '{"Name":"n","Value":"v"}'),
-        (Time(NS // 2), '"1970-01-01T00:00:00.5Z"'),
-        ([Time.of(0, 5400)], '["1970-01-01T01:30:00+01:30"]'),
+        (GoTime(NS // 2), '"1970-01-01T00:00:00.5Z"'),
+        ([GoTime.of(0, 5400)], '["1970-01-01T01:30:00+01:30"]'),
         (durations.duration(5), "5"),
-        (Time(0).zone, "{}"),
+        (GoTime(0).zone, "{}"),
     ],
 )
 def test_values_are_json_as_go_writes_it(value, text):
@@ -144,7 +144,11 @@ def test_values_are_json_as_go_writes_it(value, text):
 )
 def test_what_python_encodes_as_a_whole_is_what_the_parts_make(labels):
     alerts = [data.Pair(name, text) for name, text in labels.items()]
-    for value in (data.KeyValues(labels), Sequence(alerts, data.PAIRS), Sequence((), data.PAIRS, nil=True)):
+    for value in (
+        data.KeyValues(labels),
+        TypedSlice(alerts, data.PAIRS),
+        TypedSlice((), data.PAIRS, nil=True),
+    ):
         writer = gojson._Writer()
         writer.value(value, value.go_type, 0)
         assert gojson.encode(value) == "".join(writer.parts)
@@ -157,12 +161,12 @@ def test_what_python_encodes_as_a_whole_is_what_the_parts_make(labels):
         ([float("-inf")], "json: unsupported value: -Inf"),
         (1j, "json: unsupported type: complex128"),
         (
-            Time.date(10_000, 1, 1, 0, 0),
+            GoTime.date(10_000, 1, 1, 0, 0),
             "json: error calling MarshalJSON for type time.Time: "
             "Time.MarshalJSON: year outside of range [0,9999]",
         ),
         (
-            Mapping({}, Type("map[float64]int", Kind.MAP, key=values.FLOAT64, elem=values.INT)),
+            TypedMap({}, Type("map[float64]int", GoKind.MAP, key=values.FLOAT64, elem=values.INT)),
             "json: unsupported type: map[float64]int",
         ),
     ],
@@ -212,9 +216,9 @@ def test_dates_are_formatted_read_and_moved():
 
 
 def test_the_clock_comes_from_outside():
-    functions = timed(lambda: Time(90 * NS))
+    functions = timed(lambda: GoTime(90 * NS))
     assert printf.text(functions["now"].call()) == "1970-01-01 00:01:30 +0000 UTC"
-    assert printf.text(functions["since"].call(Time(0))) == "1m30s"
+    assert printf.text(functions["since"].call(GoTime(0))) == "1m30s"
 
 
 def test_lists_and_maps_are_made():
@@ -272,7 +276,7 @@ TEXTS = st.binary().map(quoting.text_of) | st.text(alphabet="ab*+?()[]{}\\\\$^|.
 @given(st.sampled_from(sorted(FUNCTIONS)), st.lists(TEXTS, min_size=3, max_size=3))
 def test_no_text_brings_anything_but_a_result_or_an_error(name, texts):
     parameters = FUNCTIONS[name].parameters
-    if any(parameter.kind not in (Kind.STRING, Kind.INTERFACE) for parameter in parameters):
+    if any(parameter.kind not in (GoKind.STRING, GoKind.INTERFACE) for parameter in parameters):
         return
     with contextlib.suppress(FunctionError):
         assert printf.sprint([call(name, *texts[: len(parameters)])]) is not None

@@ -15,13 +15,13 @@ from amfast.template.values import (
     INT,
     STRING,
     STRINGS,
-    Field,
     Function,
     FunctionError,
-    Kind,
-    Mapping,
-    Sequence,
+    GoKind,
+    StructField,
     Type,
+    TypedMap,
+    TypedSlice,
 )
 
 
@@ -35,13 +35,17 @@ FUNCTIONS = {
     "glue": Function("glue", (STRING, STRING), STRING, lambda sep, *rest: sep.join(rest), variadic=True),
     "join": Function("join", (STRING, STRINGS), STRING, lambda sep, words: sep.join(words)),
 }
-LABELS = Type("test.Labels", Kind.MAP, key=STRING, elem=STRING)
+LABELS = Type("test.Labels", GoKind.MAP, key=STRING, elem=STRING)
 LABELS.methods["Count"] = Function("Count", (), INT, len)
-WORDS = Type("test.Words", Kind.SLICE, elem=STRING)
+WORDS = Type("test.Words", GoKind.SLICE, elem=STRING)
 PERSON = Type(
     "test.Person",
-    Kind.STRUCT,
-    fields=(Field("Name", STRING, "name"), Field("Labels", LABELS, "labels"), Field("age", INT, "years")),
+    GoKind.STRUCT,
+    fields=(
+        StructField("Name", STRING, "name"),
+        StructField("Labels", LABELS, "labels"),
+        StructField("age", INT, "years"),
+    ),
 )
 PERSON.methods["Greet"] = Function("Greet", (STRING,), STRING, lambda person, word: f"{word}, {person.name}")
 
@@ -49,12 +53,12 @@ PERSON.methods["Greet"] = Function("Greet", (STRING,), STRING, lambda person, wo
 @dataclass
 class Person:
     name: str
-    labels: Mapping
+    labels: TypedMap
     years: int = 30
     go_type: ClassVar[Type] = PERSON
 
 
-ANN = Person("Ann", Mapping({"job": "cook"}, LABELS))
+ANN = Person("Ann", TypedMap({"job": "cook"}, LABELS))
 
 
 def rendered(text: str, data: Any = None, *sources: str) -> str:
@@ -85,7 +89,7 @@ def error(text: str, data: Any = None, *sources: str) -> str:
         ("{{with .a}}{{.}}{{else with .b}}{{.}}{{$.b}}{{end}}", {"b": "B"}, "BB"),
         ("{{and 1 0 (failing `x`)}}{{or 0 2 (failing `x`)}}", None, "02"),
         ("{{$x := 1}}{{if and false ($x := 2)}}{{end}}{{$x}}", None, "1"),
-        ("{{join `, ` .}}", Sequence(["a", "b"], WORDS), "a, b"),
+        ("{{join `, ` .}}", TypedSlice(["a", "b"], WORDS), "a, b"),
         ("{{`b` | glue `-` `a`}}", None, "a-b"),
         ("{{block `x` 1}}<{{.}}>{{end}}{{template `x` 2}}", None, "<1><2>"),
         ("{{index . `a` 1}} {{slice `Grüße` 2 4}} {{len `ü`}}", {"a": [1, 2]}, "2 ü 2"),

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from amfast.template import gojson, printf, printing, values
-from amfast.template.values import Function, FunctionError, Integer, Kind, Mapping, Sequence, Type
+from amfast.template.values import Function, FunctionError, GoKind, Integer, Type, TypedMap, TypedSlice
 from tests.support.go_values import PAIR, Pair, go_string, value
 
 VECTORS = Path(__file__).parents[2] / "vectors" / "templates" / "printf.json"
@@ -50,8 +50,8 @@ def test_every_format_gives_what_go_gives():
         ([1, "a", None, [2.5]], "[1 a <nil> [2.5]]"),
         ({"b": 1, "a": "x"}, "map[a:x b:1]"),
         (Pair("k", "v"), "{k v}"),
-        (Sequence([72, 105], values.BYTES), "[72 105]"),
-        (Mapping({2: 0.5, -1: 1.0}, value(["map[int]float64", {}]).go_type), "map[-1:1 2:0.5]"),
+        (TypedSlice([72, 105], values.BYTES), "[72 105]"),
+        (TypedMap({2: 0.5, -1: 1.0}, value(["map[int]float64", {}]).go_type), "map[-1:1 2:0.5]"),
     ],
 )
 def test_a_value_in_a_template_prints_in_its_own_format(shown, text):
@@ -68,7 +68,7 @@ def test_a_method_that_fails_is_named_in_the_text():
     def fail(_):
         raise FunctionError("no luck")
 
-    broken = Type("main.Broken", Kind.INT, methods={"String": Function("String", (), values.STRING, fail)})
+    broken = Type("main.Broken", GoKind.INT, methods={"String": Function("String", (), values.STRING, fail)})
     assert printf.sprint([Integer(1, broken)]) == "%!v(PANIC=String method: no luck)"
 
 

@@ -158,14 +158,14 @@ def test_an_error_in_one_text_leaves_nothing_behind_for_the_next() -> None:
     ],
 )
 def test_the_time_is_what_was_handed_in(ask: Callable[[Renderer], Any]) -> None:
-    assert ask(Renderer((), lambda: gotime.Time(1_500_000_000_000_000_000))) == "1500000000"
+    assert ask(Renderer((), lambda: gotime.GoTime(1_500_000_000_000_000_000))) == "1500000000"
 
 
 def defined(**templates: str) -> Renderer:
     """Where these are defined, and the time goes on by a second each time that somebody looks."""
     seconds = iter(range(100))
     text = "".join([f'{{{{ define "{name}" }}}}{source}{{{{ end }}}}' for name, source in templates.items()])
-    return Renderer([("", text)], lambda: gotime.Time(next(seconds) * 10**9))
+    return Renderer([("", text)], lambda: gotime.GoTime(next(seconds) * 10**9))
 
 
 def test_a_template_is_rendered_once_for_all_texts_about_the_same_data() -> None:

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from amfast.model.timestamp import NS
 from amfast.template import durations, gotime, layouts, zones
 from amfast.template.floats import format_float
-from amfast.template.gotime import TIME, Time
+from amfast.template.gotime import TIME, GoTime
 from amfast.template.timeparsing import parse
 from amfast.template.values import FunctionError, type_of
 from tests.support.go_values import go_string
@@ -33,7 +33,7 @@ def moment(description):
         place = zones.fixed(go_string(zone.get("name", "")), zone.get("offset", 0))
     else:
         place = zones.load(zone["name"])
-    return Time(description["s"] * NS + description.get("ns", 0), place)
+    return GoTime(description["s"] * NS + description.get("ns", 0), place)
 
 
 def call(value, name, *arguments):
@@ -162,7 +162,7 @@ def test_a_zone_that_is_not_there_is_named(name, error):
 
 def test_a_zone_keeps_its_rules_after_the_last_year_that_python_knows():
     berlin = zones.load("Europe/Berlin")
-    summer = Time.date(12026, 7, 1, 0, 0).within(berlin)
+    summer = GoTime.date(12026, 7, 1, 0, 0).within(berlin)
     assert call(summer, "IsDST")
     assert summer.format("2006-01-02 15:04 MST") == "12026-07-01 02:00 CEST"
 
@@ -183,7 +183,7 @@ def test_a_long_name_of_a_zone_cannot_be_multiplied():
 
 @pytest.mark.parametrize("layout", ["." * 200_000, ".0" * 100_000, ".0000" * 50_000 + "1", "_" * 200_000])
 def test_a_long_layout_takes_linear_time(layout):
-    assert Time(0).format(layout)
+    assert GoTime(0).format(layout)
 
 
 @pytest.mark.parametrize(
@@ -247,4 +247,4 @@ def test_a_method_with_several_results_says_why_no_template_can_call_it():
 
 def test_every_method_has_the_receiver_as_its_first_parameter():
     assert all(method.name == name for name, method in TIME.methods.items())
-    assert call(Time.of(5 * NS, 7200), "Format", "15:04:05 -07:00") == "02:00:05 +02:00"
+    assert call(GoTime.of(5 * NS, 7200), "Format", "15:04:05 -07:00") == "02:00:05 +02:00"

@@ -12,7 +12,7 @@ import pytest
 
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import parse_rfc3339
-from amfast.tool.typed_times import Side, parse_length, parse_time
+from amfast.tool.typed_times import Tense, parse_length, parse_time
 
 TABLE = json.loads((Path(__file__).parents[2] / "vectors" / "typed_times.json").read_text())
 TIMES = [(block["now"], block["zone"], *case) for block in TABLE["times"] for case in block["cases"]]
@@ -44,18 +44,18 @@ def test_a_time_has_one_meaning_or_is_refused(case: Any, live_in: Callable[[str]
     now, zone, text, side, expected = case
     live_in(zone)
     if expected.endswith("Z"):
-        assert parse_time(text, Side(side), parse_rfc3339(now).ns).ns == parse_rfc3339(expected).ns
+        assert parse_time(text, Tense(side), parse_rfc3339(now).ns).ns == parse_rfc3339(expected).ns
     else:
         with pytest.raises(AmfastError, match=expected):
-            parse_time(text, Side(side), parse_rfc3339(now).ns)
+            parse_time(text, Tense(side), parse_rfc3339(now).ns)
 
 
 def test_the_abbreviation_that_the_tool_prints_is_read_and_settles_a_repeated_hour(
     live_in: Callable[[str], None],
 ) -> None:
     live_in("Europe/Berlin")
-    assert parse_time("2026-10-25 02:30:00 CEST", Side.PAST, 0) == parse_rfc3339("2026-10-25T02:30:00+02:00")
-    assert parse_time("2026-10-25 02:30:00 CET", Side.PAST, 0) == parse_rfc3339("2026-10-25T02:30:00+01:00")
+    assert parse_time("2026-10-25 02:30:00 CEST", Tense.PAST, 0) == parse_rfc3339("2026-10-25T02:30:00+02:00")
+    assert parse_time("2026-10-25 02:30:00 CET", Tense.PAST, 0) == parse_rfc3339("2026-10-25T02:30:00+01:00")
 
 
 @pytest.mark.parametrize(
@@ -64,4 +64,4 @@ def test_the_abbreviation_that_the_tool_prints_is_read_and_settles_a_repeated_ho
 )
 def test_an_end_counts_from_its_start_unless_it_names_the_present(text: str, expected: str) -> None:
     now, start = parse_rfc3339("2026-12-26T12:00Z"), parse_rfc3339("2027-01-03T03:00Z")
-    assert parse_time(text, Side.FUTURE, now.ns, from_ns=start.ns).ns == parse_rfc3339(expected).ns
+    assert parse_time(text, Tense.FUTURE, now.ns, from_ns=start.ns).ns == parse_rfc3339(expected).ns

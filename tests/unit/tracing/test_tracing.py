@@ -27,10 +27,10 @@ from amfast.config.observability import Tracing as Config
 from amfast.config.tls import TlsConfig
 from amfast.daemon.parts import tls_contexts
 from amfast.model.errors import AmfastError
-from amfast.runtime.tracing import Tracing
+from amfast.runtime.tracing import CurrentTracer
 from amfast.tracing.exporters import make_exporter
 from amfast.tracing.manager import TracingManager
-from amfast.web.message import Request, Response, Target
+from amfast.web.message import RequestTarget, Response, WebRequest
 from amfast.web.traces import traced
 from tests.support.certificates import Authority
 from tests.support.traces import Collector
@@ -51,9 +51,9 @@ def config(collector: Collector, **changed: Any) -> Config:
     return replace(made, **changed)
 
 
-def send(*configs: Config | None, caller: dict[str, str] | None = None) -> Tracing:
+def send(*configs: Config | None, caller: dict[str, str] | None = None) -> CurrentTracer:
     """Put one configuration after the other in force, with a span named by its number under each."""
-    tracing = Tracing()
+    tracing = CurrentTracer()
 
     async def run() -> None:
         manager = TracingManager(tracing, make_context, LOG)
@@ -98,7 +98,7 @@ def test_of_each_header_the_first_value_or_secret_is_sent(collector: Collector) 
 
 def test_what_stays_is_above_what_comes_next(collector: Collector) -> None:
     async def run() -> None:
-        tracing = Tracing()
+        tracing = CurrentTracer()
         manager = TracingManager(tracing, make_context, LOG)
         await manager.apply(config(collector))
 
@@ -219,7 +219,7 @@ def test_what_cannot_be_used_is_refused_and_the_old_tracer_stays(
     changed: dict[str, Any], why: str, collector: Collector
 ) -> None:
     async def run() -> None:
-        tracing = Tracing()
+        tracing = CurrentTracer()
         manager = TracingManager(tracing, tls_contexts("tracing"), LOG)
         await manager.apply(config(collector))
         before = tracing.tracer
@@ -257,9 +257,9 @@ def test_a_node_without_traces_does_not_load_the_libraries() -> None:
 
 
 def test_without_a_tracer_a_request_is_answered_at_once_and_nothing_is_made() -> None:
-    tracing = Tracing()
+    tracing = CurrentTracer()
     answered = Response(200)
-    request = Request("GET", Target("/", "/", ""), [])
+    request = WebRequest("GET", RequestTarget("/", "/", ""), [])
     assert traced(lambda _: answered, tracing)(request) is answered
     with tracing.span("a", {}) as one, tracing.span("b", {}) as other:
         one.set("x", 1)

@@ -9,7 +9,7 @@ from itertools import count
 import pytest
 
 from amfast.web.api_events import BUSY_LOOKS_MAX, LOOK_S, SAVED_LOOKS_MAX, EventsApi
-from amfast.web.message import Request
+from amfast.web.message import WebRequest
 from amfast.web.ports import ClusterStatus
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
@@ -32,10 +32,10 @@ class Listener:
         self._clock = clock
         self._names = count()
         api = EventsApi(side.queries, side.silences, self.status, clock)  # type: ignore[arg-type]
-        self._parts: Iterator[bytes] = api.get(Request("GET", (), [])).parts  # type: ignore[assignment]
+        self._parts: Iterator[bytes] = api.get(WebRequest("GET", (), [])).parts  # type: ignore[assignment]
         next(self._parts)
         for _ in range(others):
-            api.get(Request("GET", (), []))
+            api.get(WebRequest("GET", (), []))
 
     def change(self) -> None:
         post(self._side.store, alert(ends=1e6, alertname=str(next(self._names))))

@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from amfast._ext.http.request_heads import Heads
 from amfast.web import bounds
-from amfast.web.connection import Connection
-from amfast.web.message import Request, Response
+from amfast.web.connection import ServerConnection
+from amfast.web.message import Response, WebRequest
 from amfast.web.server_context import ServerContext
 from tests.models import heads as plain
 from tests.support.web import LOG, FakeClock, FakeTransport, feed
@@ -121,7 +121,7 @@ def test_only_so_many_heads_are_kept_and_those_in_use_are_kept_longest() -> None
             assert head.meaning == seen
 
 
-class Parsing(Connection):
+class Parsing(ServerConnection):
     """A connection that gives every byte to the parser."""
 
     def _unknown(self, pad: bytearray, start: int, end: int) -> int:
@@ -135,7 +135,7 @@ class Site:
     def __init__(self) -> None:
         self.seen: list[tuple[object, ...]] = []
 
-    def __call__(self, request: Request) -> Response:
+    def __call__(self, request: WebRequest) -> Response:
         self.seen.append(
             (
                 request.method,
@@ -149,7 +149,7 @@ class Site:
         return Response(200) if len(self.seen) % 2 else Response(200, b"%d" % len(self.seen))
 
 
-def outcome(kind: type[Connection], rounds: list[list[bytes]]) -> list[object]:
+def outcome(kind: type[ServerConnection], rounds: list[list[bytes]]) -> list[object]:
     """What the handler saw and the clients got on connections that one server had one after the other."""
     site = Site()
     shared = ServerContext(site, FakeClock(), LOG)
@@ -181,7 +181,7 @@ def test_a_connection_that_remembers_reads_what_the_parser_reads(
         one_by_one = [head + body for head, body in requests]
         data = b"".join(one_by_one)
         rounds += [one_by_one, [data], split(data, rng), [HEAD + b"abcde" + data, data]]
-    assert outcome(Connection, rounds) == outcome(Parsing, rounds)
+    assert outcome(ServerConnection, rounds) == outcome(Parsing, rounds)
 
 
 @pytest.mark.parametrize("line", HOSTILE_LENGTHS)
@@ -193,7 +193,7 @@ def test_an_odd_head_means_the_same_after_its_like_was_seen(first: bytes, line: 
     rounds = [
         [head + body, smuggled] for _ in range(2) for head in (good, odd, good) for body in (b"abcde", b"")
     ]
-    assert outcome(Connection, rounds) == outcome(Parsing, rounds)
+    assert outcome(ServerConnection, rounds) == outcome(Parsing, rounds)
 
 
 def test_a_body_may_be_cut_anywhere() -> None:
@@ -201,7 +201,7 @@ def test_a_body_may_be_cut_anywhere() -> None:
     whole = request * 3
     rounds = [[request], *([whole[:at], whole[at:]] for at in range(len(whole)))]
     rounds += [[whole[at : at + 1] for at in range(len(whole))]]
-    assert outcome(Connection, rounds) == outcome(Parsing, rounds)
+    assert outcome(ServerConnection, rounds) == outcome(Parsing, rounds)
 
 
 @pytest.mark.parametrize("size", [1000, 200_000, bounds.PAD_BYTES, 1_000_000, 5_000_000])
@@ -209,22 +209,24 @@ def test_a_known_head_may_bring_a_body_of_any_size(size: int) -> None:
     body = random.Random(size).randbytes(size)
     request = HEAD.replace(b"5", b"%d" % size) + body
     rounds = [[HEAD + b"abcde", request + request[:100], request[100:] + HEAD + b"abcde"]]
-    assert outcome(Connection, rounds) == outcome(Parsing, rounds)
+    assert outcome(ServerConnection, rounds) == outcome(Parsing, rounds)
 
 
 def test_a_known_head_is_not_parsed_again(monkeypatch: pytest.MonkeyPatch) -> None:
     parsed: list[int] = []
-    parse = Connection._parse
+    parse = ServerConnection._parse
     monkeypatch.setattr(
-        Connection, "_parse", lambda self, data: (parsed.append(len(data)), parse(self, data))
+        ServerConnection, "_parse", lambda self, data: (parsed.append(len(data)), parse(self, data))
     )
-    outcome(Connection, [[HEAD + b"abcde"], [HEAD + b"abcde", HEAD.replace(b"5", b"7") + b"abcdefg"] * 3])
+    outcome(
+        ServerConnection, [[HEAD + b"abcde"], [HEAD + b"abcde", HEAD.replace(b"5", b"7") + b"abcdefg"] * 3]
+    )
     assert sum(parsed) == len(HEAD) + 5
 
 
 def test_a_body_that_is_too_long_is_refused_before_it_comes_though_its_head_is_known() -> None:
     huge = HEAD.replace(b"5", b"99999999")
-    written = outcome(Connection, [[HEAD + b"abcde", huge], [huge]])
+    written = outcome(ServerConnection, [[HEAD + b"abcde", huge], [huge]])
     assert b"413 Request Entity Too Large: a body has at most 32 MiB" in written[0]
     assert b"413 Request Entity Too Large" in written[2]
 
@@ -233,7 +235,7 @@ def test_an_announced_body_takes_memory_only_as_it_comes() -> None:
     shared = ServerContext(Site(), FakeClock(), LOG)
     connections = []
     for _ in range(50):
-        connection = Connection(shared)
+        connection = ServerConnection(shared)
         connection.connection_made(FakeTransport())  # type: ignore[arg-type]
         feed(connection, HEAD + b"abcde")
         feed(connection, HEAD.replace(b"5", b"30000000") + b"x")
@@ -249,7 +251,7 @@ def test_pads_are_lent_to_a_few_and_come_back() -> None:
     shared = ServerContext(Site(), FakeClock(), LOG)
     connections = []
     for _ in range(bounds.PADS_MAX + 5):
-        connection = Connection(shared)
+        connection = ServerConnection(shared)
         connection.connection_made(FakeTransport())  # type: ignore[arg-type]
         feed(connection, HEAD + b"abcde")
         feed(connection, HEAD + b"abc")
@@ -264,7 +266,7 @@ def test_pads_are_lent_to_a_few_and_come_back() -> None:
 @pytest.mark.parametrize(("came", "most"), [(1, 4096), (5000, 5000), (100_000, 100_000), (900_000, 1 << 18)])
 def test_a_large_body_takes_about_as_much_memory_as_has_come_of_it(came: int, most: int) -> None:
     shared = ServerContext(lambda _request: Response(200), FakeClock(), LOG)
-    connection = Connection(shared)
+    connection = ServerConnection(shared)
     connection.connection_made(FakeTransport())  # type: ignore[arg-type]
     feed(connection, HEAD + b"abcde")
     feed(connection, HEAD.replace(b"5", b"20000000", 1))

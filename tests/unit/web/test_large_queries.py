@@ -12,7 +12,7 @@ import pytest
 
 from amfast.web.compression import _packed
 from amfast.web.json_out import json_in_portions
-from amfast.web.message import Part, Request, Response, parse_target
+from amfast.web.message import Part, Response, WebRequest, parse_target
 from tests.support.searches import HeldSearches, joined
 from tests.support.web import RealClock, ServerThread, StandIns, SteeredClock, exchange, make_site
 
@@ -36,7 +36,7 @@ def test_a_query_is_answered_once_its_thread_is_done(
     held, site = HeldSearches(monkeypatch), make_site(StandIns(RealClock()))
 
     async def main() -> Response:
-        answer = site.handle(Request("GET", parse_target(target.encode()), []))
+        answer = site.handle(WebRequest("GET", parse_target(target.encode()), []))
         assert not isinstance(answer, Response)
         held.release()
         return await answer

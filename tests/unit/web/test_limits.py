@@ -10,15 +10,15 @@ from typing import Any
 import pytest
 
 from amfast.web import limits
-from amfast.web.limits import SMALL_BYTES, WAIT_S, Limits
-from amfast.web.message import Request, Response
+from amfast.web.limits import SMALL_BYTES, WAIT_S, RequestLimits
+from amfast.web.message import Response, WebRequest
 from tests.support.virtual import VirtualClock, run_virtual
 
-GET = Request("GET", (), [])
+GET = WebRequest("GET", (), [])
 
 
-def make(clock: VirtualClock, gets_max: int, timeout_s: float | None = None) -> Limits:
-    return Limits(gets_max=gets_max, timeout_s=timeout_s, timeout_text="too long", clock=clock)
+def make(clock: VirtualClock, gets_max: int, timeout_s: float | None = None) -> RequestLimits:
+    return RequestLimits(gets_max=gets_max, timeout_s=timeout_s, timeout_text="too long", clock=clock)
 
 
 def send(response: Response) -> None:
@@ -40,7 +40,7 @@ def test_whoever_finds_no_place_waits_for_one_whatever_others_do(seed: int) -> N
         guard = make(clock, places, chance.choice((None, 60.0)))
         under_way = 0
 
-        async def work(_request: Request) -> Response:
+        async def work(_request: WebRequest) -> Response:
             nonlocal under_way
             under_way += 1
             assert under_way <= places
@@ -105,7 +105,7 @@ def test_any_number_may_wait_for_an_answer_that_is_made_once() -> None:
         made = asyncio.Event()
         body = b"x" * SMALL_BYTES
 
-        async def shared(_request: Request) -> Response:
+        async def shared(_request: WebRequest) -> Response:
             await made.wait()
             return Response(200, body)
 

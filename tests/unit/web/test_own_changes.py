@@ -7,7 +7,7 @@ from typing import Literal
 
 from amfast.matching.matcher import MatcherMode
 from amfast.web.api_silences import SilencesApi
-from amfast.web.message import Request, Response, parse_target
+from amfast.web.message import Response, WebRequest, parse_target
 from amfast.web.own_changes import OwnChanges
 from amfast.web.ports import ClusterStatus
 from tests.support.alert_side import AlertSide
@@ -27,7 +27,7 @@ class Node:
 
     async def ask(self, method: str, silence_id: str, after: str, body: bytes = b"") -> Response:
         headers = [(b"amfast-after", after.encode())] if after else []
-        request = Request(method, parse_target(f"/{silence_id}".encode()), headers)
+        request = WebRequest(method, parse_target(f"/{silence_id}".encode()), headers)
         request.body = body
         result = self._handlers[method](request)
         return result if isinstance(result, Response) else await result

@@ -23,12 +23,12 @@ from amfast.web.api_alerts import AlertsApi
 from amfast.web.compression import coding_for, takes_gzip
 from amfast.web.errors import RequestRefused
 from amfast.web.filters import BadParameter, parse_filter
-from amfast.web.message import Request, Response, Target, parse_target
+from amfast.web.message import RequestTarget, Response, WebRequest, parse_target
 from amfast.web.negotiation import accepts_json
 from amfast.web.params import Params
 from amfast.web.parse_silence import parse_silence
 from amfast.web.route import WebRoute
-from amfast.web.router import Router, clean_path
+from amfast.web.router import PathRouter, clean_path
 from amfast.web.uri import is_request_uri, is_uuid
 from tests.support.alert_side import make_store, stored
 from tests.support.web import RealClock
@@ -60,8 +60,8 @@ def parse(body: bytes | str) -> Parsed:
     """Post a body to an empty table. Raises RequestRefused."""
     store = make_store(FixedClock(), offset_s=NOW.offset_s)
     api = AlertsApi(sink=store, reader=None, status=Fixed(), mode=MatcherMode.FALLBACK, large=None)  # type: ignore[arg-type]
-    target = Target("/api/v2/alerts", "/api/v2/alerts", "")
-    request = Request("POST", target, [], body if isinstance(body, bytes) else body.encode())
+    target = RequestTarget("/api/v2/alerts", "/api/v2/alerts", "")
+    request = WebRequest("POST", target, [], body if isinstance(body, bytes) else body.encode())
     answer = asyncio.run(_answer(api, request)) if len(request.body) > 20_000 else api.post(request)
     assert isinstance(answer, Response)
     assert (answer.status == 200) is (answer.body == b"")
@@ -70,7 +70,7 @@ def parse(body: bytes | str) -> Parsed:
     )
 
 
-async def _answer(api: AlertsApi, request: Request) -> Response:
+async def _answer(api: AlertsApi, request: WebRequest) -> Response:
     answer = api.post(request)
     return answer if isinstance(answer, Response) else await answer
 
@@ -414,8 +414,8 @@ def test_the_checks_of_texts_take_no_more_than_linear_time() -> None:
     assert time.process_time() - start < 3
 
 
-def route(router: Router, method: str, path: str) -> str:
-    found = router.find(Request(method, Target(path, path, ""), []))
+def route(router: PathRouter, method: str, path: str) -> str:
+    found = router.find(WebRequest(method, RequestTarget(path, path, ""), []))
     if isinstance(found, WebRoute):
         return found.label
     return f"{found.status} {dict(found.headers).get('Location') or dict(found.headers).get('Allow', '')}".strip()
@@ -444,7 +444,7 @@ def route(router: Router, method: str, path: str) -> str:
     ],
 )
 def test_paths_find_their_route_redirect_or_error(method: str, path: str, result: str) -> None:
-    router = Router("/p")
+    router = PathRouter("/p")
     for its_method, pattern in (("GET", "/one"), ("HEAD", "/one"), ("GET", "/s/:id"), ("GET", "/f/*rest")):
         router.add(WebRoute(its_method, pattern, lambda _request: Response(200), Permission.READ))
     assert route(router, method, path) == result

@@ -21,11 +21,11 @@ from amfast.model.errors import AmfastError
 from amfast.model.permission import Permission
 from amfast.web import bounds, passwords
 from amfast.web.access_control import AccessControl
-from amfast.web.guard import Bucket, Guard, credentials
-from amfast.web.message import Request, Response
+from amfast.web.guard import Guard, TokenBucket, credentials
+from amfast.web.message import Response, WebRequest
 from amfast.web.origins import AllowedOrigins
 from amfast.web.passwords import Passwords
-from amfast.web.settings import Settings
+from amfast.web.settings import WebSettings
 from amfast.web.streaming import Feed
 from tests.support.certificates import Authority
 from tests.support.waiting import PATIENCE_S
@@ -49,13 +49,13 @@ def basic(user: str, password: str) -> str:
     return f"Authorization: Basic {base64.b64encode(f'{user}:{password}'.encode()).decode()}"
 
 
-def answer(request: Request) -> Response:
+def answer(request: WebRequest) -> Response:
     """Answer, and remember the handler with the head as the site does."""
     request.answers[bool(request.body)] = lambda _: Response(200, b"in")
     return Response(200, b"in")
 
 
-def guarding(settings: Settings, handler, clock) -> Guard:
+def guarding(settings: WebSettings, handler, clock) -> Guard:
     return Guard(
         settings,
         handler,
@@ -69,7 +69,7 @@ def guarding(settings: Settings, handler, clock) -> Guard:
 
 @contextmanager
 def served(file: Path, loop_factory: Callable[[], object] | None = None) -> Iterator[ServerThread]:
-    clock, settings = RealClock(), Settings(str(file), LOG)
+    clock, settings = RealClock(), WebSettings(str(file), LOG)
     guard = guarding(settings, answer, clock)
     with ServerThread(guard.handle, clock, loop_factory, settings) as server:
         yield server
@@ -331,7 +331,7 @@ def test_every_answer_has_the_headers_of_the_file_but_none_twice(file: Path) -> 
 
 def test_a_limit_lets_through_one_request_in_each_interval_and_a_burst_after_a_pause() -> None:
     clock = FakeClock()
-    bucket = Bucket(RateLimit(interval_ns=10**9, burst=2), clock)
+    bucket = TokenBucket(RateLimit(interval_ns=10**9, burst=2), clock)
     assert [bucket.take() for _ in range(3)] == [True, True, False]
     clock.now_s += 1
     assert [bucket.take() for _ in range(2)] == [True, False]
@@ -372,7 +372,7 @@ def test_a_certificate_that_is_of_no_use_ends_the_start(file: Path, authority: A
     authority.sign("server")
     file.write_text("tls_server_config:\n" + "".join(f"  {key}: {one}\n" for key, one in given.items()))
     with pytest.raises(AmfastError, match=rf"web.yml:\d:\d+: tls_server_config.{name}"):
-        Settings(str(file), LOG)
+        WebSettings(str(file), LOG)
 
 
 def test_each_request_names_the_user_of_its_own_password_or_certificate(
@@ -380,17 +380,17 @@ def test_each_request_names_the_user_of_its_own_password_or_certificate(
 ) -> None:
     users: list[str | None] = []
 
-    def note(request: Request) -> Response:
+    def note(request: WebRequest) -> Response:
         request.answers[False] = note_again
         return note_again(request)
 
-    def note_again(request: Request) -> Response:
+    def note_again(request: WebRequest) -> Response:
         users.append(request.user)
         return Response(200, b"in")
 
     def ask_twice(text: str, *ways: tuple[str | None, tuple[str, ...]]) -> None:
         file.write_text(tls_text(authority, more=more) + text)
-        clock, settings = RealClock(), Settings(str(file), LOG)
+        clock, settings = RealClock(), WebSettings(str(file), LOG)
         with ServerThread(guarding(settings, note, clock).handle, clock, None, settings) as server:
             for name, headers in ways * 2:
                 with closing(

@@ -17,11 +17,11 @@ import uvloop
 
 from amfast.model.errors import AmfastError
 from amfast.web import bounds
-from amfast.web.connection import Connection
-from amfast.web.message import Request, Response
+from amfast.web.connection import ServerConnection
+from amfast.web.message import Response, WebRequest
 from amfast.web.server import Server
 from amfast.web.server_context import ServerContext
-from amfast.web.settings import Settings
+from amfast.web.settings import WebSettings
 from amfast.web.sockets import split_address
 from tests.support.certificates import Authority
 from tests.support.waiting import PATIENCE_S, wait_until
@@ -47,12 +47,12 @@ class Handler:
     """Answers by path, and remembers what it was asked."""
 
     def __init__(self) -> None:
-        self.seen: list[Request] = []
+        self.seen: list[WebRequest] = []
         self.cancelled = threading.Event()
         self.waiting = threading.Event()
         self.may_end = asyncio.Event()
 
-    def __call__(self, request: Request):
+    def __call__(self, request: WebRequest):
         self.seen.append(request)
         match request.path:
             case "/slow":
@@ -415,9 +415,9 @@ def test_random_and_truncated_requests_never_bring_the_server_down(server: Serve
 
 
 @pytest.fixture
-def slow_peer() -> tuple[Connection, FakeTransport, Callable[[float], None]]:
+def slow_peer() -> tuple[ServerConnection, FakeTransport, Callable[[float], None]]:
     clock = FakeClock()
-    connection = Connection(ServerContext(Handler(), clock, LOG))
+    connection = ServerConnection(ServerContext(Handler(), clock, LOG))
     transport = FakeTransport()
     connection.connection_made(transport)  # type: ignore[arg-type]
 
@@ -554,7 +554,7 @@ def test_bodies_of_any_size_come_through_tls_too(loop_factory, tmp_path: Path) -
     authority = Authority(tmp_path)
     cert, key = authority.sign("server")
     (tmp_path / "web.yml").write_text(f"tls_server_config: {{cert_file: {cert}, key_file: {key}}}")
-    settings = Settings(str(tmp_path / "web.yml"), LOG)
+    settings = WebSettings(str(tmp_path / "web.yml"), LOG)
     theirs = authority.trusted()
 
     async def ask() -> None:
@@ -639,7 +639,7 @@ def test_a_connection_whose_end_is_still_to_be_reported_is_not_closed_again() ->
             return 0
 
     clock = FakeClock()
-    connection = Connection(ServerContext(Handler(), clock, LOG))
+    connection = ServerConnection(ServerContext(Handler(), clock, LOG))
     connection.connection_made(Ended())  # type: ignore[arg-type]
     connection.drain()
     connection.check(clock.monotonic_us())

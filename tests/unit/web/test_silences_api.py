@@ -9,14 +9,14 @@ import random
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
-from amfast.web.message import Request, Response, parse_target
+from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.web import RealClock, StandIns, make_site
 
 SEED = random.randrange(1 << 32)
 
 
 def ask(site: object, path: str) -> Response | asyncio.Future[Response]:
-    return site.handle(Request("GET", parse_target(path.encode()), []))
+    return site.handle(WebRequest("GET", parse_target(path.encode()), []))
 
 
 def test_many_silences_are_gone_through_and_written_in_slices() -> None:
@@ -53,7 +53,7 @@ def test_a_silence_for_very_many_hosts_is_taken_in_slices() -> None:
         times = {"startsAt": "2026-01-01T00:00:00Z", "endsAt": "2100-01-01T00:00:00Z"}
         body = json.dumps({"matchers": [matcher], "comment": "c", "createdBy": "me", **times}).encode()
         head = [(b"content-type", b"application/json")]
-        answer = site.handle(Request("POST", parse_target(b"/api/v2/silences"), head, body))
+        answer = site.handle(WebRequest("POST", parse_target(b"/api/v2/silences"), head, body))
         asked, turns = asyncio.ensure_future(answer), 0
         while not asked.done():
             await asyncio.sleep(0)

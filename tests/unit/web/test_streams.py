@@ -16,10 +16,10 @@ import pytest
 import uvloop
 
 from amfast.web.bounds import WRITE_TIMEOUT_US
-from amfast.web.connection import Connection
+from amfast.web.connection import ServerConnection
 from amfast.web.http_metrics import HttpMetrics
-from amfast.web.limits import Limits
-from amfast.web.message import Handler, Request, Response
+from amfast.web.limits import RequestLimits
+from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.server_context import ServerContext
 from tests.support.waiting import PATIENCE_S, wait_until
 from tests.support.web import (
@@ -72,7 +72,7 @@ class Streams:
         self.parts: list[Parts] = []
         self.sent = threading.Event()
 
-    def __call__(self, request: Request) -> Response:
+    def __call__(self, request: WebRequest) -> Response:
         kinds: dict[str, Callable[[], Iterator[bytes | Exception]]] = {
             "/three": lambda: iter([b"one", b"", b"two", b"three"]),
             "/empty": lambda: iter([]),
@@ -281,9 +281,11 @@ def test_draining_cuts_a_stream_at_its_deadline(server: ServerThread, streams: S
         assert streams.parts[0].closed.wait(PATIENCE_S)
 
 
-def limits(gets_max: int = 8, timeout_s: float | None = None, clock: RealClock | None = None) -> Limits:
+def limits(
+    gets_max: int = 8, timeout_s: float | None = None, clock: RealClock | None = None
+) -> RequestLimits:
     clock = clock or RealClock()
-    return Limits(gets_max=gets_max, timeout_s=timeout_s, timeout_text="too long", clock=clock)
+    return RequestLimits(gets_max=gets_max, timeout_s=timeout_s, timeout_text="too long", clock=clock)
 
 
 def test_an_answer_that_takes_too_long_is_cut(
@@ -311,7 +313,7 @@ def test_time_that_was_waited_for_an_answer_is_not_given_to_its_parts(
 ) -> None:
     is_asked, may_answer = threading.Event(), asyncio.Event()
 
-    async def later(request: Request) -> Response:
+    async def later(request: WebRequest) -> Response:
         if not is_asked.is_set():
             is_asked.set()
             await may_answer.wait()
@@ -364,7 +366,7 @@ def test_the_size_of_a_streamed_answer_is_counted_when_it_is_sent(
 def test_a_stream_whose_client_stops_reading_is_cut_off() -> None:
     streams, clock, transport = Streams(), FakeClock(), FakeTransport()
     with asyncio.Runner() as runner:
-        connection = Connection(ServerContext(streams, clock, logging.getLogger("test")))
+        connection = ServerConnection(ServerContext(streams, clock, logging.getLogger("test")))
         connection.connection_made(transport)  # type: ignore[arg-type]
 
         async def ask_and_stop_reading() -> None:
@@ -383,7 +385,7 @@ def test_a_stream_whose_client_stops_reading_is_cut_off() -> None:
 def test_a_slow_stream_is_left_alone_while_it_moves(streams: Streams) -> None:
     clock, transport = FakeClock(), FakeTransport()
     with asyncio.Runner() as runner:
-        connection = Connection(ServerContext(streams, clock, LOG))
+        connection = ServerConnection(ServerContext(streams, clock, LOG))
         connection.connection_made(transport)  # type: ignore[arg-type]
 
         async def ask_once() -> None:
@@ -397,7 +399,7 @@ def test_a_slow_stream_is_left_alone_while_it_moves(streams: Streams) -> None:
 
 
 def test_a_client_that_leaves_before_the_work_on_its_get_has_begun_takes_no_place_with_it() -> None:
-    async def later(_request: Request) -> Response:
+    async def later(_request: WebRequest) -> Response:
         await asyncio.sleep(0)
         return Response(200)
 
@@ -406,7 +408,7 @@ def test_a_client_that_leaves_before_the_work_on_its_get_has_begun_takes_no_plac
         handler = HttpMetrics(time.perf_counter_ns).wrap(guard.wrap(later), "GET", "/x", sized=False)
         shared = ServerContext(handler, FakeClock(), LOG)
         for _ in range(3):
-            connection, transport = Connection(shared), FakeTransport()
+            connection, transport = ServerConnection(shared), FakeTransport()
             connection.connection_made(transport)  # type: ignore[arg-type]
             feed(connection, ask("/plain"))
             connection.connection_lost(None)
@@ -425,7 +427,7 @@ def test_a_client_that_leaves_in_the_middle_leaves_nothing_to_the_cycle_collecto
     parts = Parts(endless())
     left = weakref.ref(parts)
 
-    def handler(_request: Request) -> Response:
+    def handler(_request: WebRequest) -> Response:
         nonlocal parts
         response = Response(200, parts=parts)
         del parts

@@ -28,7 +28,7 @@ def text_and_size(sent: Notification) -> tuple[str, int]:
 
 
 def shown_time(seconds: int) -> str:
-    return gotime.Time(at(seconds).ns, zones.LOCAL).format("Jan 2 15:04 MST")
+    return gotime.GoTime(at(seconds).ns, zones.LOCAL).format("Jan 2 15:04 MST")
 
 
 def test_the_common_part_is_said_once_and_every_alert_has_a_row() -> None:
