@@ -9,10 +9,10 @@ import pytest
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from amfast._ext.http.request_heads import Heads
-from amfast.web.connection import ServerConnection
 from amfast.web.http_metrics import HttpMetrics
 from amfast.web.message import Response, WebRequest
-from amfast.web.server_context import ServerContext
+from amfast.web.server.connection import ServerConnection
+from amfast.web.server.context import ServerContext
 
 HEAD = (
     b"POST /api/v2/alerts HTTP/1.1\r\nHost: 127.0.0.1:9093\r\nUser-Agent: Prometheus/3.5.0\r\n"

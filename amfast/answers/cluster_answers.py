@@ -17,7 +17,7 @@ from amfast.matching.transfer import matchers_from, specs_of
 from amfast.model.members import Unasked, coverage
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
-from amfast.web.api_explain import ALERTS_MAX
+from amfast.web.api.explain import ALERTS_MAX
 from amfast.web.ports import Explain, IntegrationStatus, StatusReader
 
 PATIENCE_S: Final = 0.5

@@ -86,9 +86,9 @@ from amfast.tracing.manager import TracingManager
 from amfast.web.message import Response, WebRequest
 from amfast.web.metrics import MetricsPage
 from amfast.web.ports import BuildInfo, Ports
+from amfast.web.server.sockets import inherited, split_address
 from amfast.web.site import Site
 from amfast.web.site_options import SiteOptions
-from amfast.web.sockets import inherited, split_address
 
 GETS_MIN: Final = 8
 LEAVE_TIMEOUT_S: Final = 10.0

@@ -20,7 +20,7 @@ from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
-from amfast.web.settings import WebSettings
+from amfast.web.server.settings import WebSettings
 
 WATCH_INTERVAL_S: Final = 2.0
 """The node checks the clock, its new objects and the files that may change at this interval."""

@@ -47,8 +47,8 @@ from amfast.storage.alerts import AlertsFile, Contents
 from amfast.storage.disk import MachineDisk
 from amfast.storage.folder import DataFolder
 from amfast.storage.snapshot import SnapshotFile
-from amfast.web.settings import WebSettings
-from amfast.web.uri import is_request_uri
+from amfast.web.api.uri import is_request_uri
+from amfast.web.server.settings import WebSettings
 
 LOG_SPACING_S: Final = 0.25
 """Writes of the notification log's journal are this far apart, so that thousands of flushes can share one."""

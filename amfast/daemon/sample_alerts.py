@@ -20,7 +20,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.goquote import quote
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time, format_nano
-from amfast.web.uri import is_request_uri
+from amfast.web.api.uri import is_request_uri
 
 _EQUALITY: Final = re.compile(r'(?<=[{, ])([A-Za-z_]\w*)="([^"\\]+)"')
 """This finds a label of a group, or an equality matcher of a route, whose value needs no escapes."""

@@ -14,11 +14,11 @@ from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread
 from amfast.runtime.tasks import Tasks
-from amfast.web.access_control import AccessControl
-from amfast.web.guard import Guard
+from amfast.web.access.control import AccessControl
+from amfast.web.access.guard import Guard
+from amfast.web.access.origins import AllowedOrigins
 from amfast.web.message import Handler, WebRequest
-from amfast.web.origins import AllowedOrigins
-from amfast.web.server import Server
+from amfast.web.server.http_server import Server
 
 
 class WebAccess:

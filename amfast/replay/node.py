@@ -37,11 +37,11 @@ from amfast.replay.past import AlertChange, Past, with_repeats
 from amfast.replay.skipping import FAR_NS, Skipping
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tasks import Tasks
-from amfast.sim.contract.defects import listening
-from amfast.sim.contract.disk import VirtualDisk, VirtualFiles
-from amfast.sim.contract.loop import START_NS, ProcessClock, VirtualLoop, VirtualProcess, WallClock
 from amfast.template import gotime, zones
 from amfast.template.rendering import Renderer
+from amfast.virtual.defects import listening
+from amfast.virtual.disk import VirtualDisk, VirtualFiles
+from amfast.virtual.loop import START_NS, ProcessClock, VirtualLoop, VirtualProcess, WallClock
 
 T = TypeVar("T")
 

@@ -14,21 +14,21 @@ from typing import Final
 from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
 from amfast.web import management, page
-from amfast.web.access_control import AccessControl
-from amfast.web.api_alerts import AlertsApi
-from amfast.web.api_cluster import ClusterApi
-from amfast.web.api_events import EventsApi
-from amfast.web.api_explain import ExplainApi
-from amfast.web.api_history import HistoryApi
-from amfast.web.api_on_call import OnCallApi
-from amfast.web.api_series import SeriesApi
-from amfast.web.api_silences import SilencesApi
-from amfast.web.api_status import StatusApi, retest_receiver, version_1_gone
-from amfast.web.api_user import get_user
-from amfast.web.large_queries import LargeQueries
+from amfast.web.access.control import AccessControl
+from amfast.web.api.alerts import AlertsApi
+from amfast.web.api.cluster import ClusterApi
+from amfast.web.api.events import EventsApi
+from amfast.web.api.explain import ExplainApi
+from amfast.web.api.history import HistoryApi
+from amfast.web.api.large_queries import LargeQueries
+from amfast.web.api.on_call import OnCallApi
+from amfast.web.api.own_changes import OwnChanges
+from amfast.web.api.series import SeriesApi
+from amfast.web.api.silences import SilencesApi
+from amfast.web.api.status import StatusApi, retest_receiver, version_1_gone
+from amfast.web.api.user import get_user
 from amfast.web.metrics import MetricsPage
 from amfast.web.openapi import get_document
-from amfast.web.own_changes import OwnChanges
 from amfast.web.ports import Ports
 from amfast.web.route import Slots, WebRoute
 from amfast.web.router import not_found

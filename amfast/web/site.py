@@ -13,22 +13,22 @@ from amfast.model.metric import Family, Measured
 from amfast.model.permission import OutOfScopeError, Permission
 from amfast.runtime.clock import Clock
 from amfast.runtime.tracing import CurrentTracer
-from amfast.web.access_control import AccessControl
-from amfast.web.api_alerts import AlertsApi
+from amfast.web.access.control import AccessControl
+from amfast.web.access.origins import OriginCheck
+from amfast.web.api.alerts import AlertsApi
+from amfast.web.api.large_queries import LargeQueries
+from amfast.web.api.v2 import V2
 from amfast.web.errors import RequestRefused
 from amfast.web.http_metrics import HttpMetrics
-from amfast.web.large_queries import LargeQueries
 from amfast.web.limits import RequestLimits
 from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.metrics import MetricsPage
-from amfast.web.origins import OriginCheck
 from amfast.web.ports import Ports
 from amfast.web.route import API_PATH, Slots, WebRoute
 from amfast.web.route_table import RouteTable
 from amfast.web.router import PathRouter, clean_path, not_found, redirect
 from amfast.web.site_options import SiteOptions
 from amfast.web.traces import traced
-from amfast.web.v2 import V2
 
 
 class Site:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from amfast.matching.matcher import MatcherMode
-from amfast.web.origins import AllowedOrigins
+from amfast.web.access.origins import AllowedOrigins
 from amfast.web.ports import BuildInfo
 
 

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import yaml
 
-from amfast.sim.contract.loop import START_NS
+from amfast.virtual.loop import START_NS
 from tests.blackbox.plan import Outlet, Receiver, Setup
 from tests.blackbox.spans import Span
 from tests.support.every_kind import entry

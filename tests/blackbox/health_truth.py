@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from random import Random
 from typing import Any, Final, NamedTuple
 
-from amfast.sim.contract.defects import listening
 from amfast.sim.contract.run import without_collector
+from amfast.virtual.defects import listening
 from tests.blackbox.people import ApiCall
 from tests.blackbox.plan import Outlet, Plan
 from tests.blackbox.play import _Stage

@@ -14,8 +14,6 @@ from amfast.cli.flags import Options
 from amfast.model.silence import MatcherSpec
 from amfast.model.silence import Silence as PostedSilence
 from amfast.model.timestamp import Time, format_nano
-from amfast.sim.contract.defects import listening
-from amfast.sim.contract.loop import START_NS, VirtualLoop, VirtualProcess
 from amfast.sim.contract.node import ContractContext, ContractNode
 from amfast.sim.contract.node_network import Port
 from amfast.sim.contract.promises import Promises
@@ -25,6 +23,8 @@ from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
 from amfast.sim.seeds import stream
 from amfast.sim.timing import GossipTiming
+from amfast.virtual.defects import listening
+from amfast.virtual.loop import START_NS, VirtualLoop, VirtualProcess
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.blackbox import files, people
 from tests.blackbox.plan import (

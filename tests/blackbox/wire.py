@@ -20,7 +20,7 @@ from amfast.config.receivers.email import EmailConfig
 from amfast.model.notification import ANSWER_S, NotifyError
 from amfast.receivers.mail.client import Format, Mail
 from amfast.receivers.mail.errors import CrowdedError, UnconfirmedError
-from amfast.sim.contract.loop import VirtualLoop, VirtualProcess
+from amfast.virtual.loop import VirtualLoop, VirtualProcess
 from tests.blackbox.plan import Outage, Plan, Server
 from tests.blackbox.record import Outcome, Record, Request
 from tests.support.recording_server import Reply

@@ -29,9 +29,9 @@ from amfast.model.alert import make_alert
 from amfast.sharing.conflicts import judge
 from amfast.storage.recovery import salvage
 from amfast.template.re2_patterns import compiled
-from amfast.web.connection import ServerConnection
 from amfast.web.message import Response, WebRequest
-from amfast.web.server_context import ServerContext
+from amfast.web.server.connection import ServerConnection
+from amfast.web.server.context import ServerContext
 from tests.support.web import LOG, FakeClock, FakeTransport, feed
 
 PACKET_BYTES_MAX = 65_536

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 import pytest
 
-from amfast.web.origins import AllowedOrigins
+from amfast.web.access.origins import AllowedOrigins
 from amfast.web.site_options import SiteOptions
 from tests.support.started import Started, program, started
 from tests.support.web import BUILD, Answer, RealClock, ServerThread, StandIns, ask, make_site

@@ -11,7 +11,7 @@ import pytest
 
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.web.api_events import LOOK_S
+from amfast.web.api.events import LOOK_S
 from amfast.web.site_options import SiteOptions
 from tests.support.alert_side import body_of
 from tests.support.alerts import alert

@@ -21,10 +21,10 @@ from amfast._ext.alerts.alert_parser import AlertParser, PostedAlerts
 from amfast._ext.alerts.table import Table
 from amfast.matching.matcher import MatcherMode
 from amfast.model.timestamp import NS
-from amfast.web.api_alerts import AlertsApi
+from amfast.web.api.alerts import AlertsApi
+from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import RequestRefused
 from amfast.web.message import RequestTarget, WebRequest
-from amfast.web.uri import is_request_uri
 from tests.support.posts import Poster, spoilt
 from tests.support.started import Started, program, started
 from tests.support.web import ask, exchange, parse_answer, request_bytes

@@ -29,7 +29,7 @@ from amfast.explain import explainer
 from amfast.matching import regex
 from amfast.runtime import dns
 from amfast.web import management
-from amfast.web.server import CHECK_INTERVAL_S
+from amfast.web.server.http_server import CHECK_INTERVAL_S
 from tests.support.limit_checks import allow_files, flips, lower
 from tests.support.limits_page import limits_on_page
 from tests.support.mail_server import mail_server

@@ -13,9 +13,9 @@ from amfast.model.alert import Alert
 from amfast.model.goquote import quote
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import ZERO, Time
-from amfast.web import json_in
+from amfast.web.api import json_in
+from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import body_unreadable, required, wrong_format
-from amfast.web.uri import is_request_uri
 
 NameCheck: TypeAlias = Callable[[str], bool]
 """Whether a text may be the name of a label (docs/alertmanager/configuration.md, Matchers)."""

@@ -26,7 +26,7 @@ from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 from amfast.runtime.work_queue import WorkQueue
-from amfast.web.uri import is_request_uri
+from amfast.web.api.uri import is_request_uri
 
 LOG = logging.getLogger("test")
 FAR_NS = 1_000_000 * NS

@@ -20,7 +20,6 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.group_name import GroupName
 from amfast.notify.nflog import LogKey
 from amfast.sim.contract.config import LEAD
-from amfast.sim.contract.defects import listening
 from amfast.sim.contract.draw import add_operators, add_senders, draw_promises
 from amfast.sim.contract.faults import NAMES, ON_CALL, plan
 from amfast.sim.contract.node import ContractNode
@@ -29,6 +28,7 @@ from amfast.sim.contract.on_call_people import People
 from amfast.sim.contract.run import without_collector
 from amfast.sim.contract.world import ContractWorld
 from amfast.sim.seeds import stream
+from amfast.virtual.defects import listening
 
 LASTS_S = 900.0
 """How long a run lasts, in simulated time."""

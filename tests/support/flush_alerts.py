@@ -8,7 +8,7 @@ from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast._ext.alerts.table import Table
 from amfast.model.alert import Alert, make_alert
-from amfast.web.uri import is_request_uri
+from amfast.web.api.uri import is_request_uri
 from tests.support.alert_side import FAR_NS, body_of
 from tests.support.virtual import START_NS
 

@@ -16,8 +16,8 @@ from amfast.history import lookups
 from amfast.history.answers import answering
 from amfast.history.query import HistoryQuery
 from amfast.matching.matcher import MatcherMode
-from amfast.sim.contract.loop import START_NS
-from amfast.web.api_history import read_question
+from amfast.virtual.loop import START_NS
+from amfast.web.api.history import read_question
 from amfast.web.params import Params
 from tests.support.alert_restarts import at_once
 from tests.support.virtual import VirtualClock, run_virtual

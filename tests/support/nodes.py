@@ -12,7 +12,6 @@ from typing import Any, Final, Self, TypeVar
 from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.sim.contract.loop import START_NS, VirtualLoop, WallClock
 from amfast.sim.contract.node import ContractContext, ContractNode
 from amfast.sim.contract.node_network import Port
 from amfast.sim.contract.promises import Promises
@@ -20,6 +19,7 @@ from amfast.sim.contract.receiver import ReceivedNotification, SimReceiver
 from amfast.sim.digest import Digest
 from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
+from amfast.virtual.loop import START_NS, VirtualLoop, WallClock
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.api_calls import get
 

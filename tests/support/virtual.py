@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Any, TypeVar
 from weakref import WeakSet
 
-from amfast.sim.contract.loop import START_NS, unretrieved
+from amfast.virtual.loop import START_NS, unretrieved
 
 T = TypeVar("T")
 

@@ -18,11 +18,11 @@ from amfast.matching.matcher import Matcher
 from amfast.model.cluster_health import ClusterHealth
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time
-from amfast.web.connection import ServerConnection
 from amfast.web.message import Handler
 from amfast.web.ports import BuildInfo, ClusterStatus, IntegrationStatus, Ports
-from amfast.web.server import Server
-from amfast.web.settings import WebSettings
+from amfast.web.server.connection import ServerConnection
+from amfast.web.server.http_server import Server
+from amfast.web.server.settings import WebSettings
 from amfast.web.site import Site
 from amfast.web.site_options import SiteOptions
 from tests.support.waiting import PATIENCE_S

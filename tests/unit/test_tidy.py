@@ -64,14 +64,15 @@ ALLOWED = {
         "notify",
         "sharing.policy",
         "sharing.sharing",
-        "web.api_explain",
+        "web.api.explain",
         "web.ports",
     ),
     "daemon": EVERYTHING,
     "sim": EVERYTHING,
-    "replay": (*DRY_NODE, "cli.flags", "history.extent", "mute", "sim.contract"),
+    "replay": (*DRY_NODE, "cli.flags", "history.extent", "mute", "virtual"),
     "configtest": (*DRY_NODE, "client", "replay", "web.ports"),
     "svg": (),
+    "virtual": (),
     "load": ("model", "runtime", "matching", "svg", "config.client_token"),
     "tool": EVERYTHING,
     "__main__": EVERYTHING,
@@ -120,6 +121,7 @@ MAY_HAVE_OWN_PAUSES = (
     "_ext/listing/listing.pxd",  # Compiled listings count their effort, and cannot import the common sizes.
     "load/",  # The load generator is a client, and has no Clock.
     "sim/",  # The simulator implements a Clock.
+    "virtual/",
 )
 
 SKIPPED_FOLDERS = {
@@ -269,11 +271,11 @@ def test_tls_contexts_are_made_in_one_place():
         ("amfast.model.alert", "amfast._ext.alerts.fingerprint.alert_hash", False),
         ("amfast.model.alert", "amfast._ext.gossip.swim.Core", True),
         ("amfast.model.alert", "amfast.modelling", True),
-        ("amfast.config.load", "amfast.web.server", True),
+        ("amfast.config.load", "amfast.web.server.http_server", True),
         ("amfast.cli", "amfast.config.load", True),
         ("amfast.daemon.app", "amfast.cluster.node", False),
         ("amfast.brand_new", "amfast.model.alert", True),
-        ("amfast.web.server", "asyncio.Task", False),
+        ("amfast.web.server.http_server", "asyncio.Task", False),
     ],
 )
 def test_the_import_rule_knows_right_from_wrong(importer, imported, wrong):

@@ -10,8 +10,8 @@ from amfast.mute.silences import Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.loop import ProcessClock, VirtualProcess, WallClock
 from amfast.sim.contract.world import ContractWorld
+from amfast.virtual.loop import ProcessClock, VirtualProcess, WallClock
 
 States = tuple[frozenset[object], frozenset[object]]
 """The entries of the log and the silences, without expired ones."""

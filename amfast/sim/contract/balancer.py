@@ -11,9 +11,9 @@ from amfast.alerts.store import AlertStore
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.loop import ProcessClock, VirtualProcess, WallClock
 from amfast.sim.contract.node import RESOLVE_TIMEOUT_NS, ContractNode
 from amfast.sim.contract.world import ContractWorld
+from amfast.virtual.loop import ProcessClock, VirtualProcess, WallClock
 
 GC_S = 60.0
 """Behind the balancer, nodes remove resolved alerts at this interval, so that old copies meet nodes without them."""

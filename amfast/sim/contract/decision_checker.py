@@ -11,11 +11,11 @@ from amfast.model.timestamp import NS
 from amfast.oncall.acknowledgements import LINGER_S
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.on_call_people import DAY_NS, EDITED, People, SeriesPlan
 from amfast.sim.contract.prometheus import Rule
 from amfast.sim.contract.world import ContractWorld
+from amfast.virtual.loop import START_NS
 
 _SLACK_S: Final = 5.0
 """The clock of a Prometheus may be wrong by seconds, and the nodes are polled only each second."""

@@ -12,12 +12,12 @@ from amfast.mute.silences import Silences
 from amfast.notify.nflog import NotificationLog
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.disk import Loss, VirtualDisk
-from amfast.sim.contract.loop import ProcessClock, VirtualProcess, WallClock
 from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.world import ContractWorld
 from amfast.storage.journal import Journal
 from amfast.storage.snapshot import SnapshotFile
+from amfast.virtual.disk import Loss, VirtualDisk
+from amfast.virtual.loop import ProcessClock, VirtualProcess, WallClock
 
 _LOOK_S = 10
 _CLOSE_S = 0.001

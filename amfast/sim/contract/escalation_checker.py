@@ -13,12 +13,12 @@ from amfast.model.incident import QUIET_S
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.config import GROUPED_BY, LEAD
-from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.notification_checker import MissedNotifications
 from amfast.sim.contract.prometheus import Rule
 from amfast.sim.contract.receiver import ReceivedNotification
 from amfast.sim.contract.world import ContractWorld
+from amfast.virtual.loop import START_NS
 
 _POLLED_S: Final = 2.0
 _PROMETHEUS_WRONG_S: Final = 3.0

@@ -7,10 +7,10 @@ from random import Random
 from typing import Final
 
 from amfast.sim.contract.config import RECEIVERS
-from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.receiver import UNCONFIRMED, Mode, ReceivedNotification
 from amfast.sim.contract.world import ContractWorld
 from amfast.sim.network import LinkQuality
+from amfast.virtual.disk import Loss
 
 BALANCER: Final = "balancer"
 

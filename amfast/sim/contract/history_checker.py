@@ -14,11 +14,11 @@ from amfast.history.query import HistoryQuery, NoHistory, Position
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.receiver import ReceivedNotification
 from amfast.sim.contract.world import ContractWorld
 from amfast.sim.node import name_of
+from amfast.virtual.disk import Loss
 
 _UNWRITTEN_S: Final = WRITE_S + 2 * LOOK_S
 """A node that is killed may lose the entries of so many seconds."""

@@ -18,12 +18,12 @@ from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
 from amfast.receivers.mail.client import MailClient
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.disk import VirtualDisk, VirtualFiles
-from amfast.sim.contract.loop import ProcessClock, VirtualLoop, VirtualProcess, WallClock
 from amfast.sim.contract.node_network import Port
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.receiver import Client, SimReceiver
 from amfast.sim.node import PORT, name_of
+from amfast.virtual.disk import VirtualDisk, VirtualFiles
+from amfast.virtual.loop import ProcessClock, VirtualLoop, VirtualProcess, WallClock
 
 RESOLVE_TIMEOUT_NS = 300 * 10**9
 _UPTIME_US_MAX = 10**12

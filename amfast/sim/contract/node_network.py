@@ -8,11 +8,11 @@ from collections.abc import Callable
 from amfast._ext.gossip.swim import Core, StreamMessage, StreamReader
 from amfast.cluster.network import Handler
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.loop import VirtualProcess
 from amfast.sim.digest import Digest
 from amfast.sim.network import SimNetwork
 from amfast.sim.node import PORT, ip_of
 from amfast.sim.streams import SimExchange
+from amfast.virtual.loop import VirtualProcess
 
 
 class Port:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.prometheus import RESOLVED_KEPT_S, Prometheus, Rule
 from amfast.sim.contract.receiver import ReceivedNotification
 from amfast.sim.contract.world import ContractWorld
+from amfast.virtual.disk import Loss
 
 
 class MissedNotifications:

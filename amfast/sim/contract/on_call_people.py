@@ -13,10 +13,10 @@ from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRef
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import OnlyMuted
 from amfast.oncall.windows import window_id
-from amfast.sim.contract.disk import Loss
-from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.world import ContractWorld
+from amfast.virtual.disk import Loss
+from amfast.virtual.loop import START_NS
 from amfast.web.ports import AlertFilter
 
 EDITED: Final = "edited"

@@ -11,8 +11,8 @@ from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import Time, format_nano
 from amfast.sim.clock import MILLION
-from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.promises import RESENT_WITHIN
+from amfast.virtual.loop import START_NS
 
 RESOLVED_KEPT_S = 900.0
 """Prometheus resends a resolved alert for this many seconds."""

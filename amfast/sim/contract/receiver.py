@@ -14,7 +14,7 @@ from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
 from amfast.client.http import Sign
 from amfast.config.http import HttpConfig
-from amfast.sim.contract.loop import VirtualProcess
+from amfast.virtual.loop import VirtualProcess
 
 Mode = Literal["well", "refuses", "fails", "hangs", "late", "denies", "swallows"]
 """What a receiver does with a request.

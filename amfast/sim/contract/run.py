@@ -14,7 +14,6 @@ from amfast.sim.checkers import Violations
 from amfast.sim.contract.agreement import AgreementChecker
 from amfast.sim.contract.balancer import GC_S, Balancer
 from amfast.sim.contract.checkers import RepeatedNotifications, StaleNewsChecker
-from amfast.sim.contract.defects import listening
 from amfast.sim.contract.disk_checker import DiskChecker
 from amfast.sim.contract.draw import add_operators, add_senders, draw_promises
 from amfast.sim.contract.fallback_checker import MissedFallbacks
@@ -25,6 +24,7 @@ from amfast.sim.contract.on_call import OnCallRun, with_min_age
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.world import ContractWorld
 from amfast.sim.seeds import stream
+from amfast.virtual.defects import listening
 
 FAULTS_S = 900.0
 _SKEWED = ("clocks", "chaos", BALANCER)

@@ -10,9 +10,7 @@ from amfast.model.silence import MatcherSpec, Silence
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.acknowledged_times import AcknowledgedTimes
 from amfast.sim.contract.config import FALLBACK, LEAD, RECEIVERS, config_text, extra_text
-from amfast.sim.contract.disk import Loss
 from amfast.sim.contract.fault_log import ActiveFaults
-from amfast.sim.contract.loop import VirtualLoop
 from amfast.sim.contract.node import ContractContext, ContractNode
 from amfast.sim.contract.node_network import Port
 from amfast.sim.contract.prometheus import Prometheus, Rule
@@ -22,6 +20,8 @@ from amfast.sim.digest import Digest
 from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
 from amfast.sim.seeds import stream
+from amfast.virtual.disk import Loss
+from amfast.virtual.loop import VirtualLoop
 
 _POST_WAY_S = 0.05
 

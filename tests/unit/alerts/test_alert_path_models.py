@@ -21,8 +21,8 @@ from amfast.model.json_text import encode_for_html
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time
 from amfast.queries.list_searches import condition_of
+from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import RequestRefused
-from amfast.web.uri import is_request_uri
 from tests.models.alerts import PlainTable, Verdict, Wanted, alert_json, group_order, is_shown, listing
 from tests.support.posts import NAMES, VALUES, Poster
 from tests.support.web import RealClock

@@ -19,7 +19,7 @@ from amfast.alerts.store import OFFSET_HOLDS_NS, AlertStore
 from amfast.model.alert import make_alert
 from amfast.model.labels import Labels
 from amfast.model.timestamp import DAY_S, NS, ZERO_NS, Time, format_ms, parse_rfc3339
-from amfast.web.uri import is_request_uri
+from amfast.web.api.uri import is_request_uri
 from tests.models.alerts import PlainTable, fingerprint, group_order
 from tests.support.compiled import compiled
 from tests.support.virtual import START_NS, VirtualClock, run_virtual

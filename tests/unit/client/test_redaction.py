@@ -27,7 +27,7 @@ from amfast.model.notification import NotifyError
 from amfast.receivers.factory import build
 from amfast.receivers.mail.pool import SmtpPool
 from amfast.receivers.notifier import text_in_file
-from amfast.web.passwords import _is_right
+from amfast.web.access.passwords import _is_right
 from tests.support.alerts import alert
 from tests.support.certificates import Authority
 from tests.support.http import GivenHttp, at_once, notification

@@ -9,7 +9,7 @@ import pytest
 
 from amfast.config.web_config import parse_web_config
 from amfast.model.errors import AmfastError, ConfigError
-from amfast.web.settings import WebSettings
+from amfast.web.server.settings import WebSettings
 from tests.support.web import LOG
 from tests.support.web_configs import Case, cases, folder_of, write
 

@@ -25,8 +25,8 @@ from amfast.configtest.messages import Messages
 from amfast.configtest.run import ConfigTestResult, run_test
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.receiver import Client, SimReceiver
+from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 
 SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "0 1 2 3 4 5 6 7").split()]

@@ -3,7 +3,7 @@
 import pytest
 
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.sim.contract.loop import START_NS
+from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import A, B, got
 from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER

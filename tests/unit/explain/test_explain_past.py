@@ -10,7 +10,7 @@ import pytest
 
 from amfast.model.silence import REPEAT, UNTIL
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.sim.contract.loop import START_NS
+from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 from tests.unit.explain.test_explain import without_date
 

@@ -22,7 +22,7 @@ from amfast.history.query import HistoryQuery
 from amfast.history.reading import Reader
 from amfast.history.store import HistoryStore
 from amfast.matching.matcher import MatcherMode
-from amfast.web.api_history import read_question
+from amfast.web.api.history import read_question
 from amfast.web.params import Params
 from tests.support.histories import answer_of
 

@@ -13,7 +13,7 @@ from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.replay.node import replay
 from amfast.replay.past import AlertChange, Past
 from amfast.replay.sources import of_node
-from amfast.sim.contract.loop import START_NS
+from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import run_virtual

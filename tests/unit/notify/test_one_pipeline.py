@@ -9,7 +9,7 @@ from amfast.model.timestamp import NS, Time, format_ms
 from amfast.notify import stages
 from amfast.replay.node import replay
 from amfast.replay.past import AlertChange, Past
-from amfast.sim.contract.loop import START_NS, VirtualLoop, WallClock
+from amfast.virtual.loop import START_NS, VirtualLoop, WallClock
 from tests.support.nodes import Nodes
 
 CONFIG = """

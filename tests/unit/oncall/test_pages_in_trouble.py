@@ -11,8 +11,8 @@ from amfast.client.errors import HttpError
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.mute.stored_silences import record_of
 from amfast.receivers.webhook import Webhook
-from amfast.sim.contract.loop import START_NS
 from amfast.sim.contract.node import ContractNode
+from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
 

@@ -11,7 +11,7 @@ import pytest
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.min_age import MinAge
 from amfast.notify.nflog import NotificationLog
-from amfast.sim.contract.loop import START_NS
+from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 
 CONFIG = """

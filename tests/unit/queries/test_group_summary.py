@@ -18,7 +18,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.severity import rank_of
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from amfast.web.filters import read_page
+from amfast.web.api.filters import read_page
 from amfast.web.params import Params
 from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post

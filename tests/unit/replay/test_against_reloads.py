@@ -26,7 +26,7 @@ from amfast.replay.compare import compare
 from amfast.replay.node import DryNode, longest_wait_ns
 from amfast.replay.past import Past, with_repeats
 from amfast.replay.sources import of_node
-from amfast.sim.contract.loop import START_NS
+from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 
 SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6 107 563").split()]

@@ -21,10 +21,10 @@ from amfast.replay.compare import compare
 from amfast.replay.node import replay
 from amfast.replay.settings import compare_settings
 from amfast.replay.sources import of_file, of_node
-from amfast.sim.contract.loop import START_NS
 from amfast.template import gotime
 from amfast.template.loading import load_templates
 from amfast.tool.__main__ import main
+from amfast.virtual.loop import START_NS
 from tests.support.every_kind import entry
 from tests.support.nodes import Nodes
 

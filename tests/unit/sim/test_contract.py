@@ -22,13 +22,13 @@ from amfast.sim import __main__ as command
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.checkers import RepeatedNotifications
-from amfast.sim.contract.disk import VirtualDisk
 from amfast.sim.contract.faults import FAULTS, NAMES
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.receiver import ReceivedNotification
 from amfast.sim.contract.run import run
 from amfast.sim.contract.world import ContractWorld
 from amfast.storage.alerts import AlertsFile, Restored
+from amfast.virtual.disk import VirtualDisk
 
 pytestmark = pytest.mark.slow
 

@@ -19,7 +19,7 @@ from amfast.runtime.slices import completed
 from amfast.storage.frames import frame
 from amfast.storage.journal import HEADER, Journal
 from amfast.storage.snapshot import LOOK_S
-from amfast.web.api_silences import SilencesApi
+from amfast.web.api.silences import SilencesApi
 from amfast.web.message import WebRequest, parse_target
 from tests.support.alert_restarts import at_once
 from tests.support.silence_restarts import Life, contents_of

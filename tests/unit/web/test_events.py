@@ -8,7 +8,7 @@ from itertools import count
 
 import pytest
 
-from amfast.web.api_events import BUSY_LOOKS_MAX, LOOK_S, SAVED_LOOKS_MAX, EventsApi
+from amfast.web.api.events import BUSY_LOOKS_MAX, LOOK_S, SAVED_LOOKS_MAX, EventsApi
 from amfast.web.message import WebRequest
 from amfast.web.ports import ClusterStatus
 from tests.support.alert_side import AlertSide, post

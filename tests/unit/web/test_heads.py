@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 
 from amfast._ext.http.request_heads import Heads
 from amfast.web import bounds
-from amfast.web.connection import ServerConnection
 from amfast.web.message import Response, WebRequest
-from amfast.web.server_context import ServerContext
+from amfast.web.server.connection import ServerConnection
+from amfast.web.server.context import ServerContext
 from tests.models import heads as plain
 from tests.support.web import LOG, FakeClock, FakeTransport, feed
 

@@ -9,7 +9,7 @@ from contextlib import ExitStack
 import pytest
 
 from amfast.model.errors import AmfastError
-from amfast.web.origins import AllowedOrigins
+from amfast.web.access.origins import AllowedOrigins
 from amfast.web.site_options import SiteOptions
 from tests.e2e.api import matcher, silence
 from tests.support.web import BUILD, Answer, ServerThread, StandIns, SteeredClock, ask, make_site

@@ -6,9 +6,9 @@ import json
 from typing import Literal
 
 from amfast.matching.matcher import MatcherMode
-from amfast.web.api_silences import SilencesApi
+from amfast.web.api.own_changes import OwnChanges
+from amfast.web.api.silences import SilencesApi
 from amfast.web.message import Response, WebRequest, parse_target
-from amfast.web.own_changes import OwnChanges
 from amfast.web.ports import ClusterStatus
 from tests.support.alert_side import AlertSide
 from tests.support.virtual import VirtualClock, run_virtual

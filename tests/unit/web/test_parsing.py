@@ -18,18 +18,19 @@ from amfast.model.json_text import encode, encode_for_html
 from amfast.model.permission import Permission
 from amfast.model.silence import SilenceRefused
 from amfast.model.timestamp import NS, Time
-from amfast.web import compression, json_in
-from amfast.web.api_alerts import AlertsApi
+from amfast.web import compression
+from amfast.web.api import json_in
+from amfast.web.api.alerts import AlertsApi
+from amfast.web.api.filters import BadParameter, parse_filter
+from amfast.web.api.parse_silence import parse_silence
+from amfast.web.api.uri import is_request_uri, is_uuid
 from amfast.web.compression import coding_for, takes_gzip
 from amfast.web.errors import RequestRefused
-from amfast.web.filters import BadParameter, parse_filter
 from amfast.web.message import RequestTarget, Response, WebRequest, parse_target
 from amfast.web.negotiation import accepts_json
 from amfast.web.params import Params
-from amfast.web.parse_silence import parse_silence
 from amfast.web.route import WebRoute
 from amfast.web.router import PathRouter, clean_path
-from amfast.web.uri import is_request_uri, is_uuid
 from tests.support.alert_side import make_store, stored
 from tests.support.web import RealClock
 

@@ -19,14 +19,15 @@ import uvloop
 from amfast.config.web_config import RateLimit
 from amfast.model.errors import AmfastError
 from amfast.model.permission import Permission
-from amfast.web import bounds, passwords
-from amfast.web.access_control import AccessControl
-from amfast.web.guard import Guard, TokenBucket, credentials
+from amfast.web import bounds
+from amfast.web.access import passwords
+from amfast.web.access.control import AccessControl
+from amfast.web.access.guard import Guard, TokenBucket, credentials
+from amfast.web.access.origins import AllowedOrigins
+from amfast.web.access.passwords import Passwords
 from amfast.web.message import Response, WebRequest
-from amfast.web.origins import AllowedOrigins
-from amfast.web.passwords import Passwords
-from amfast.web.settings import WebSettings
-from amfast.web.streaming import Feed
+from amfast.web.server.settings import WebSettings
+from amfast.web.server.streaming import Feed
 from tests.support.certificates import Authority
 from tests.support.waiting import PATIENCE_S
 from tests.support.web import (

@@ -17,12 +17,12 @@ import uvloop
 
 from amfast.model.errors import AmfastError
 from amfast.web import bounds
-from amfast.web.connection import ServerConnection
 from amfast.web.message import Response, WebRequest
-from amfast.web.server import Server
-from amfast.web.server_context import ServerContext
-from amfast.web.settings import WebSettings
-from amfast.web.sockets import split_address
+from amfast.web.server.connection import ServerConnection
+from amfast.web.server.context import ServerContext
+from amfast.web.server.http_server import Server
+from amfast.web.server.settings import WebSettings
+from amfast.web.server.sockets import split_address
 from tests.support.certificates import Authority
 from tests.support.waiting import PATIENCE_S, wait_until
 from tests.support.web import (

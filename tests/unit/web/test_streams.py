@@ -16,11 +16,11 @@ import pytest
 import uvloop
 
 from amfast.web.bounds import WRITE_TIMEOUT_US
-from amfast.web.connection import ServerConnection
 from amfast.web.http_metrics import HttpMetrics
 from amfast.web.limits import RequestLimits
 from amfast.web.message import Handler, Response, WebRequest
-from amfast.web.server_context import ServerContext
+from amfast.web.server.connection import ServerConnection
+from amfast.web.server.context import ServerContext
 from tests.support.waiting import PATIENCE_S, wait_until
 from tests.support.web import (
     LOG,

@@ -8,7 +8,7 @@ from typing import Final
 from amfast.matching.matcher import Matcher, MatcherMode
 from amfast.model.timestamp import DAY_S, NS, Time, format_ms, parse_rfc3339
 from amfast.runtime.clock import Clock
-from amfast.web.filters import OF_FILTER, BadParameter, parse_filter, read_limit
+from amfast.web.api.filters import OF_FILTER, BadParameter, parse_filter, read_limit
 from amfast.web.json_out import json_response
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of

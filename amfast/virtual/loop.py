@@ -9,8 +9,6 @@ from collections.abc import Callable, Coroutine, Iterable
 from typing import Any, TypeVar, TypeVarTuple
 from weakref import WeakSet
 
-from amfast.sim.clock import MILLION
-
 START_NS = 1_800_000_000_000_000_000
 """The wall time at the start: an arbitrary date."""
 
@@ -31,7 +29,7 @@ class _Jumping(selectors.SelectSelector):
             raise RuntimeError("virtual time: everything waits and no timer is set")
         if timeout > 0:
             self.now_s += timeout
-            self.now_us = round(self.now_s * MILLION)
+            self.now_us = round(self.now_s * 1e6)
         return []
 
 
@@ -69,7 +67,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
 
     def at(self, when_us: int, call: Callable[..., object], *args: object) -> None:
         """Call a function at a time, which must not lie in the past."""
-        self.call_at(when_us / MILLION, call, *args, context=self._outside)
+        self.call_at(when_us / 1e6, call, *args, context=self._outside)
 
     def after(self, wait_us: int, call: Callable[..., object], *args: object) -> None:
         """Call a function after a while."""

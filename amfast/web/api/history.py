@@ -24,7 +24,7 @@ from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import KINDS, OF_NODES
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.runtime.clock import Clock
-from amfast.web.filters import OF_FILTER, BadParameter, parse_filter, read_limit, receiver_pattern
+from amfast.web.api.filters import OF_FILTER, BadParameter, parse_filter, read_limit, receiver_pattern
 from amfast.web.json_out import JSON_HEADERS, json_response
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import Params, params_of

@@ -14,7 +14,7 @@ import httptools
 from amfast._ext.http.http_protocol import ConnectionIO
 from amfast.web import bounds
 from amfast.web.message import Handler, RequestTarget, Response, WebClient, WebRequest, parse_target, refusal
-from amfast.web.server_context import ServerContext
+from amfast.web.server.context import ServerContext
 
 _FRAMING_RATIO: Final = 16
 """Each byte of a body may come with this many bytes of chunk framing."""

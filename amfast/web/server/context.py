@@ -11,10 +11,10 @@ from amfast._ext.http.request_heads import Heads
 from amfast.runtime.clock import Clock
 from amfast.runtime.tls_errors import TlsError, TlsErrors
 from amfast.web import bounds
-from amfast.web.answer_heads import AnswerHeads
 from amfast.web.message import Handler, WebRequest
-from amfast.web.settings import WebSettings
-from amfast.web.sockets import format_address
+from amfast.web.server.answer_heads import AnswerHeads
+from amfast.web.server.settings import WebSettings
+from amfast.web.server.sockets import format_address
 
 
 class Open(Protocol):

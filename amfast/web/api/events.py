@@ -9,7 +9,7 @@ from amfast.model.timestamp import Time, format_ms
 from amfast.runtime.clock import Clock, Timer
 from amfast.web.message import Response, WebRequest
 from amfast.web.ports import AlertReader, SilenceStore, StatusReader
-from amfast.web.streaming import Feed
+from amfast.web.server.streaming import Feed
 
 LOOK_S: Final = 1.0
 """The node checks for changes at this interval, and announces those in between as one."""

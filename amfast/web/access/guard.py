@@ -10,11 +10,11 @@ from typing import Final, NamedTuple
 from amfast.config.web_config import RateLimit
 from amfast.model.permission import Grants, Permission
 from amfast.runtime.clock import Clock
-from amfast.web.access_control import AccessControl
+from amfast.web.access.control import AccessControl
+from amfast.web.access.origins import AllowedOrigins, is_preflight
+from amfast.web.access.passwords import Passwords
 from amfast.web.message import TEXT_HEADERS, Handler, Response, WebClient, WebRequest, text_error
-from amfast.web.origins import AllowedOrigins, is_preflight
-from amfast.web.passwords import Passwords
-from amfast.web.settings import WebSettings
+from amfast.web.server.settings import WebSettings
 
 _REFUSED: Final = (("WWW-Authenticate", "Basic"), *TEXT_HEADERS)
 _CLIENTS_MAX: Final = 64

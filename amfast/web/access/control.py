@@ -13,10 +13,10 @@ from amfast.model.metric import Family
 from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread
-from amfast.web.access_policy import AccessPolicy, token_digest
+from amfast.web.access.policy import AccessPolicy, token_digest
+from amfast.web.access.refused_programs import RefusedPrograms
 from amfast.web.errors import RequestRefused
 from amfast.web.message import Response, WebRequest, text_error
-from amfast.web.refused_programs import RefusedPrograms
 
 _LOG_AGAIN_US: Final = 60_000_000
 _LOGGED_MAX: Final = 20

@@ -12,7 +12,7 @@ from amfast.model.labels import Labels, make_labels
 from amfast.model.schedule import ScheduleError, schedule_of
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import ZERO_NS, Time
-from amfast.web import json_in
+from amfast.web.api import json_in
 from amfast.web.errors import RequestRefused, body_unreadable, required, too_few
 
 NameCheck: TypeAlias = Callable[[str], bool]

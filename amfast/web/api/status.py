@@ -17,9 +17,9 @@ from amfast.model.duration import format_go_duration
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels, make_labels
 from amfast.model.timestamp import Time, format_ms
-from amfast.web.filters import OF_FILTER, BadParameter, parse_filter
+from amfast.web.api.filters import OF_FILTER, BadParameter, parse_filter
+from amfast.web.api.large_queries import Answer, LargeQueries
 from amfast.web.json_out import json_response
-from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import BuildInfo, ClusterReader, IntegrationStatus, Retest, RouteStatus, StatusReader

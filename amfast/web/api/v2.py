@@ -7,13 +7,13 @@ from typing import Final
 from urllib.parse import quote, unquote
 
 from amfast._ext.http.middleware import WithHeaders
+from amfast.web.access.origins import AllowedOrigins, is_preflight
+from amfast.web.api.etags import tagging
 from amfast.web.compression import coding_for, compressing
 from amfast.web.errors import RequestRefused, method_unknown, path_unknown
-from amfast.web.etags import tagging
 from amfast.web.json_out import json_response
 from amfast.web.message import Handler, Headers, Response, WebRequest
 from amfast.web.negotiation import check_media_types
-from amfast.web.origins import AllowedOrigins, is_preflight
 from amfast.web.params import dropped_name
 from amfast.web.route import Slots, WebRoute
 

@@ -13,12 +13,12 @@ from amfast.oncall.series import Planned
 from amfast.oncall.series_edits import WindowChange
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches, in_steps
-from amfast.web import json_in
-from amfast.web.api_on_call import brief
+from amfast.web.api import json_in
+from amfast.web.api.filters import read_limit
+from amfast.web.api.large_queries import Answer, LargeQueries
+from amfast.web.api.on_call import brief
 from amfast.web.errors import body_unreadable, required, short_body
-from amfast.web.filters import read_limit
 from amfast.web.json_out import json_in_portions, json_response
-from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import Decisions, SilenceStore

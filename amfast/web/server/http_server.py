@@ -12,12 +12,12 @@ from typing import Final
 from amfast.model.errors import AmfastError
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.tasks import attempt
-from amfast.web.connection import ServerConnection
 from amfast.web.message import Handler, WebRequest
-from amfast.web.server_context import ServerContext
-from amfast.web.settings import WebSettings
-from amfast.web.sockets import BACKLOG, bound, keep_alive, name_of, port_of, why
-from amfast.web.tls import TlsListener
+from amfast.web.server.connection import ServerConnection
+from amfast.web.server.context import ServerContext
+from amfast.web.server.settings import WebSettings
+from amfast.web.server.sockets import BACKLOG, bound, keep_alive, name_of, port_of, why
+from amfast.web.server.tls import TlsListener
 
 CHECK_INTERVAL_S: Final = 5.0
 

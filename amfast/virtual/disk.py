@@ -11,7 +11,7 @@ from pathlib import Path
 from random import Random
 from typing import BinaryIO, Literal, TypeVar
 
-from amfast.sim.contract.loop import VirtualProcess
+from amfast.virtual.loop import VirtualProcess
 
 Loss = Literal["nothing", "unsynced", "everything"]
 """A disk loses nothing if its process is killed, unsynced changes without power, and everything if replaced."""

@@ -13,7 +13,7 @@ from amfast.matching.matcher import MatcherMode
 from amfast.matching.regex import may_be_large
 from amfast.matching.search_thread import SearchThread
 from amfast.runtime.clock import Clock
-from amfast.web.filters import BadParameter, check_matcher_counts, prepare_filter, receiver_pattern
+from amfast.web.api.filters import BadParameter, check_matcher_counts, prepare_filter, receiver_pattern
 from amfast.web.json_out import json_response
 from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.params import params_of

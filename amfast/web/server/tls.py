@@ -10,11 +10,11 @@ from typing import Any, Final
 
 from amfast.runtime.tls import person_in
 from amfast.runtime.tls_errors import TlsError, refusal_of
-from amfast.web.connection import MAYBE_GOSSIP, ServerConnection
 from amfast.web.message import WebClient
-from amfast.web.server_context import ServerContext
-from amfast.web.settings import Demands, WebSettings
-from amfast.web.sockets import BACKLOG, ip_of
+from amfast.web.server.connection import MAYBE_GOSSIP, ServerConnection
+from amfast.web.server.context import ServerContext
+from amfast.web.server.settings import Demands, WebSettings
+from amfast.web.server.sockets import BACKLOG, ip_of
 
 HANDSHAKE_TIMEOUT_S: Final = 10.0
 _ACCEPTED_MAX: Final = 64

@@ -14,11 +14,11 @@ from amfast.model.duration import DurationError, parse_duration
 from amfast.model.silence import NO_COMMENT, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import AT_MOST_NS, Made, NotConfirmed, OnlyMuted, TakenBack
-from amfast.web import json_in
+from amfast.web.api import json_in
+from amfast.web.api.filters import BadParameter
+from amfast.web.api.large_queries import Answer, LargeQueries
 from amfast.web.errors import RequestRefused, body_unreadable, required, short_body
-from amfast.web.filters import BadParameter
 from amfast.web.json_out import json_response
-from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, Decisions, SilenceStore

@@ -13,10 +13,10 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatcherMode
 from amfast.model.goquote import quote
 from amfast.model.metric import Family
+from amfast.web.api.filters import OF_FILTER, read_filter, read_labels_asked, read_page
+from amfast.web.api.large_queries import Answer, LargeQueries
 from amfast.web.errors import RequestRefused, body_unreadable, required, wrong_format
-from amfast.web.filters import OF_FILTER, read_filter, read_labels_asked, read_page
 from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
-from amfast.web.large_queries import Answer, LargeQueries
 from amfast.web.message import Part, Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, AlertReader, AlertSink, StatusReader

@@ -24,14 +24,14 @@ from amfast.model.silence import CHANGED_BY, UNDO_NS, MatcherSpec, Silence, Sile
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, in_steps
+from amfast.web.api.filters import BadParameter, parse_filter
+from amfast.web.api.parse_silence import parse_silence, patterns_in
+from amfast.web.api.uri import is_uuid
 from amfast.web.errors import wrong_format
-from amfast.web.filters import BadParameter, parse_filter
 from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
-from amfast.web.parse_silence import parse_silence, patterns_in
 from amfast.web.ports import Decisions, SilenceStore
-from amfast.web.uri import is_uuid
 
 _STATES: Final = ("active", "pending", "expired")
 LARGE_BYTES: Final = 16 * 1024

@@ -16,12 +16,12 @@ from amfast._ext.http.http_protocol import ConnectionIO
 from amfast.config.web_config import WebConfig
 from amfast.runtime.tls_errors import TlsError
 from amfast.web import bounds
-from amfast.web.answer_heads import BODILESS
 from amfast.web.message import Part, Response, WebClient, WebRequest, refusal
-from amfast.web.request_reader import RequestReader
-from amfast.web.server_context import ServerContext
-from amfast.web.sockets import ip_of
-from amfast.web.streaming import ResponseStream, close_parts, cut
+from amfast.web.server.answer_heads import BODILESS
+from amfast.web.server.context import ServerContext
+from amfast.web.server.request_reader import RequestReader
+from amfast.web.server.sockets import ip_of
+from amfast.web.server.streaming import ResponseStream, close_parts, cut
 
 if TYPE_CHECKING:
     from typing import TypeAlias

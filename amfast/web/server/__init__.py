@@ -1,0 +1,1 @@
+"""The HTTP server: sockets, TLS and connections. It knows no route."""
