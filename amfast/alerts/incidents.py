@@ -9,7 +9,7 @@ from amfast._ext.alerts.table import StoredAlert, Table
 from amfast.model.incident import QUIET_S, Incident
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import portions
+from amfast.runtime.slices import batches
 
 ROWS_PER_FRAME: Final = 5000
 
@@ -34,7 +34,7 @@ class Incidents:
     async def in_gaps(self) -> list[StoredAlert]:
         """The stored alerts that do not fire at the moment, and whose incidents go on."""
         in_gaps = []
-        for alerts in portions(self._table):
+        for alerts in batches(self._table):
             now_ns = self._clock.now_ns()
             in_gaps += [
                 alert
@@ -62,7 +62,7 @@ class Incidents:
     async def forget_ended(self) -> None:
         """Forget the incidents that have ended, of alerts that are no longer stored."""
         set_aside = self._table.set_aside
-        for fingerprints in portions(list(set_aside)):
+        for fingerprints in batches(list(set_aside)):
             ended_us = self._clock.now_ns() // 1000 - self._table.quiet_us
             for fingerprint in fingerprints:
                 if fingerprint in set_aside and set_aside[fingerprint][1] <= ended_us:

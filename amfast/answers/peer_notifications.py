@@ -25,7 +25,7 @@ from amfast.notify.receiver_data import (
     listed_in,
 )
 from amfast.notify.writer import Writer, writer_of
-from amfast.runtime.slices import portions
+from amfast.runtime.slices import batches
 
 EARLY_MAX: Final = 20_000
 """This many entries are held while the node joins its cluster and has no configuration yet."""
@@ -62,7 +62,7 @@ class PeerNotifications:
         while self._early:
             self._take(self._early.popleft())
             yield
-        for entries in portions(self._nflog.entries()):
+        for entries in batches(self._nflog.entries()):
             for entry in entries:
                 self._note(entry)
             yield

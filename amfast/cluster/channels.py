@@ -188,9 +188,9 @@ class Channels:
         self._merging: deque[Iterator[None]] = deque()
         """These are the most recently received states. Some of them may still be merging."""
 
-    def settled(self) -> Callable[[], Awaitable[object]] | None:
+    def pending_merges(self) -> Callable[[], Awaitable[object]] | None:
         """Something to call and wait for until all states that came are merged; None if they are."""
-        return None if self._slices is None else self._slices.settled()
+        return None if self._slices is None else self._slices.pending_work()
 
     def add(self, key: str, state: ReplicatedState, merging: Merging | None = None) -> Channel:
         channel = self.by_key[key] = Channel(key, state, self, merging)

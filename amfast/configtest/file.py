@@ -267,7 +267,7 @@ class ExpectationBlock(_Placed):
         return _Placed.checked(self, place)
 
 
-class _Expectations(Kind["list[Expectation] | None"]):
+class _Expectations(Kind["list[ExpectationBlock] | None"]):
     """The value is a list, because an empty tuple would count as a missing key."""
 
     _ITEM: Final = BlockOf(lambda: ExpectationBlock)

@@ -36,7 +36,7 @@ from amfast.oncall.series import Planned, Series
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import in_steps, portions
+from amfast.runtime.slices import batches, in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
 
@@ -80,7 +80,7 @@ class OnCall:
     async def _on_older_incidents(self) -> None:
         await self._queries.wait_loaded()
         dispatcher = self._queries.dispatcher
-        for groups in portions([] if dispatcher is None else list(dispatcher.groups())):
+        for groups in batches([] if dispatcher is None else list(dispatcher.groups())):
             for group in groups:
                 group.on_older_incidents()
             await self._clock.pause()

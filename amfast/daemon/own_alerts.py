@@ -104,7 +104,7 @@ class Watchers:
             await self._reminders.check(self._coordinator.config.extra.silences.remind_before)
 
     async def _count(self) -> Mapping[str, int]:
-        while (wait := self._queries.mutes.silences.settled_matchers()) is not None:
+        while (wait := self._queries.mutes.silences.pending_matchers()) is not None:
             await wait()
         return await self._queries.counts_by_silence(_NO_REMINDERS)
 

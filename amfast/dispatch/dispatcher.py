@@ -32,7 +32,7 @@ from amfast.model.metric import Family, single
 from amfast.runtime.arrivals import OTHERS_S, Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import FEW, MANY
-from amfast.runtime.slices import completed, emptying, in_steps, portions
+from amfast.runtime.slices import batches, completed, emptying, in_steps
 from amfast.runtime.work_queue import WorkQueue
 
 ANSWER_S = 1.0
@@ -167,7 +167,7 @@ class Dispatcher:
                 self._groups.add(group)
                 if self._is_running:
                     group.start(self._clock.now_ns(), self._clock.monotonic_us())
-            groups.append(group.members)
+            groups.append(group.rows)
         self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
 
     def pager_of(self, route: Route, routes: Sequence[Route], at_ns: int | None = None) -> PagerTimers:
@@ -224,7 +224,7 @@ class Dispatcher:
     async def record_all(self) -> None:
         """Record the groups of all stored alerts, after the groups were made anew."""
         for group in self._groups:
-            for stored in group.members.stored() if self._context.recording.record else ():
+            for stored in group.rows.stored() if self._context.recording.record else ():
                 if (record := self._context.recording.record) is not None:
                     record(AlertGrouped(make_alert(*stored.fields()), group.info))
                 await self._clock.pause()
@@ -253,8 +253,8 @@ class Dispatcher:
     def members_by_key(self) -> Iterator[tuple[str, GroupRows]]:
         """The key and the members of each present group. A group may end while the caller iterates."""
         for group in self._groups:
-            if not group.members.is_closed:
-                yield group.key, group.members
+            if not group.rows.is_closed:
+                yield group.key, group.rows
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns from which the next process flushes it."""
@@ -299,7 +299,7 @@ class Dispatcher:
         context = self._context
         timers = context.timing.on_time, context.timing.together, context.deadlines
         self._cancelled += [one.clear() for one in timers]
-        for groups in portions(self._groups):
+        for groups in batches(self._groups):
             for group in groups:
                 group.halt(is_reload=is_reload)
             await self._clock.pause()

@@ -189,8 +189,8 @@ class Group:
         "escalation",
         "flushed_us",
         "has_failed",
-        "members",
         "pager",
+        "rows",
         "slot",
         "state",
         "timer",
@@ -201,7 +201,7 @@ class Group:
     ) -> None:
         options = shared.route.options
         self._shared = shared
-        self.members = GroupRows(
+        self.rows = GroupRows(
             shared.places, options.receiver, shared.details, values, not options.labels_are_templates
         )
         self.pager = pager
@@ -244,7 +244,7 @@ class Group:
     @property
     def values(self) -> tuple[str, ...]:
         """The values of the group labels, as ``Route.group_values`` gives them."""
-        return self.members.values
+        return self.rows.values
 
     @property
     def identity(self) -> GroupName:
@@ -289,12 +289,12 @@ class Group:
     @property
     def order(self) -> tuple[object, str]:
         """Groups are listed by their labels, and then by their receiver."""
-        return labels_order(self.labels), self.members.receiver
+        return labels_order(self.labels), self.rows.receiver
 
     @property
     def info(self) -> GroupInfo:
         """How events name the group."""
-        self._info = self._info or GroupInfo(self.key, self.labels, self.members.receiver, name=self.identity)
+        self._info = self._info or GroupInfo(self.key, self.labels, self.rows.receiver, name=self.identity)
         return self._info
 
     @property
@@ -316,9 +316,9 @@ class Group:
         if old.route.options != self.route.options or (due_us := old.next_due_us()) is None:
             return
         if self.route.active_time_intervals or self.route.mute_time_intervals:
-            self.members.muted_by = old.members.muted_by
+            self.rows.muted_by = old.rows.muted_by
         self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
-        self.members.has_flushed = old.members.has_flushed
+        self.rows.has_flushed = old.rows.has_flushed
         self._pending = old._pending
         self._undelivered, self._fired = old._undelivered, old._fired
         self._await(_Awaited.NONE if old._awaited is _Awaited.EXTRA_FLUSH else old._awaited)
@@ -326,7 +326,7 @@ class Group:
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
         is_same_age = old._shared.pipeline.min_age_ns == self._shared.pipeline.min_age_ns
-        is_unchanged = is_same_age and not at_once and len(old.members) == len(self.members)
+        is_unchanged = is_same_age and not at_once and len(old.rows) == len(self.rows)
         self.timer.succeed(old.timer, due_us, keeps_asked=is_unchanged)
 
     def resume(self, due_us: int, *, may_have_ended: bool = False) -> None:
@@ -405,8 +405,8 @@ class Group:
 
     async def let_go(self) -> None:
         """Release all alerts."""
-        self.members.on_alert = None
-        while not self.members.close(STEP_ITEMS):
+        self.rows.on_alert = None
+        while not self.rows.close(STEP_ITEMS):
             await self._shared.context.clock.pause()
 
     # When it flushes
@@ -469,13 +469,13 @@ class Group:
     def _has_firing(self, since_ns: int = 0) -> bool:
         """Whether an alert fires now, or has since a time. It may have begun to since the snapshot of a flush."""
         since_ns = since_ns or self._shared.context.clock.now_ns()
-        return any(alert.ends_at_ns > since_ns for alert in self.members.stored())
+        return any(alert.ends_at_ns > since_ns for alert in self.rows.stored())
 
     def _await(self, awaited: _Awaited) -> None:
         """Have a call for each alert that joins or fires again, but only while that matters: there may be very many."""
         self._awaited = awaited
         is_watching = awaited is not _Awaited.NONE or self._blips.in_step or self._shared.pipeline.min_age_ns
-        self.members.on_alert = self._on_alert if is_watching else None
+        self.rows.on_alert = self._on_alert if is_watching else None
 
     def _on_alert(self, alert: StoredAlert, has_joined: bool) -> None:
         clock, awaited = self._shared.context.clock, self._awaited
@@ -510,7 +510,7 @@ class Group:
         if not is_slow or alert.incident_began_ns <= flushed_ns or now_ns < self.escalation.next_look_ns:
             return False
         self.escalation = self.escalation._replace(next_look_ns=now_ns + _LOOK_SPACING_NS)
-        older = (other for other in self.members.stored() if other.incident_began_ns <= flushed_ns)
+        older = (other for other in self.rows.stored() if other.incident_began_ns <= flushed_ns)
         return all(other.ends_at_ns <= now_ns for other in older)
 
     def _pager_of(self, labels: Labels) -> PagerTimers:
@@ -528,7 +528,7 @@ class Group:
 
     def _wants_blip(self, alert: StoredAlert, now_ns: int) -> bool:
         pipeline = self._shared.pipeline
-        quiet_ns = now_ns - pipeline.notified_ns(self.key, self.members.receiver)
+        quiet_ns = now_ns - pipeline.notified_ns(self.key, self.rows.receiver)
         is_rested = quiet_ns >= self.route.options.group_interval_ns
         return pipeline.wants_blip(self.key, alert.labels, is_rested=is_rested)
 
@@ -548,7 +548,7 @@ class Group:
         if self._running:
             return
         shared, clock = self._shared, self._shared.context.clock
-        notified_ns = shared.pipeline.notified_ns(self.key, self.members.receiver)
+        notified_ns = shared.pipeline.notified_ns(self.key, self.rows.receiver)
         rested_us = clock.monotonic_us() + (notified_ns - clock.now_ns()) // 1000 + shared.interval_us
         if self.due_us is not None and rested_us <= time_us < self.due_us and not self.is_halted:
             self.timer.set_phase(time_us)
@@ -599,7 +599,7 @@ class Group:
         self.timer.forget_asked()
         self._await(_STILL_AWAITED.get(self._awaited, _Awaited.NONE) if is_early else _Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
-        self.members.has_flushed = True
+        self.rows.has_flushed = True
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         running = _RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us, only_for)
         self._cut_off_began_us, self._fired = 0, only_for
@@ -614,7 +614,7 @@ class Group:
         late_us = context.clock.monotonic_us() - due_us
         now_ns = context.clock.now_ns() - (late_us * 1000 if 0 < late_us <= LATE_MAX_US else 0)
         if context.log.isEnabledFor(logging.DEBUG):
-            self._log(logging.DEBUG, "Flushing", alerts=len(self.members))
+            self._log(logging.DEBUG, "Flushing", alerts=len(self.rows))
         flush, snapshot = await self._prepare(now_ns, running.deadline_us, running.began_us, running.number)
         running.snapshot, alerts = snapshot, snapshot.alerts()
         if self._undelivered or running.only_for:
@@ -632,7 +632,7 @@ class Group:
             await context.on_flushed(self, flush, alerts)
         for other in self._running:
             if other is not running:
-                other.held += self.members.stored()
+                other.held += self.rows.stored()
         self._forget_resolved(flush, snapshot, pending)
 
     async def renew(self, flush: Flush, before: Alerts) -> tuple[Flush, Alerts]:
@@ -658,7 +658,7 @@ class Group:
 
     def mark_muted(self, intervals: tuple[str, ...], alerts: Alerts) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
-        self.members.muted_by = intervals
+        self.rows.muted_by = intervals
         if intervals and (keep := self._shared.context.recording.keep) is not None:
             if alerts.has_texts:
                 starts_ns = alerts.starts_ns(0, len(alerts))
@@ -679,7 +679,7 @@ class Group:
         route = self._shared.route
         return Flush(
             group,
-            self.members.receiver,
+            self.rows.receiver,
             self.key,
             self.labels,
             route.options.repeat_interval_ns,
@@ -706,7 +706,7 @@ class Group:
         info = self._info_with_route if recording.record else self.info if recording.keep else None
         with_texts = has_receivers or recording.record is not None
         snapshot = await snapshot_between_requests(
-            self.members, context.arrivals, context.clock, with_texts=with_texts
+            self.rows, context.arrivals, context.clock, with_texts=with_texts
         )
         flush = self.flush_at(now_ns, deadline_us, self, info, began_us, number)
         if has_receivers and self.route.options.labels_are_templates:
@@ -730,7 +730,7 @@ class Group:
             pending = pending.intersection(resolved.hashes)
         self._pending, self._undelivered = pending or _NONE, _NONE
         snapshot.forget_resolved(pending)
-        if pending and len(pending) == len(self.members) and not self._has_firing():
+        if pending and len(pending) == len(self.rows) and not self._has_firing():
             self._await_new_life(flush.only_for)
 
     async def _run_flush(self, running: _RunningFlush, due_us: int) -> None:
@@ -762,11 +762,11 @@ class Group:
         """After a flush: end the group if it is empty, or else begin the flush that is overdue, or rest."""
         if self.is_halted:
             return
-        if not self.members and not self._running:
+        if not self.rows and not self._running:
             self.state = GroupState.HALTED
             self.timer.stop()
-            self.timer.due_us = self.members.on_alert = None
-            self.members.close()
+            self.timer.due_us = self.rows.on_alert = None
+            self.rows.close()
             if self._blips is not NO_BLIPS:
                 self._shared.ended.keep(self.key, self._blips, self._shared.context.clock.now_ns())
             self._shared.context.on_empty(self)
@@ -779,5 +779,5 @@ class Group:
         self._log(logging.ERROR, "Flush failed, trying again at the next interval", err=why)
 
     def _log(self, level: int, text: str, **more: object) -> None:
-        attrs = {"aggrGroup": self.key, "receiver": self.members.receiver, **more}
+        attrs = {"aggrGroup": self.key, "receiver": self.rows.receiver, **more}
         self._shared.context.log.log(level, text, extra={"attrs": attrs}, stacklevel=2)

@@ -12,7 +12,7 @@ from typing import Final
 from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.containers.large import large_list
 from amfast.dispatch.group import Group
-from amfast.runtime.slices import STEP_ITEMS, batches, emptying, portions
+from amfast.runtime.slices import STEP_ITEMS, batches, emptying
 
 MERGED_SHARE: Final = 50
 """If one in this many groups is new, merging all of them is quicker than inserting each."""
@@ -45,7 +45,7 @@ class GroupOrder:
         """Note that a group has ended."""
         self._gone += 1
         for _ in range(min(WEEDED, len(self._new))):  # Perhaps nobody ever asks for a list.
-            if self._new[0].members.is_closed:
+            if self._new[0].rows.is_closed:
                 self._new.popleft()
                 self._gone -= 1
             else:
@@ -100,7 +100,7 @@ class GroupOrder:
         self._gone = 0
         leaving = self._places, self._members
         runs: list[Iterator[_Placed]] = []
-        for some in portions(new):
+        for some in batches(new):
             if runs:
                 yield
             runs.append(_taking(sorted(some, reverse=True)))
@@ -121,7 +121,7 @@ class GroupOrder:
 def _merged(runs: list[Iterator[_Placed]]) -> Generator[None, None, Iterator[_Placed]]:
     """Merge sorted runs. To find the first item of a thousand runs takes several steps."""
     begun: list[Iterator[_Placed]] = []
-    for some in portions(runs):
+    for some in batches(runs):
         if begun:
             yield
         together = iter(merge(*some))
@@ -130,7 +130,7 @@ def _merged(runs: list[Iterator[_Placed]]) -> Generator[None, None, Iterator[_Pl
 
 
 def _placed(group: Group, number: int) -> _Placed:
-    return (group.order, number), group.members
+    return (group.order, number), group.rows
 
 
 def _taking(run: list[_Placed]) -> Iterator[_Placed]:

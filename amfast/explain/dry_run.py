@@ -158,17 +158,15 @@ class DryRun:
         self._now_ns = clock.now_ns()
         self._clock = ShiftedClock(clock, self._now_ns)
         self._integrations = [_DryIntegration(one.integration) for one in pipeline.deliveries]
-        keys: list[Key] = [key_of(group.key, group.members.receiver, one) for one in self._integrations]
+        keys: list[Key] = [key_of(group.key, group.rows.receiver, one) for one in self._integrations]
         if pipeline.fallback is not None:
-            keys += [one.key_of(group.key, group.members.receiver) for one in pipeline.fallback.deliveries]
+            keys += [one.key_of(group.key, group.rows.receiver) for one in pipeline.fallback.deliveries]
         keys += [*map(key_of_recoveries, keys), *map(key_of_corrections, keys), *map(key_of_partial, keys)]
         dry_context = replace(
             context,
             clock=self._clock,
             log=NO_LOG,
-            nflog=context.nflog.part(
-                [*keys, key_of_readings(group.key, group.members.receiver)], self._clock
-            ),
+            nflog=context.nflog.part([*keys, key_of_readings(group.key, group.rows.receiver)], self._clock),
             counts=NotifyCounts(),
             cluster_wait_s=lambda: 0.0,
             cluster_settled=lambda: None,
@@ -198,7 +196,7 @@ class DryRun:
             integration.notification = None
         if self._alerts is None:
             snapshot, self._held = await in_steps(
-                take_held_snapshot(self._group.members, self._now_ns), self._clock.pause
+                take_held_snapshot(self._group.rows, self._now_ns), self._clock.pause
             )
             chosen: Alerts = snapshot.alerts()
             if self._choose is not None:

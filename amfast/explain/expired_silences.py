@@ -13,7 +13,7 @@ from amfast.model.span import Span
 from amfast.mute.large_silences import read
 from amfast.mute.silences import Silences
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import batches, portions
+from amfast.runtime.slices import batches
 
 
 class ExpiredSilences:
@@ -42,7 +42,7 @@ class ExpiredSilences:
     async def _all(self) -> list[Silence]:
         if self._expired is None:
             self._expired, now_ns = [], self._clock.now_ns()
-            for some in portions(self._silences.list()):
+            for some in batches(self._silences.list()):
                 self._expired += [
                     silence for silence in some if silence.starts_at_ns < silence.ends_at_ns <= now_ns
                 ]

@@ -480,7 +480,7 @@ class _Explainer:
         key = group, tuple(silence.id for silence in about.silences)
         if key not in self._forecasts:
             if any(group is known for known, _ in self._forecasts):
-                self._forecast_again += len(group.members)
+                self._forecast_again += len(group.rows)
             self._forecasts[key] = Forecast(group, pipeline, self._parts.clock, self._now_ns, about.hash)
         return self._forecasts[key]
 

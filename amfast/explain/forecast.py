@@ -140,7 +140,7 @@ class Forecast:
         scope = Scope(group.only_for(is_under_way=True), self._under_way)
         if group.state is not GroupState.DELIVERING:
             return scope
-        outgoing = [one.outgoing(one.key_of(group.key, group.members.receiver)) for one in self._deliveries]
+        outgoing = [one.outgoing(one.key_of(group.key, group.rows.receiver)) for one in self._deliveries]
         return scope._replace(
             positions=[position for position, one in enumerate(outgoing) if one is not None]
         )

@@ -50,7 +50,7 @@ def supposed_group(
     try:
         group.start(clock.now_ns(), clock.monotonic_us())
         places.begin(None)
-        store.place = lambda alerts: places.put(alerts[0], (group.members,), b"[]", ())
+        store.place = lambda alerts: places.put(alerts[0], (group.rows,), b"[]", ())
         # A dry run takes the alerts once, so the resolve timeout only has to lie ahead.
         store.post(json.dumps([{"labels": dict(labels)}]).encode(), NS)
         yield group
@@ -58,8 +58,8 @@ def supposed_group(
         # Each of these is part of a cycle of references, which Python might not collect for a long time.
         group.halt()
         timers.clear()
-        group.members.on_alert = None
-        group.members.close()
+        group.rows.on_alert = None
+        group.rows.close()
         store.close()
 
 

@@ -38,7 +38,7 @@ from amfast.model.metric import Family, Kind, single
 from amfast.model.silence import SERIES, Silence
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, RunInThread, emptying, in_steps, portions
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, RunInThread, batches, emptying, in_steps
 
 T = TypeVar("T")
 
@@ -471,11 +471,11 @@ class History:
             else:
                 event_format.add(at_ns, event)
                 await self._clock.pause()
-        for _ in portions(event_format.silenced()):
+        for _ in batches(event_format.silenced()):
             await self._clock.pause()
         rows = []
         started_ns = self._started_ns if self._now_ns() < self._started_ns + RESTART_NS else 0
-        for some in portions(event_format.rows()):
+        for some in batches(event_format.rows()):
             rows += [row._replace(started_ns=started_ns) if row.kind in OF_FLUSHES else row for row in some]
             await self._clock.pause()
         return rows

@@ -50,7 +50,7 @@ class LargeSilences:
             self._are_read.clear()
             self.on_unread()
 
-    def settled(self) -> Callable[[], Awaitable[object]] | None:
+    def pending_work(self) -> Callable[[], Awaitable[object]] | None:
         """Something to call and wait for until all silences are read; None if they are."""
         return self._are_read.wait if self._unread else None
 

@@ -235,7 +235,7 @@ class RecordingSilences:
         """The hash of those ids. Thousands of silences may mute each alert of a group."""
 
     def may_mute(self, alerts: Alerts) -> bool:
-        if len(alerts) > STEP_ITEMS or self._silences.settled_matchers() is not None:
+        if len(alerts) > STEP_ITEMS or self._silences.pending_matchers() is not None:
             return True
         return bool(alerts.marked(0, STEP_ITEMS, self._marks()))
 
@@ -245,7 +245,7 @@ class RecordingSilences:
         muted: list[int] = []
         deadline_us, over = self._searches.deadline_us(), _NO_HASHES
         for _ in range(PASSES_MAX):
-            while (wait := silences.settled_matchers()) is not None:
+            while (wait := silences.pending_matchers()) is not None:
                 await wait()  # A silence that has arrived mutes nothing until its matchers are indexed.
             version = silences.version
             muted = []
@@ -276,7 +276,7 @@ class RecordingSilences:
     ) -> tuple[dict[int, tuple[str, ...]], dict[int, int]]:
         """By position, the acknowledgements of alerts that nothing else silences, and else when the last ended."""
         silences, acknowledged_by, ends_ns = self._silences, {}, {}
-        while (wait := silences.settled_matchers()) is not None:
+        while (wait := silences.pending_matchers()) is not None:
             await wait()
         # The alerts of a storm share their silences, and those of several days may have gathered.
         by_silences: dict[tuple[str, ...], tuple[tuple[str, ...], int]] = {}

@@ -219,9 +219,9 @@ class Silences:
         """Choose the silences that are active now, or at another time. If all are, it gives the tuple that it got."""
         return active_of(silence_ids, self._by_id, self._clock.now_ns() if now_ns is None else now_ns)
 
-    def settled_matchers(self) -> Callable[[], Awaitable[object]] | None:
+    def pending_matchers(self) -> Callable[[], Awaitable[object]] | None:
         """A function to await until every silence that came is found by its matchers; None if each is."""
-        return self._slices.settled() or self.large.settled()
+        return self._slices.pending_work() or self.large.pending_work()
 
     def known(self, key: int) -> tuple[str, ...] | None:
         """The cached answer of :meth:`matching` for a key, or None if there is no current one."""
@@ -331,9 +331,9 @@ class Silences:
         self.persistence.add(record.data)
         self.on_change(record.data)
 
-    def settled(self) -> Awaitable[None] | None:
+    def pending_write(self) -> Awaitable[None] | None:
         """An awaitable that ends when all changes so far are on disk, or None if they are."""
-        return self.persistence.settled()
+        return self.persistence.pending_write()
 
     def is_too_large(self, silence: Silence) -> bool:
         """Whether the limit on the size would refuse a new silence."""

@@ -142,7 +142,7 @@ class Delivery:
         self._settle(flush, key)
         forget_partial(context.nflog, key, flush)
         # The group is about to forget the resolved alerts, and a crash must not lose the entry too.
-        if due is not None and due.resolved and (on_disk := context.nflog.settled()) is not None:
+        if due is not None and due.resolved and (on_disk := context.nflog.pending_write()) is not None:
             await on_disk
         return self._pending(key)
 

@@ -22,7 +22,7 @@ from amfast.notify.writer import signature, writer_of
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
-from amfast.runtime.slices import STEP_BYTES, batches, completed, emptying, portions
+from amfast.runtime.slices import STEP_BYTES, batches, completed, emptying
 
 LOGGED_INTERVALS: Final = 2
 """An entry is kept for this many repeat intervals."""
@@ -327,9 +327,9 @@ class NotificationLog:
 
     # Replication and files: both carry the same delimited records
 
-    def settled(self) -> Awaitable[None] | None:
+    def pending_write(self) -> Awaitable[None] | None:
         """Something to wait for until all entries so far are on disk; None if they are."""
-        return self.persistence.settled()
+        return self.persistence.pending_write()
 
     def hurry(self) -> None:
         """Give all entries so far to the disk and the peers at once. Otherwise many share a write and a packet."""
@@ -341,7 +341,7 @@ class NotificationLog:
 
     def marshalling(self) -> Iterator[bytes]:
         """Give the parts of what :meth:`marshal` does, in steps."""
-        for keys in portions(self._logged):
+        for keys in batches(self._logged):
             yield b"".join([logged.record for logged in map(self._logged.get, keys) if logged is not None])
 
     def merge(self, data: bytes) -> int:
@@ -411,14 +411,14 @@ class NotificationLog:
         yield from self.unannounced.collecting()
         yield from self.recoveries.collecting(now_ns)
         over: list[Key] = large_list(())
-        for keys in portions(self._logged):
+        for keys in batches(self._logged):
             for key in keys:
                 logged = self._logged.get(key)
                 if logged is not None and logged.entry.expires_at_ns <= now_ns:
                     over.append(key)
             yield
         gone = yield from self._expiry.look(over)
-        for keys in portions(gone):
+        for keys in batches(gone):
             for key in keys:
                 logged = self._logged.get(key)
                 if logged is None or logged.entry.expires_at_ns > now_ns:

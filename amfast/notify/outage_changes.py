@@ -22,7 +22,7 @@ from amfast.notify.failure_log import (
 )
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
-from amfast.runtime.slices import portions
+from amfast.runtime.slices import batches
 
 
 def follow_configuration(
@@ -121,7 +121,7 @@ def _review_outages(
     """
     written_ns: dict[IntegrationName, int] = {}
     paged_ns: dict[IntegrationName, int] = {}
-    for entries in portions(nflog.entries()):
+    for entries in batches(nflog.entries()):
         for entry in entries:
             if key := outage_of_entry(entry):
                 written_ns[key[1:]] = entry.timestamp_ns

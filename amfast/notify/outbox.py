@@ -316,7 +316,7 @@ class Outbox:
             if known.next_report is not None:
                 self._report(counted, known)
             self._nflog.hurry()
-            if (on_disk := self._nflog.settled()) is not None:
+            if (on_disk := self._nflog.pending_write()) is not None:
                 with suppress(TimeoutError):
                     async with asyncio.timeout(_DISK_WAIT_S):
                         await on_disk

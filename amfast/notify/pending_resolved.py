@@ -10,7 +10,7 @@ from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import portions
+from amfast.runtime.slices import batches
 
 KEPT_US: Final = 86_400 * 1_000_000
 """If a group's flush is overdue by this much, the group is gone, and its pending resolutions are forgotten."""
@@ -64,7 +64,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
     def collecting(self) -> Iterator[None]:
         """Forget the pending resolutions of groups that are no longer flushed, in steps."""
         now_us = self._clock.monotonic_us()
-        for keys in portions(self._until_us):
+        for keys in batches(self._until_us):
             for key in keys:
                 if (self._until_us.get(key) or 0) <= now_us:
                     self.keep(key, _NOTHING, None)

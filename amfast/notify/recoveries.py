@@ -7,7 +7,7 @@ from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.notify.pending_resolved import Key
-from amfast.runtime.slices import portions
+from amfast.runtime.slices import batches
 
 KEPT_NS: Final = 1500 * 10**9
 """This covers the 15 minutes in which Prometheus sends a resolution again, and the wait for the flush after them."""
@@ -46,7 +46,7 @@ class Recoveries(dict[Key, list[tuple[int, tuple[int, ...]]]]):
 
     def collecting(self, now_ns: int) -> Iterator[None]:
         """Forget the keys whose entries are all old, in steps."""
-        for keys in portions(list(self)):
+        for keys in batches(list(self)):
             for key in keys:
                 if key in self and not now_ns - KEPT_NS < self[key][-1][0] < now_ns + KEPT_NS:
                     del self[key]

@@ -39,7 +39,7 @@ from amfast.notify.failure_log import is_failure
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.pending_resolved import Key
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import portions
+from amfast.runtime.slices import batches
 
 WATCH_S = 900.0
 """Peers may notify for this long after the start of a resolution that they received before it."""
@@ -268,7 +268,7 @@ class MissedNews:
     ) -> None:
         """Take over the doubts of the last process, and compare what it had notified with the log as it is now."""
         self.doubted_ns |= {**doubted_ns, **self.doubted_ns}
-        for keys in portions(notified):
+        for keys in batches(notified):
             for key in keys:
                 if (entry := self._nflog.peek(key)) is not None:
                     left_out = frozenset(notified[key]).difference(entry.firing, entry.resolved)
@@ -279,7 +279,7 @@ class MissedNews:
         self, table: Table, may_have_muted: Callable[[Labels, int], bool], clock: Clock
     ) -> None:
         """Before alerts are routed: doubt those that an entry has left out, unless a mute explains that."""
-        for batch in portions(table if self.left_out_ns else ()):
+        for batch in batches(table if self.left_out_ns else ()):
             for stored in batch:
                 if left_out_ns := self.left_out_ns.get(hashed := alert_hash(stored.labels)):
                     if may_have_muted(stored.labels, left_out_ns):
@@ -296,7 +296,7 @@ class MissedNews:
         the lease are left to their senders.
         """
         firing_ns: dict[int, int] = {}
-        for entries in portions(self._nflog.entries()):
+        for entries in batches(self._nflog.entries()):
             for entry in entries:
                 if entry.timestamp_ns > saved_at_ns and not is_failure(entry):
                     _note_latest(self._resolved_ns, entry.resolved, entry.timestamp_ns)
@@ -305,7 +305,7 @@ class MissedNews:
             await clock.pause()
         self._started_ns = clock.now_ns()
         resolved_ns, self._resolved_ns, now_ns = self._resolved_ns, {}, clock.now_ns()
-        for batch in portions(table if resolved_ns else ()):
+        for batch in batches(table if resolved_ns else ()):
             for stored in batch:
                 if stored.ends_at_ns > now_ns + LEASE_NS:
                     hashed = alert_hash(stored.labels)
@@ -317,7 +317,7 @@ class MissedNews:
         """Collect for :data:`WATCH_S`, and then keep only what concerns the alerts that are still restored."""
         await clock.sleep(WATCH_S)
         kept: dict[int, int] = {}
-        for batch in portions(table if self.doubted_ns else ()):
+        for batch in batches(table if self.doubted_ns else ()):
             hashes = [alert_hash(stored.labels) for stored in batch if stored.is_restored]
             kept |= {hashed: self.doubted_ns[hashed] for hashed in hashes if hashed in self.doubted_ns}
             await clock.pause()

@@ -119,7 +119,7 @@ class AlertQueries:
         yield from _without_text(self._mark_muted_groups())
         if wanted.group_id:
             found = yield from self._find(wanted.group_id)
-            members = [found.members] if found else []
+            members = [found.rows] if found else []
         else:
             members = []
             if self.dispatcher is not None:
@@ -145,8 +145,8 @@ class AlertQueries:
         }
         for number, group in enumerate(self.dispatcher.groups() if by_route else (), 1):
             names = by_route.get(group.route)
-            if names is not None and names != group.members.muted_by:
-                group.members.muted_by = names
+            if names is not None and names != group.rows.muted_by:
+                group.rows.muted_by = names
                 self._states_of = None
             if number % STEP_ITEMS == 0:
                 yield
@@ -243,7 +243,7 @@ class AlertQueries:
         group = yield from self._find(wanted.group_id)
         if group is None:
             return NO_LABELS
-        return (yield from count_labels(self._listing(query), asked, group.members))
+        return (yield from count_labels(self._listing(query), asked, group.rows))
 
     async def silenced(self, wanted: AlertFilter) -> bytes:
         """Return as JSON how many of the wanted alerts each silence matches."""
@@ -260,7 +260,7 @@ class AlertQueries:
             group = (yield from self._find(wanted.group_id)) if wanted.group_id else None
             if wanted.group_id and group is None:
                 return 0
-            return (yield from count_alerts(self._listing(query), group.members if group else None))
+            return (yield from count_alerts(self._listing(query), group.rows if group else None))
 
         return await self._worked_out(wanted, steps)
 
@@ -271,7 +271,7 @@ class AlertQueries:
             group = (yield from self._find(wanted.group_id)) if wanted.group_id else None
             if wanted.group_id and group is None:
                 return []
-            return (yield from label_sets(self._listing(query), group.members if group else None, most))
+            return (yield from label_sets(self._listing(query), group.rows if group else None, most))
 
         return await self._worked_out(wanted, steps)
 

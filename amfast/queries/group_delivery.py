@@ -58,7 +58,7 @@ class GroupDeliveries:
         if _has_yet_to_escalate(pipeline, group):
             times_ns = []
             # A quiet route counts no alert as active, but they age while a relief is on duty.
-            is_ageing = active.number or (group.members.muted_by and group.pager.rota.reliefs)
+            is_ageing = active.number or (group.rows.muted_by and group.pager.rota.reliefs)
             for twin in _with_twins(dispatcher, group) if is_ageing else ():
                 times_ns.append((yield from self.escalation_ns(pipeline, twin, active)))  # noqa: PERF401 - it yields
             at_ns = min(filter(None, times_ns), default=None)
@@ -93,7 +93,7 @@ class GroupDeliveries:
             inhibitor=mutes.inhibitor,
             inhibition_marks=mutes.inhibition_marks(mutes.inhibitor),
             min_age_ns=pipeline.min_age_ns,
-            readings_key=key_of_readings(group.key, group.members.receiver),
+            readings_key=key_of_readings(group.key, group.rows.receiver),
             clock=self._clock,
             kept_hash=alert_hash,
         )
@@ -103,7 +103,7 @@ def _with_twins(dispatcher: Dispatcher, group: Group) -> list[Group]:
     """The group and those of its twin routes, one of which escalates if the shift changes first."""
     if len(group.route.shifts) == 1:
         return [group]
-    name = group.route.key, group.members.receiver
+    name = group.route.key, group.rows.receiver
     routes = [route for route in dispatcher.root.walk() if (route.key, route.options.receiver) == name]
     groups = (dispatcher.group_of(route, group.labels) for route in routes)
     return [twin for twin in groups if twin is not None]
@@ -119,7 +119,7 @@ def _has_yet_to_escalate(pipeline: Pipeline, group: Group) -> bool:
 
 
 def _key(group: Group, delivery: Delivery) -> Key:
-    return group.key.encode(), group.members.receiver, delivery.integration.kind, delivery.integration.index
+    return group.key.encode(), group.rows.receiver, delivery.integration.kind, delivery.integration.index
 
 
 def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:

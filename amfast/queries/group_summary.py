@@ -77,7 +77,7 @@ def summarize(
     """Compute the summary in steps, and return it as JSON. A step that is a function has to be called and awaited."""
     groups: dict[GroupRows, Group] = {}
     for looked_at, group in enumerate(sources.dispatcher.groups() if sources.dispatcher else (), 1):
-        groups[group.members] = group
+        groups[group.rows] = group
         if looked_at % STEP_ITEMS == 0:
             yield None
     takes = _receivers_taken(wanted)
@@ -102,7 +102,7 @@ def summarize(
     shown = yield from _all_shown(summary, rows[: page.limit], sources, stories)
     for number, row in enumerate(rows[: page.limit] if page.alerts else ()):
         yield None
-        alerts = yield from _alerts_of(WorstAlerts(listing, states, row.group.members, page.alerts))
+        alerts = yield from _alerts_of(WorstAlerts(listing, states, row.group.rows, page.alerts))
         shown[number] = b"%b,%b}" % (shown[number][:-1], alerts)
     yield from emptying(heap)
     return b'{"groups":[%b],"next":%b,"total":%b}\n' % (
@@ -127,9 +127,9 @@ def _heap_of_rows(
         if number % STEP_ITEMS == 0:
             yield None
         if incident is not None and incident.without:
-            tally = summary.of_part(group.members, incident.spots)
+            tally = summary.of_part(group.rows, incident.spots)
         else:
-            tally = summary.of_group(group.members)
+            tally = summary.of_group(group.rows)
         if not tally or (asked and not any(tally[0][position] for position in asked)):
             continue
         counts, severity, starts_ns, offset_s = tally
@@ -203,7 +203,7 @@ def _all_shown(
     for row in rows:
         part = row.incident if row.incident is not None and row.incident.without else None
         parting = sorted({name for route in part.without for name in route.asked_labels}) if part else ()
-        while (shared := summary.compare(row.group.members, part.spots if part else None, parting)) is None:
+        while (shared := summary.compare(row.group.rows, part.spots if part else None, parting)) is None:
             yield None
             summary.begin()
         text = _shown(row, shared or _NOTHING_SHARED)
@@ -290,7 +290,7 @@ def _shown(row: _Row, shared: tuple[bytes, ...]) -> bytes:
     ) % (
         group_id.encode(),
         json_labels(group.labels),
-        json_text(group.members.receiver),
+        json_text(group.rows.receiver),
         _counts(counts),
         json_text(severity),
         format_times_ms([(-minus_starts_ns, offset_s)])[0].encode(),

@@ -39,7 +39,7 @@ def incident_rows(
 
     @cache
     def size(group: Group) -> int:
-        tally = summary.of_group(group.members)
+        tally = summary.of_group(group.rows)
         return sum(tally[0]) if tally else 0
 
     @cache
@@ -50,7 +50,7 @@ def incident_rows(
         return pipeline is None, escalates, options.group_by_all, "alertname" not in options.group_by
 
     def choose(candidates: Sequence[Group]) -> Group:
-        ranks = [(bool(group.members.muted_by), drawbacks(group.route)) for group in candidates]
+        ranks = [(bool(group.rows.muted_by), drawbacks(group.route)) for group in candidates]
         best_rank = min(ranks)
         best = [group for group, rank in zip(candidates, ranks, strict=True) if rank == best_rank]
         return min((group for group in best if group.labels == best[0].labels), key=size)
@@ -96,7 +96,7 @@ def _wider_row(row: IncidentRow, rows: Mapping[Group, IncidentRow]) -> IncidentR
             continue
         if row.group.route.asked_labels - other.route.asked_labels - {"severity", *other.labels}:
             continue  # The wider group may have the alerts of other teams, which one tap would then acknowledge.
-        would_mute = other.members.muted_by and not row.group.members.muted_by
+        would_mute = other.rows.muted_by and not row.group.rows.muted_by
         if not would_mute and all(other in of_spot for of_spot in row.spots.values()):
             return rows[other]
     return None

@@ -95,13 +95,13 @@ class Stories:
         stage = IncidentStage.UNACKNOWLEDGED
         for groups in row.spots.values():
             for group in groups:
-                if (pipeline := self._pipelines.get(group.members.receiver)) is None:
+                if (pipeline := self._pipelines.get(group.rows.receiver)) is None:
                     continue
                 for delivery in pipeline.deliveries if group.is_flushing or group.has_failed else ():
                     if self._error(pipeline, group, delivery) or why_late(pipeline, group, delivery):
                         return IncidentStage.UNDELIVERED
                 for delivery in pipeline.deliveries if pipeline.min_age_ns else ():
-                    entry = pipeline.context.nflog.peek(delivery.key_of(group.key, group.members.receiver))
+                    entry = pipeline.context.nflog.peek(delivery.key_of(group.key, group.rows.receiver))
                     if entry is not None and (entry.firing or entry.resolved):
                         stage = IncidentStage.ESCALATED
         return stage
@@ -138,7 +138,7 @@ class Stories:
             if pipeline.min_age_ns:
                 members["minAge"] = format_duration(pipeline.min_age_ns)
                 members["escalatesAt"] = _written((yield from self._escalation_ns(story)))
-            if all(mutes := [group.members.muted_by for group in story.groups]):
+            if all(mutes := [group.rows.muted_by for group in story.groups]):
                 members["mutedBy"] = sorted(set[str]().union(*mutes))
             receivers.append({key: value for key, value in members.items() if value})
         return receivers
@@ -149,13 +149,13 @@ class Stories:
         stories = self._told[row.group] = {}
         for group, alerts in (yield from self._alerts_by_group(row)).items():
             if (pipeline := self.pipeline_of(group.route)) is not None:
-                self._add(stories.setdefault(group.members.receiver, _ReceiverStory(pipeline)), group, alerts)
+                self._add(stories.setdefault(group.rows.receiver, _ReceiverStory(pipeline)), group, alerts)
                 yield
         return stories
 
     def _alerts_by_group(self, row: IncidentRow) -> Generator[None, None, dict[Group, _RowAlerts]]:
         by_spot = {spot: _RowAlerts({}, {}) for spot in row.spots}
-        while not (self._summary.begin() and self._summary.collect(row.group.members, by_spot)):
+        while not (self._summary.begin() and self._summary.collect(row.group.rows, by_spot)):
             yield
         by_group: dict[Group, _RowAlerts] = defaultdict(lambda: _RowAlerts({}, {}))
         # Each node finds the spots in another order, which must not change the order of the receivers.
@@ -184,7 +184,7 @@ class Stories:
         self, story: _ReceiverStory, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
     ) -> None:
         """Sort the alerts that an integration's entry lacks into those sent earlier and those never sent."""
-        pipeline, integration, receiver = story.pipeline, delivery.integration, group.members.receiver
+        pipeline, integration, receiver = story.pipeline, delivery.integration, group.rows.receiver
         entry = pipeline.context.nflog.peek(delivery.key_of(group.key, receiver))
         # An alert that the entry has as firing is only unlisted if that was an earlier incident.
         earlier = delivery.last_words(group.key, receiver, began_ns).keys() - (
@@ -199,7 +199,7 @@ class Stories:
 
     def _unsent_since_ns(self, pipeline: Pipeline, group: Group, delivery: Delivery) -> int:
         """The time since which an integration has certainly got nothing of a group."""
-        context, key = pipeline.context, delivery.key_of(group.key, group.members.receiver)
+        context, key = pipeline.context, delivery.key_of(group.key, group.rows.receiver)
         if (entry := context.nflog.peek(key)) is not None:
             return entry.timestamp_ns
         # An entry may have been written under another key before a reload, or have expired after the repeat interval.
@@ -218,10 +218,10 @@ class Stories:
         lacking_ns = min(map(alerts.active.__getitem__, alerts.active.keys() - notified), default=None)
         flushed_ns = _flushed_ns(clock, group.flushed_us)
         if lacking_ns is None:
-            nflog, key = pipeline.context.nflog, delivery.key_of(group.key, group.members.receiver)
+            nflog, key = pipeline.context.nflog, delivery.key_of(group.key, group.rows.receiver)
             entry, outage = nflog.peek(key), logged_outage(nflog, key)
             sent_ns = 0 if entry is None else entry.timestamp_ns
-            if not group.members.muted_by and flushed_ns - sent_ns > group.route.options.repeat_interval_ns:
+            if not group.rows.muted_by and flushed_ns - sent_ns > group.route.options.repeat_interval_ns:
                 return reason or self._error(pipeline, group, delivery)
             # What else fails, such as the page at a deadline, may be about the alerts of another row.
             if self._is_shared(group, alerts):
@@ -234,18 +234,18 @@ class Stories:
         if reason:
             return reason if due_ns <= clock.now_ns() else ""
         # A node that still waits for its turn knows from the log that its peer has failed.
-        is_held = group.members.muted_by or (pipeline.min_age_ns and not group.escalation.has_begun)
+        is_held = group.rows.muted_by or (pipeline.min_age_ns and not group.escalation.has_begun)
         return "" if is_held or due_ns > flushed_ns else self._error(pipeline, group, delivery)
 
     def _is_shared(self, group: Group, alerts: _RowAlerts) -> bool:
         """Whether a group has active alerts besides these."""
-        tally = self._summary.of_group(group.members)
+        tally = self._summary.of_group(group.rows)
         return bool(tally and tally[0][0] > len(alerts.active))
 
     def _error(self, pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
         """The error of an integration that is failing at any node."""
         if delivery not in self._errors:
-            context, name = pipeline.context, delivery.key_of("", group.members.receiver)[1:]
+            context, name = pipeline.context, delivery.key_of("", group.rows.receiver)[1:]
             failure = failing(context.nflog, name, delivery.attempts, context.clock)
             error, outage = failure.error if failure else "", logged_outage(context.nflog, (b"", *name))
             self._errors[delivery] = error, outage.group_key if outage and outage.error == error else ""
@@ -267,7 +267,7 @@ class Stories:
             began_ns, alert_hash = oldest[group]
             active = ActiveAlerts(len(story.groups[group].active), began_ns)
             # After a mute the oldest alert need not be the first, so the whole group is asked where that is possible.
-            is_whole = not story.notified and active.number == len(group.members)
+            is_whole = not story.notified and active.number == len(group.rows)
             asked_hash = None if is_whole else alert_hash
             times_ns.append(
                 (yield from self._deliveries.escalation_ns(story.pipeline, group, active, asked_hash))
@@ -280,7 +280,7 @@ def _error_of_peer(pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
     if group.flushed_us is None:
         return ""
     nflog, clock = pipeline.context.nflog, pipeline.context.clock
-    key = delivery.key_of(group.key, group.members.receiver)
+    key = delivery.key_of(group.key, group.rows.receiver)
     entry = nflog.peek(key)
     # The peer's flush may have begun up to one interval before this node's.
     earliest_ns = _flushed_ns(clock, group.flushed_us) - group.route.options.group_interval_ns
@@ -295,7 +295,7 @@ def _notified(
     pipeline: Pipeline, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
 ) -> tuple[set[int], int]:
     """Those of the alerts whose present incidents an integration has got, and when it last has; 0 if never."""
-    context, key = pipeline.context, delivery.key_of(group.key, group.members.receiver)
+    context, key = pipeline.context, delivery.key_of(group.key, group.rows.receiver)
     if not began_ns or (entry := context.nflog.peek(key)) is None:
         return set(), 0
     notified = began_ns.keys() & entry.firing

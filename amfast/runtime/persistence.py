@@ -13,7 +13,7 @@ class Persistence(Protocol):
         """Queue a record for the disk. The call never blocks."""
         ...
 
-    def settled(self) -> Awaitable[None] | None:
+    def pending_write(self) -> Awaitable[None] | None:
         """Return an awaitable that ends when all queued records are on disk or given up, or None if there are none."""
         ...
 
@@ -28,7 +28,7 @@ class NoPersistence:
     def add(self, record: bytes) -> None:
         """Ignore the record."""
 
-    def settled(self) -> None:
+    def pending_write(self) -> None:
         """Return None, because there is never anything to wait for."""
 
     def hurry(self) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
 from functools import partial
 from itertools import islice
 from typing import Any, Final, Protocol, TypeVar, cast
@@ -59,7 +59,7 @@ class Slices:
             attempt(partial(exhaust, self._work.popleft()))
         self._is_done.set()
 
-    def settled(self) -> Callable[[], Awaitable[object]] | None:
+    def pending_work(self) -> Callable[[], Awaitable[object]] | None:
         """Return a function that waits until all queued work is done, or None if there is none."""
         return self._is_done.wait if self._work else None
 
@@ -100,12 +100,7 @@ async def in_steps(work: Generator[None, None, T], pause: Callable[[], Awaitable
         await pause()
 
 
-def batches(items: Sequence[T]) -> Iterator[Sequence[T]]:
-    """Yield slices of a sequence, one for each step."""
-    return (items[start : start + STEP_ITEMS] for start in range(0, len(items), STEP_ITEMS))
-
-
-def portions(items: Iterable[T]) -> Iterator[list[T]]:
+def batches(items: Iterable[T]) -> Iterator[list[T]]:
     """Yield the items of any iterable in lists, one for each step."""
     left = iter(items)
     while some := list(islice(left, STEP_ITEMS)):

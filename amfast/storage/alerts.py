@@ -23,7 +23,7 @@ from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Kind, Summary, Value, single
 from amfast.model.span import UNKNOWN_STOP_NS
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import RunInThread, portions
+from amfast.runtime.slices import RunInThread, batches
 from amfast.storage.atomic_files import NewFile, open_if_there, remove_leftovers, set_aside
 from amfast.storage.disk import MACHINE, Disk, in_time
 from amfast.storage.frames import CONTENT_BYTES_MAX, frame, frames_of
@@ -457,7 +457,7 @@ def _slices(dump: Callable[[int], tuple[int, bytes]]) -> Iterator[bytes]:
 
 
 def _list_frames(kind: bytes, rows: Iterator[object]) -> Iterator[bytes]:
-    for some in portions(rows):
+    for some in batches(rows):
         yield from _frames_of(kind, some)
 
 

@@ -62,7 +62,7 @@ class _Batch:
         self._ended = Gate()
         self._deadline = asyncio.get_running_loop().call_later(WAIT_MAX_S, self._give_up)
 
-    def settled(self) -> Awaitable[None] | None:
+    def pending_write(self) -> Awaitable[None] | None:
         return None if self._ended.is_set() else self._ended.wait()
 
     def _give_up(self) -> None:
@@ -157,14 +157,14 @@ class Journal:
             self._on_failure(OSError("changes come faster than the disk takes them"))
 
     @property
-    def is_settled(self) -> bool:
+    def is_written(self) -> bool:
         """Whether everything added so far is on disk or was given up."""
         return self._next is None and self._under_way is None
 
-    def settled(self) -> Awaitable[None] | None:
+    def pending_write(self) -> Awaitable[None] | None:
         """Return an awaitable that ends when the journal is settled, or None if it is."""
         latest = self._next or self._under_way
-        return None if latest is None else latest.settled()
+        return None if latest is None else latest.pending_write()
 
     def hurry(self) -> None:
         """Write the records that wait without keeping the spacing."""

@@ -253,7 +253,7 @@ class SnapshotFile:
         return True
 
     async def _finish(self) -> None:
-        settled = self.journal.settled()
+        settled = self.journal.pending_write()
         if settled is not None:
             await settled
         await self._run(self._wait)

@@ -8,7 +8,7 @@ from itertools import accumulate
 from typing import Final
 
 from amfast.model.metric import Family, Histogram, Summary, Value
-from amfast.runtime.slices import portions
+from amfast.runtime.slices import batches
 
 _TYPES: Final = {"counter": 0, "gauge": 1, "summary": 2, "histogram": 4}
 _VALUES: Final = {"counter": 3, "gauge": 2}
@@ -24,7 +24,7 @@ def as_text(families: Iterable[Family]) -> Iterator[bytes]:
     """Yield the text format, one piece for each step. A family without series is left out."""
     for family in families:
         lines = [f"# HELP {family.name} {_escaped(family.help)}", f"# TYPE {family.name} {family.kind}"]
-        for samples in portions(family.samples):
+        for samples in batches(family.samples):
             for values, value in samples:
                 lines += _lines(family, values, value)
             yield "".join(f"{line}\n" for line in lines).encode("utf-8", "replace")
@@ -77,7 +77,7 @@ def as_protobuf(families: Iterable[Family], since_ns: int) -> Iterator[bytes]:
     since = _uint(1, seconds) + _uint(2, ns)
     for family in families:
         slices: list[bytes] = []
-        for samples in portions(family.samples):
+        for samples in batches(family.samples):
             metrics = (_part(4, _metric(family, values, value, since)) for values, value in samples)
             slices.append(b"".join(metrics))
             yield b""

@@ -191,11 +191,11 @@ class SilenceStore(Protocol):
         """End a silence now; False when the id is unknown."""
         ...
 
-    def settled(self) -> Awaitable[None] | None:
+    def pending_write(self) -> Awaitable[None] | None:
         """Return an awaitable that ends when all changes so far are on disk, or None if they are."""
         ...
 
-    def settled_matchers(self) -> Callable[[], Awaitable[object]] | None:
+    def pending_matchers(self) -> Callable[[], Awaitable[object]] | None:
         """Return a function to await until every silence mutes its alerts, or None if each does."""
         ...
 

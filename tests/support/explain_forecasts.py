@@ -81,9 +81,7 @@ class Forecasts:
 
     def _known(self, node: ContractNode, receiver: str, key: str) -> object:
         """What decides for a node besides the time: alerts, what mutes them, the log, the configuration."""
-        group = next(
-            (one for one in _groups(node) if (one.members.receiver, one.key) == (receiver, key)), None
-        )
+        group = next((one for one in _groups(node) if (one.rows.receiver, one.key) == (receiver, key)), None)
         if group is None:
             return None
         now_ns, app = node.now_ns(), node.app
@@ -98,7 +96,7 @@ class Forecasts:
                 tuple(map(app.silences.get, app.silences.matching(one.labels, one.key))),  # pending ones too
                 bool(queries.mutes.inhibiting(one.labels, one.key)),
             )
-            for one in group.members.stored()
+            for one in group.rows.stored()
         )
         entry = app.nflog.query(LogKey(key.encode(), receiver, "webhook", 0))
         return alerts, entry, id(queries.dispatcher), node.wall.wrong_ns, app._cluster_wait_s()
@@ -137,7 +135,7 @@ class Forecasts:
             return
         if abs(_due_s(world, node, group) - due_s) > 1e-3:
             return
-        who = group.members.receiver, group.key
+        who = group.rows.receiver, group.key
         before = self._known(node, *who)
         matchers = [Matcher(MatchType.EQUAL, name, value) for name, value in group.labels.items()]
         _total, alerts = await app.explain(matchers, 1000)

@@ -20,7 +20,7 @@ class OneGroup:
         self.table = Table(seed)
         self._places = Places(self.table)
         self._places.begin([])
-        self.members = GroupRows(self._places, "r", lambda _members: b"")
+        self.rows = GroupRows(self._places, "r", lambda _members: b"")
         self._intake = AlertParser(self.table, classic_names=False, is_uri=is_request_uri)
 
     def post(self, *alerts: Alert, now_ns: int = START_NS) -> None:
@@ -39,13 +39,13 @@ class OneGroup:
 
     def _place(self) -> None:
         for stored in self._places.take_unplaced():
-            self._places.put(stored, (self.members,), b"[]", ("r",))
+            self._places.put(stored, (self.rows,), b"[]", ("r",))
 
     def snapshot(self, now_ns: int = START_NS, *, with_texts: bool = True) -> Snapshot:
         """A complete snapshot of the group's alerts, in order."""
-        while not self.members.sort(1000):
+        while not self.rows.sort(1000):
             pass
-        snapshot = Snapshot(self.members, now_ns, make_alert)
+        snapshot = Snapshot(self.rows, now_ns, make_alert)
         while not snapshot.read(1000, with_texts):
             pass
         return snapshot

@@ -144,7 +144,7 @@ class DiskChecker:
 
 
 def _is_settled(state: Silences | NotificationLog) -> bool:
-    return isinstance(state.persistence, Journal) and state.persistence.is_settled
+    return isinstance(state.persistence, Journal) and state.persistence.is_written
 
 
 def _firing(node: ContractNode) -> list[int]:

@@ -215,7 +215,7 @@ class SilencesApi:
 
     def _once_kept(self, response: Response) -> Response | Awaitable[Response]:
         """Return the response once the change is on disk. If the disk fails, the change still holds in memory."""
-        settled = self._store.settled()
+        settled = self._store.pending_write()
         return response if settled is None else _after(settled, response)
 
 

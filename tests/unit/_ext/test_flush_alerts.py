@@ -58,9 +58,7 @@ def any_alert(rng: random.Random, number: int) -> Alert:
 
 def plain(group: OneGroup, now_ns: int) -> PlainAlerts:
     """The members as values."""
-    return PlainAlerts(
-        tuple(make_alert(*stored.fields(), now_ns) for stored in group.members.stored()), now_ns
-    )
+    return PlainAlerts(tuple(make_alert(*stored.fields(), now_ns) for stored in group.rows.stored()), now_ns)
 
 
 @pytest.mark.parametrize("count", [0, 1, 2, 3, 40])
@@ -133,7 +131,7 @@ def test_a_snapshot_stays_as_it_was_when_its_alerts_are_posted_anew_or_forgotten
     group.post(before)
     seen = group.snapshot().alerts()
     group.post(alert(i="1", ends=0, annotations={"summary": "after"}))
-    group.members.close()
+    group.rows.close()
     group.table.collect(START_NS + 1000 * NS, 0, 1 << 20)
     group.table.sweep(0, 1 << 20)
     for number in range(50):  # where the texts were, if nobody held them, are others by now
@@ -150,7 +148,7 @@ def test_texts_are_given_back_when_no_snapshot_holds_them_any_more() -> None:
     group = OneGroup()
     group.post(alert(i="1", ends=100, annotations={"summary": "before"}))
     seen = group.snapshot().alerts()
-    group.members.close()
+    group.rows.close()
     group.table.collect(START_NS + 1000 * NS, 0, 1 << 20)
     group.table.sweep(0, 1 << 20)
     assert len(group.table.pool) == 2
@@ -170,7 +168,7 @@ def test_only_alerts_with_a_mark_are_asked_about() -> None:
     assert [seen.labels_at(place) for place, _ in every] == [
         {"i": str(n), "team": "a" if n % 2 else "b"} for n in range(6)
     ]
-    keys = [one.key for one in group.members.stored()]
+    keys = [one.key for one in group.rows.stored()]
     assert [key for _, key in every] == keys
     assert len(set(keys)) == 6
     some = seen.without([1, 2])
@@ -183,9 +181,9 @@ def test_only_alerts_with_a_mark_are_asked_about() -> None:
 def test_a_snapshot_gives_no_alerts_before_all_are_read_and_no_more_than_was_asked_for() -> None:
     group = OneGroup()
     group.post(alert(i="1"), alert(i="2"))
-    while not group.members.sort(10):
+    while not group.rows.sort(10):
         pass
-    snapshot = Snapshot(group.members, START_NS, make_alert)
+    snapshot = Snapshot(group.rows, START_NS, make_alert)
     assert not snapshot.read(1, with_texts=False)
     with pytest.raises(ValueError, match="not all alerts"):
         snapshot.alerts()

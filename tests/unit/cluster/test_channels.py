@@ -154,11 +154,11 @@ def test_each_part_of_a_large_state_is_merged_in_a_turn_of_its_own(caplog, bad, 
             channels.add(key, records)
         channels.receive_full_state(encode_full_state([("nfl", b"small"), ("sil", b"small")]))
         assert records.seen == [b"small"] * 2
-        assert channels.settled() is None
+        assert channels.pending_merges() is None
         records.seen.clear()
         parts = [("nfl", b"bad" if bad else bytes(STEP_BYTES)), ("sil", bytes(STEP_BYTES))]
         channels.receive_full_state(encode_full_state(parts))
-        while channels.settled() is not None:
+        while channels.pending_merges() is not None:
             await asyncio.sleep(0)
             turns.append(len(records.seen))
         assert turns[: len(merged)] == merged
@@ -183,7 +183,7 @@ def test_a_peer_gets_what_has_come_even_while_it_is_still_being_merged():
         channels.receive_full_state(state)
         await asyncio.sleep(0)
         assert (records.seen, channels.local_state()) == ([bytes(STEP_BYTES + 1)], state)
-        await channels.settled()()
+        await channels.pending_merges()()
         assert len(records.seen) == 1
 
     run_virtual(main)

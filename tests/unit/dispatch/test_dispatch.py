@@ -246,7 +246,7 @@ def test_groups_are_listed_by_their_labels_in_whatever_order_they_come() -> None
         for teams in ("cab", "fde"):
             for team in teams:
                 put(alert(team=team, i="1"))
-            named = {id(group.members): group.labels["team"] for group in dispatcher._groups}
+            named = {id(group.rows): group.labels["team"] for group in dispatcher._groups}
             listed = [named[id(members)] for members in dispatcher.sorted_members()]
             assert listed == sorted(named.values())
         await dispatcher.stop()
@@ -608,7 +608,7 @@ def test_a_flush_carries_the_intervals_of_its_route_which_children_do_not_inheri
         post(store, alert(middle="1"))
         post(store, alert(middle="1", deep="1"))
         await clock.sleep(31)
-        assert {group.route.options.receiver: group.members.muted_by for group in dispatcher._groups} == {
+        assert {group.route.options.receiver: group.rows.muted_by for group in dispatcher._groups} == {
             "middle": ("m",),
             "deep": (),
         }

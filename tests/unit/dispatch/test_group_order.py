@@ -41,7 +41,7 @@ def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_m
             groups.append(group)
             order.add(group)  # type: ignore[arg-type]
         elif action < 0.6 and groups:
-            groups.pop(rng.randrange(len(groups))).members.is_closed = True
+            groups.pop(rng.randrange(len(groups))).rows.is_closed = True
             order.forget()
         elif action < 0.7:
             lists.append((order.members(), groups.copy()))
@@ -53,12 +53,10 @@ def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_m
             except StopIteration as end:
                 lists.remove(making)
                 listed = [one for one in end.value if not one.is_closed]
-                position = {id(group.members): group.order for group in groups}
+                position = {id(group.rows): group.order for group in groups}
                 assert [position[id(one)] for one in listed] == sorted(position[id(one)] for one in listed)
                 assert len(set(map(id, listed))) == len(listed)
-                assert {id(one.members) for one in before if not one.members.is_closed} <= set(
-                    map(id, listed)
-                )
+                assert {id(one.rows) for one in before if not one.rows.is_closed} <= set(map(id, listed))
                 made += 1
     assert made
 
@@ -70,7 +68,7 @@ def test_groups_that_have_ended_do_not_pile_up() -> None:
         order.add(group)  # type: ignore[arg-type]
         for _ in order.members():
             pass
-        group.members.is_closed = True
+        group.rows.is_closed = True
         order.forget()
     assert len(order._members) < 1000
 

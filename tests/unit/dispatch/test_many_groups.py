@@ -74,7 +74,7 @@ def test_an_iteration_over_the_groups_sees_each_that_stays_once_while_others_com
         post(side.store, *[alert(team=str(n), ends=10 * n if n % 2 else 1e5) for n in range(100)])
         seen = []
         for group in side.dispatcher.groups():
-            assert not group.members.is_closed
+            assert not group.rows.is_closed
             seen.append(group.labels["team"])
             post(side.store, *[alert(team=f"new-{len(seen)}-{n}") for n in range(3)])
             await clock.sleep(30)

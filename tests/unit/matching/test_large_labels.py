@@ -109,7 +109,7 @@ def test_an_alert_whose_end_is_posted_before_it_has_its_groups_gets_them_once(he
         post(side.store, alert(ends=1.0, **labels))
         held.release()
         await side.dispatcher.routed()
-        assert [len(group.members) for group in side.dispatcher.groups()] == [1]
+        assert [len(group.rows) for group in side.dispatcher.groups()] == [1]
 
     run_virtual(main)
 

@@ -224,9 +224,9 @@ def test_values_of_more_kinds_than_are_known_go_their_ways_also_after_others_hav
             random.Random(turn).shuffle(names)
             post(store, *[alert(i=name, ends=clock.elapsed_s + 10) for name in names])
             assert sorted(
-                (one.labels["i"], group.members.receiver)
+                (one.labels["i"], group.rows.receiver)
                 for group in dispatcher.groups()
-                for one in group.members.stored()
+                for one in group.rows.stored()
             ) == [(name, name.partition("-")[0]) for name in sorted(names)]
             await clock.sleep(600)
             await store.collect_garbage()
@@ -276,9 +276,9 @@ def test_alerts_that_share_a_place_are_in_the_groups_to_which_a_scan_of_all_rout
                 for route in routes_of(root, labels)
             }
         assert expected == {
-            (group.members.receiver, group.values, one.labels["i"])
+            (group.rows.receiver, group.values, one.labels["i"])
             for group in dispatcher.groups()
-            for one in group.members.stored()
+            for one in group.rows.stored()
         }
 
     run_virtual(main)

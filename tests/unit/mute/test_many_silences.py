@@ -68,7 +68,7 @@ def filed(silences: Silences, gauge: str = "matcher_index_size") -> int:
 async def sizes_of_slices(silences: Silences, gauge: str = "matcher_index_size") -> list[int]:
     """By how many the silences that a gauge counts change each time the event loop goes around."""
     before, changes = filed(silences, gauge), []
-    while silences.settled_matchers() is not None:
+    while silences.pending_matchers() is not None:
         await asyncio.sleep(0)
         now = filed(silences, gauge)
         changes.append(abs(now - before))
@@ -212,7 +212,7 @@ def test_many_at_once_come_to_the_same_as_one_after_the_other(
                 assert plain.expire(old) == tested.expire(old)
             elif way < 0.2:
                 assert plain.collect_garbage() == tested.collect_garbage()
-                if (wait := tested.settled_matchers()) is not None:
+                if (wait := tested.pending_matchers()) is not None:
                     await wait()
             elif way < 0.3 and (known := plain.get(old)) is not None:
                 later = replace(known, ends_at_ns=clock.now_ns() + HOUR_NS, comment=str(rng.random()))
@@ -225,10 +225,10 @@ def test_many_at_once_come_to_the_same_as_one_after_the_other(
             assert decode_silences(tested.marshal()) == decode_silences(plain.marshal())
             assert list(tested.list()) == list(plain.list())
             await clock.sleep(rng.choice([0, 0, 1, 3, 100, 4000]))
-            while (wait := tested.settled_matchers()) is not None and rng.random() < 0.5:
+            while (wait := tested.pending_matchers()) is not None and rng.random() < 0.5:
                 await wait()
             found, known_ids = ({pod: one.silencing({"pod": pod}) for pod in PODS} for one in (tested, plain))
-            if tested.settled_matchers() is None:
+            if tested.pending_matchers() is None:
                 assert found == known_ids
             assert all(set(found[pod]) <= set(known_ids[pod]) for pod in PODS)
 

@@ -654,7 +654,7 @@ class SlowKeeper:
     def add(self, record: bytes) -> None:
         self.records.append(record)
 
-    def settled(self) -> Awaitable[None]:
+    def pending_write(self) -> Awaitable[None]:
         return self.clock.sleep(10)
 
 

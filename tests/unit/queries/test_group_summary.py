@@ -180,8 +180,8 @@ def test_the_summary_says_what_the_full_list_says(posted, silenced, muted, flags
             specs = (MatcherSpec(0, "instance", instance),)
             side.silences.set(Silence("", (specs,), clock.now_ns(), clock.now_ns() + 100 * NS, 0, "", "", {}))
         for group in side.dispatcher.groups():
-            if group.members.receiver == muted:
-                group.members.muted_by = ("night",)
+            if group.rows.receiver == muted:
+                group.rows.muted_by = ("night",)
         matchers = () if name is None else (Matcher(MatchType.EQUAL, "alertname", name),)
         wanted = AlertFilter(matchers=matchers, **flags)
         listed = json.loads(b"".join(side.queries.groups(wanted)))

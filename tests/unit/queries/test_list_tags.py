@@ -70,7 +70,7 @@ class History:
     async def mute(self) -> None:
         groups = list(self.side.dispatcher.groups())
         if groups:
-            self.rng.choice(groups).members.muted_by = self.rng.choice(((), ("night",)))
+            self.rng.choice(groups).rows.muted_by = self.rng.choice(((), ("night",)))
 
     async def wait(self) -> None:
         await self.clock.sleep(self.rng.choice((0.001, 1, 7, 30)))

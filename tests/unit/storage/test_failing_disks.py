@@ -50,12 +50,12 @@ def test_a_disk_that_hangs_holds_up_nobody_for_ever(tmp_path: Path) -> None:
         failures: list[Exception] = []
         journal = Journal(tmp_path / "j", failures.append, never)
         journal.add(b"x")
-        settled = journal.settled()
+        settled = journal.pending_write()
         assert settled is not None
         await settled
         assert clock.elapsed_s == 10
         assert [str(error) for error in failures] == ["a write has taken more than 10 s"]
-        assert journal.settled() is None, "nor does whoever comes later wait for what was given up"
+        assert journal.pending_write() is None, "nor does whoever comes later wait for what was given up"
 
     run_virtual(main)
 
@@ -64,7 +64,7 @@ def test_after_a_close_that_failed_nothing_is_written_to_whoever_got_the_descrip
     async def main(_clock: VirtualClock) -> None:
         async def add(record: bytes) -> None:
             journal.add(record)
-            if (settled := journal.settled()) is not None:
+            if (settled := journal.pending_write()) is not None:
                 await settled
 
         disk: Any = FailingDisk()
@@ -90,7 +90,7 @@ def test_a_write_of_which_half_is_left_costs_no_later_one(tmp_path: Path) -> Non
         for record in (b"one", b"two", b"three"):
             disk.is_full = record == b"two"
             journal.add(record)
-            settled = journal.settled()
+            settled = journal.pending_write()
             assert settled is not None
             await settled
         assert contents_of(tmp_path / "j") == [b"one", b"three"]
@@ -127,11 +127,11 @@ def test_what_waits_for_a_disk_that_hangs_is_bounded(tmp_path: Path, monkeypatch
             journal.add(b"0123456789")
         assert [str(error) for error in failures] == ["changes come faster than the disk takes them"]
         journal.add(b"after it")
-        settled = journal.settled()
+        settled = journal.pending_write()
         assert settled is not None
         await settled
         journal.add(b"last")
-        settled = journal.settled()
+        settled = journal.pending_write()
         assert settled is not None
         await settled
         contents: list[bytes] = []

@@ -34,7 +34,7 @@ def test_what_was_answered_is_there_after_a_crash_without_any_snapshot(tmp_path:
         await first.add("a")
         await first.add("b")
         first.silences.expire("a")
-        settled = first.silences.settled()
+        settled = first.silences.pending_write()
         assert settled is not None
         await settled
         assert not (tmp_path / "silences").exists()
@@ -53,7 +53,7 @@ def test_what_peers_sent_is_in_the_journal_too(tmp_path: Path) -> None:
         await there.add("a")
         here = Life(tmp_path, clock)
         assert here.silences.merge(there.silences.marshal()) == 1
-        settled = here.silences.settled()
+        settled = here.silences.pending_write()
         assert settled is not None
         await settled
         assert Life(tmp_path, clock).ids() == {"a"}
@@ -109,7 +109,7 @@ def test_many_changes_at_one_time_are_written_in_portions(
         journal = Journal(tmp_path / "j", lambda _error: None, at_once)
         for size in (4, 4, 3, 7, 12, 1, 9, 1):
             journal.add(b"%x" % size * size)
-        settled = journal.settled()
+        settled = journal.pending_write()
         assert settled is not None
         await settled
         assert [len(content) for content in contents_of(tmp_path / "j")] == [8, 10, 12, 10, 1]
@@ -258,10 +258,10 @@ def test_changes_that_come_while_the_disk_is_busy_are_written_together(tmp_path:
         await clock.sleep(0.5)
         for number in range(50):
             journal.add(b"%02d" % number)
-        settled = journal.settled()
+        settled = journal.pending_write()
         assert settled is not None
         await settled
-        assert (clock.elapsed_s, journal.writes, journal.settled()) == (2, 2, None)
+        assert (clock.elapsed_s, journal.writes, journal.pending_write()) == (2, 2, None)
         contents: list[bytes] = []
         again = Journal(tmp_path / "j", lambda _error: None, slowly)
         with (tmp_path / "j").open("rb") as file:
@@ -284,7 +284,7 @@ def test_where_nobody_is_in_a_hurry_writes_keep_a_distance_and_the_first_does_no
             journal.add(b"x")
             await clock.sleep(0.01)
             journal.add(b"y")
-            settled = journal.settled()
+            settled = journal.pending_write()
             assert settled is not None
             await settled
             ends_s.append(clock.elapsed_s)
@@ -303,7 +303,7 @@ def test_a_waiter_that_gives_up_does_not_end_the_wait_of_others(tmp_path: Path) 
         journal.add(b"x")
 
         async def wait() -> None:
-            settled = journal.settled()
+            settled = journal.pending_write()
             assert settled is not None
             await settled
 
