@@ -1,4 +1,4 @@
-"""Writes log lines as Alertmanager does, in logfmt or JSON (docs/alertmanager/process.md, Log lines).
+"""Writes log lines as Alertmanager does, in logfmt or JSON (docs/development/alertmanager/process.md, Log lines).
 
 Callers give attributes as ``extra={"attrs": {...}}``. The component stands before them; it is the part of the logger's
 name after the dot (``amfast.cluster``).

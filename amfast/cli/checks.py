@@ -1,4 +1,4 @@
-"""Checks the values of the flags before anything starts (docs/alertmanager/process.md, Values of flags)."""
+"""Checks the values of the flags before anything starts (docs/development/alertmanager/process.md, Values of flags)."""
 
 from __future__ import annotations
 

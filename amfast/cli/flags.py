@@ -14,7 +14,7 @@ from amfast.cli.declare import Command, Effect, Flag, flag, flags_of
 
 
 class Feature(NamedTuple):
-    """A name that ``--enable-feature`` takes (docs/alertmanager/process.md, Features)."""
+    """A name that ``--enable-feature`` takes (docs/development/alertmanager/process.md, Features)."""
 
     help: str
     """The line that is logged at the start if the feature is enabled."""

@@ -1,6 +1,6 @@
 """Parses a command line. Gives a command with the values of its flags, or the text that was asked for.
 
-The grammar and the errors are Alertmanager's (docs/alertmanager/process.md, Command line). As there, arguments are
+The grammar and the errors are Alertmanager's (docs/development/alertmanager/process.md, Command line). As there, arguments are
 first split into commands, flags and values; then the values are read; then it is decided whether text, error or values
 count.
 """

@@ -1,4 +1,4 @@
-"""Parses the values of flags: numbers and durations (docs/alertmanager/process.md, Command line).
+"""Parses the values of flags: numbers and durations (docs/development/alertmanager/process.md, Command line).
 
 Flag durations are Go's, with ``d`` and ``w`` added; the configuration file has a different syntax of its own.
 """

@@ -1,6 +1,6 @@
 """Builds the headers that ``http_config`` adds to requests: credentials and custom headers.
 
-See docs/alertmanager/configuration.md, HTTP clients.
+See docs/development/alertmanager/configuration.md, HTTP clients.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Chooses the address that is advertised to other members (docs/alertmanager/gossip.md, Advertised address)."""
+"""Chooses the address that is advertised to other members (docs/development/alertmanager/gossip.md, Advertised address)."""
 
 from __future__ import annotations
 

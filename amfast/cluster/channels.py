@@ -1,6 +1,6 @@
 """Routes gossip messages to their states, and chooses whether an update goes by gossip or by TCP.
 
-States have names, and this module does not look into them. See docs/alertmanager/gossip.md, User messages.
+States have names, and this module does not look into them. See docs/development/alertmanager/gossip.md, User messages.
 """
 
 from __future__ import annotations
@@ -149,7 +149,7 @@ class Channel:
         """Merge an update, and pass it on once if it was news and is small. Raises ValueError.
 
         The length of the whole Part decides, not that of its data alone. Otherwise 693 to 700 bytes of data would make
-        every receiver send to everyone by TCP (docs/alertmanager/gossip.md, User messages).
+        every receiver send to everyone by TCP (docs/development/alertmanager/gossip.md, User messages).
         """
         changed = self.state.merge(data)
         if changed:

@@ -1,6 +1,6 @@
 """Joins the configured peers at the start, and later those that are missing.
 
-Attempts follow one another, as each may take the whole TCP timeout. See docs/alertmanager/gossip.md, Missing peers.
+Attempts follow one another, as each may take the whole TCP timeout. See docs/development/alertmanager/gossip.md, Missing peers.
 """
 
 from __future__ import annotations

@@ -128,7 +128,7 @@ class GossipNode:
     async def answer_push_pull(self, message: StreamMessage) -> bytes:
         """Return this node's half of a push/pull, made before the peer's half is merged.
 
-        See docs/alertmanager/gossip.md, Push and pull.
+        See docs/development/alertmanager/gossip.md, Push and pull.
         """
         self._warn_of_other_cluster(message)
         reply = await self._push_pull(join=message.join)

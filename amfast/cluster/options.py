@@ -9,7 +9,7 @@ from amfast.config import cluster_tls
 
 @dataclass(frozen=True, slots=True)
 class ClusterOptions:
-    """The ``--cluster.*`` flags (docs/alertmanager/gossip.md, Intervals and limits). Durations are seconds."""
+    """The ``--cluster.*`` flags (docs/development/alertmanager/gossip.md, Intervals and limits). Durations are seconds."""
 
     listen_address: str
     """``host:port`` for UDP and TCP; an empty host listens on every address."""

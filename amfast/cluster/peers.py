@@ -1,4 +1,4 @@
-"""Keeps the peers that were seen and are gone now (docs/gossip.md, Members that go and come back)."""
+"""Keeps the peers that were seen and are gone now (docs/development/gossip.md, Members that go and come back)."""
 
 from __future__ import annotations
 

@@ -72,7 +72,7 @@ def as_json(read: Callable[[Any], T], plain: Callable[[T], object] = lambda valu
 
 @dataclass(frozen=True)
 class Question(Generic[Asked, Answered]):
-    """A kind of request. Its name and its forms are part of the protocol (docs/gossip.md)."""
+    """A kind of request. Its name and its forms are part of the protocol (docs/development/gossip.md)."""
 
     kind: str
     timeout_s: float

@@ -1,4 +1,4 @@
-"""Requests with answers between amfast members (docs/gossip.md, Between amfast members).
+"""Requests with answers between amfast members (docs/development/gossip.md, Between amfast members).
 
 A request is a user message by TCP with a key of its own. Alertmanager drops such a message without a line in its log,
 so a request does no harm even if it reaches one that has just taken over the address of an amfast node.

@@ -1,4 +1,4 @@
-"""Resolves the names of the configured peers (docs/alertmanager/gossip.md, Missing peers)."""
+"""Resolves the names of the configured peers (docs/development/alertmanager/gossip.md, Missing peers)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The live members with the fields that each announces in its meta data (docs/gossip.md, Between amfast members)."""
+"""The live members with the fields that each announces in its meta data (docs/development/gossip.md, Between amfast members)."""
 
 from __future__ import annotations
 

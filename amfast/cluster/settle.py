@@ -1,4 +1,4 @@
-"""Decides when the cluster has settled (docs/alertmanager/gossip.md, Settling)."""
+"""Decides when the cluster has settled (docs/development/alertmanager/gossip.md, Settling)."""
 
 from __future__ import annotations
 

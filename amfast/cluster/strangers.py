@@ -1,7 +1,7 @@
 """Judges whether the node at the address of a former member belongs to this cluster.
 
 Without ``--cluster.label`` nothing in the protocol names a cluster, so the list of members of that node is all there is
-to go by (docs/gossip.md, Members that go and come back).
+to go by (docs/development/gossip.md, Members that go and come back).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Answers the TCP streams that other members open (docs/alertmanager/gossip.md, Streams)."""
+"""Answers the TCP streams that other members open (docs/development/alertmanager/gossip.md, Streams)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reads YAML text into a tree of nodes with libyaml (docs/alertmanager/configuration.md, YAML).
+"""Reads YAML text into a tree of nodes with libyaml (docs/development/alertmanager/configuration.md, YAML).
 
 An alias becomes the node that it stands for, which is then shared. A few lines of aliases can stand for billions of
 nodes. So the full size and depth of the tree are counted, and limited, before anybody walks it.

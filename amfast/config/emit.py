@@ -1,4 +1,4 @@
-"""Prints a configuration as yaml.v2 does (docs/alertmanager/configuration.md, Printed configuration)."""
+"""Prints a configuration as yaml.v2 does (docs/development/alertmanager/configuration.md, Printed configuration)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The keys of ``http_config`` (docs/alertmanager/configuration.md, HTTP clients)."""
+"""The keys of ``http_config`` (docs/development/alertmanager/configuration.md, HTTP clients)."""
 
 from __future__ import annotations
 

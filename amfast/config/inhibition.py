@@ -1,4 +1,4 @@
-"""The keys of an inhibition rule, and the rule made of them (docs/alertmanager/notify.md, Inhibition)."""
+"""The keys of an inhibition rule, and the rule made of them (docs/development/alertmanager/notify.md, Inhibition)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reads and prints ``time_intervals`` (docs/alertmanager/configuration.md, Time intervals)."""
+"""Reads and prints ``time_intervals`` (docs/development/alertmanager/configuration.md, Time intervals)."""
 
 from __future__ import annotations
 

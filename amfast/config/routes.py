@@ -1,4 +1,4 @@
-"""The keys of a route, and the route made of them (docs/alertmanager/notify.md, Routing)."""
+"""The keys of a route, and the route made of them (docs/development/alertmanager/notify.md, Routing)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Finds the types of unquoted scalars, as yaml.v2 does (docs/alertmanager/configuration.md, YAML)."""
+"""Finds the types of unquoted scalars, as yaml.v2 does (docs/development/alertmanager/configuration.md, YAML)."""
 
 from __future__ import annotations
 

@@ -26,7 +26,7 @@ Intervals = tuple[tuple[str, tuple[TimeInterval, ...]], ...]
 
 @dataclass(frozen=True, slots=True)
 class RouteConfig:
-    """A route. Values that are None are inherited (docs/alertmanager/notify.md, Routing).
+    """A route. Values that are None are inherited (docs/development/alertmanager/notify.md, Routing).
 
     ``matchers`` are those of ``match``, ``match_re`` and ``matchers``, sorted.
     """
@@ -48,7 +48,7 @@ class RouteConfig:
 
 @dataclass(frozen=True, slots=True)
 class InhibitRule:
-    """Alerts that inhibit others while they fire (docs/alertmanager/notify.md, Inhibition).
+    """Alerts that inhibit others while they fire (docs/development/alertmanager/notify.md, Inhibition).
 
     The matchers of each side are those of its three keys. ``equal`` names the labels whose values must be equal.
     """
@@ -79,7 +79,7 @@ class IntegrationConfig(Protocol):
 class Receiver:
     """A receiver with its integrations, in the order in which they are built.
 
-    See docs/alertmanager/notify.md, Pipeline.
+    See docs/development/alertmanager/notify.md, Pipeline.
     """
 
     name: str
@@ -130,6 +130,6 @@ class Config:
     def original(self) -> str:
         """The configuration for the status API, as it was understood, with masked secrets.
 
-        See docs/alertmanager/configuration.md, Printed configuration.
+        See docs/development/alertmanager/configuration.md, Printed configuration.
         """
         return self.printed.text

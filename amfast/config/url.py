@@ -1,6 +1,6 @@
 """Checks and prints URLs as Go's ``net/url`` does.
 
-See docs/alertmanager/configuration.md, URLs.
+See docs/development/alertmanager/configuration.md, URLs.
 """
 
 from __future__ import annotations

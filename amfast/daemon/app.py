@@ -1,6 +1,6 @@
 """Connects the parts of the node, and starts and stops them in order. No other module knows all of them.
 
-The order of the start is Alertmanager's (docs/alertmanager/process.md, Start): gossip listens before the configuration
+The order of the start is Alertmanager's (docs/development/alertmanager/process.md, Start): gossip listens before the configuration
 is read, silences and log are read before the node joins the cluster, and HTTP is served last.
 """
 

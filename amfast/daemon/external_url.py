@@ -1,6 +1,6 @@
 """Finds the URL under which people reach the node, and the path prefix of its routes.
 
-See docs/alertmanager/process.md, Values of flags.
+See docs/development/alertmanager/process.md, Values of flags.
 """
 
 from __future__ import annotations

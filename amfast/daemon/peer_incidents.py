@@ -1,4 +1,4 @@
-"""Has the amfast members agree on incidents (docs/gossip.md, Incidents).
+"""Has the amfast members agree on incidents (docs/development/gossip.md, Incidents).
 
 Members get the same reports and so come to the same incidents, unless one was down, is new, or has missed some. So
 each fetches those of the others when they meet, and now and then. Only fingerprints and times are sent, as in the

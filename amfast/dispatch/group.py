@@ -2,7 +2,7 @@
 
 A flush first *prepares*: it takes a snapshot, runs the stages and does its peer wait. If something is due, it then
 *delivers*, for as long as that takes. A flush that still prepares when the next is due delays that one, which then
-starts at once (docs/alertmanager/notify.md, Groups). One that delivers delays nothing: the next flush begins beside it
+starts at once (docs/development/alertmanager/notify.md, Groups). One that delivers delays nothing: the next flush begins beside it
 and takes over what waits. A flush that has succeeded removes the resolved alerts, and the group ends with its last.
 """
 
@@ -276,7 +276,7 @@ class Group:
 
     @property
     def key(self) -> str:
-        """The group's name in the notification log (docs/alertmanager/notify.md, Groups)."""
+        """The group's name in the notification log (docs/development/alertmanager/notify.md, Groups)."""
         self._key = self._key or self.route.group_key(self.labels)
         return self._key
 

@@ -43,7 +43,7 @@ class MatcherPatternError(MatcherError):
 
 
 class MatchType(IntEnum):
-    """The operators, numbered as on the wire (docs/alertmanager/storage.md, Messages)."""
+    """The operators, numbered as on the wire (docs/development/alertmanager/storage.md, Messages)."""
 
     EQUAL = 0
     REGEXP = 1
@@ -52,7 +52,7 @@ class MatchType(IntEnum):
 
 
 class MatcherMode(Enum):
-    """Which grammar is read (docs/alertmanager/configuration.md, Matchers)."""
+    """Which grammar is read (docs/development/alertmanager/configuration.md, Matchers)."""
 
     FALLBACK = "fallback"
     """Both: the UTF-8 grammar unless only the classic one understands the text, or they disagree."""
@@ -115,7 +115,7 @@ class Matcher:
         return hit is not self.negative
 
     def matches_filter(self, labels: Labels, budget: Budget | None = None) -> bool:
-        """As :meth:`matches_labels`, with the exceptions of API filters (docs/alertmanager/api.md, Listing alerts).
+        """As :meth:`matches_labels`, with the exceptions of API filters (docs/development/alertmanager/api.md, Listing alerts).
 
         With an empty value, a positive matcher takes a missing label, a negative one any label that is there.
         """
@@ -129,7 +129,7 @@ class Matcher:
 
 
 def written(match_type: MatchType, name: str, value: str) -> str:
-    """The canonical text of a matcher, part of group keys (docs/alertmanager/configuration.md, Matchers)."""
+    """The canonical text of a matcher, part of group keys (docs/development/alertmanager/configuration.md, Matchers)."""
     if not RESERVED.isdisjoint(name):
         return f"{quote(name)}{_OPERATORS[match_type]}{quote(value)}"
     escaped = value.replace("\\", "\\\\").replace("\n", "\\n").replace('"', '\\"')

@@ -3,7 +3,7 @@
 The UTF-8 grammar is the newer: names may be anything, quoted text has Go's escapes. The classic one knows
 only classic names and three escapes, and lets values stand unquoted with nearly everything in them.
 
-See docs/alertmanager/configuration.md, Matchers.
+See docs/development/alertmanager/configuration.md, Matchers.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Regular expressions of matchers. One engine (``_ext/matching/regex_search.pyx``) searches all, in linear time.
 
 Patterns are anchored by wrapping, ``^(?:…)$``, and searched for, exactly as Alertmanager does it: a pattern
-such as ``a)|(b`` is legal there and means what the wrapped text means (docs/alertmanager/configuration.md, Matchers).
+such as ``a)|(b`` is legal there and means what the wrapped text means (docs/development/alertmanager/configuration.md, Matchers).
 """
 
 from __future__ import annotations

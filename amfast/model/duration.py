@@ -47,7 +47,7 @@ class DurationError(ValueError):
 
 @lru_cache(_REMEMBERED)
 def parse_duration(text: str) -> int:
-    """Read a Prometheus duration; the result is in nanoseconds (docs/alertmanager/configuration.md, Durations).
+    """Read a Prometheus duration; the result is in nanoseconds (docs/development/alertmanager/configuration.md, Durations).
 
     Raises DurationError: units out of order or repeated, a sign, a fraction, no text, more than 292 years.
     """

@@ -12,7 +12,7 @@ T = TypeVar("T")
 
 
 class AlertsJson(Protocol):
-    """The JSON of the alerts in a webhook message (docs/alertmanager/notify.md, Webhook), written some at a time."""
+    """The JSON of the alerts in a webhook message (docs/development/alertmanager/notify.md, Webhook), written some at a time."""
 
     def go_on(self, most: int, /) -> bool:
         """Write about ``most`` more bytes; True when all is written."""

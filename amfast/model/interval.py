@@ -1,7 +1,7 @@
 """Time intervals: sets of minutes given by time of day, weekday, day of month, month and year in some zone.
 
 A part that is absent does not restrict; one that is there but empty matches no time. See
-docs/alertmanager/configuration.md, Time intervals.
+docs/development/alertmanager/configuration.md, Time intervals.
 """
 
 from __future__ import annotations

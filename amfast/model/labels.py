@@ -28,7 +28,7 @@ def label_values(labels: Labels, names: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def format_labels(labels: Labels) -> str:
-    """``{a="b", c="d"}`` with Go string quoting: the form inside a group key (docs/alertmanager/notify.md, Groups)."""
+    """``{a="b", c="d"}`` with Go string quoting: the form inside a group key (docs/development/alertmanager/notify.md, Groups)."""
     return "{" + ", ".join(f"{name}={quote(value)}" for name, value in labels.items()) + "}"
 
 
@@ -36,7 +36,7 @@ def labels_order(labels: Labels) -> tuple[object, ...]:
     """Sort key for label sets: fewer labels first, then by the sorted union of names.
 
     At the first difference the set that lacks the name is the smaller, else the smaller value decides
-    (docs/alertmanager/notify.md, Order within a group).
+    (docs/development/alertmanager/notify.md, Order within a group).
     """
     return len(labels), *((_backwards(name), value) for name, value in labels.items())
 

@@ -47,7 +47,7 @@ class MatcherSpec(NamedTuple):
     """A matcher as it is stored and gossiped. Its pattern may have come from a peer and need not compile."""
 
     type: int
-    """0 ``=``, 1 ``=~``, 2 ``!=``, 3 ``!~``: the numbers of the wire (docs/alertmanager/storage.md, Messages)."""
+    """0 ``=``, 1 ``=~``, 2 ``!=``, 3 ``!~``: the numbers of the wire (docs/development/alertmanager/storage.md, Messages)."""
     name: str
     pattern: str
 

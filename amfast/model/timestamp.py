@@ -107,7 +107,7 @@ def parse_rfc3339(text: str) -> Time:
     The empty text is the Unix epoch. Digits of a fraction after the ninth are cut off. The work grows only
     with the length of ``text``. Raises ValueError for anything else.
 
-    See docs/alertmanager/api.md, Times and fingerprints.
+    See docs/development/alertmanager/api.md, Times and fingerprints.
     """
     if not text:
         return EPOCH

@@ -1,4 +1,4 @@
-"""Decides which alerts are held back because others fire (docs/alertmanager/notify.md, Inhibition).
+"""Decides which alerts are held back because others fire (docs/development/alertmanager/notify.md, Inhibition).
 
 Alerts find their sources by the rules whose sides they are on and the values of their equal labels. So an alert costs
 what its own labels cost, however many rules and sources there are. Sources that have ended stop inhibiting by time

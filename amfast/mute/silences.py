@@ -1,7 +1,7 @@
 """Keeps the silences, which are created and ended here, learned from peers, and asked about each alert.
 
 A silence is never changed in place: every change stores a new value with a later ``updated_at``, and the value with
-the latest one wins wherever two meet (docs/alertmanager/storage.md, Merging). It is kept for as long as any
+the latest one wins wherever two meet (docs/development/alertmanager/storage.md, Merging). It is kept for as long as any
 older value of it would have been: a node that was away may still have that one, and must not bring it back.
 """
 
@@ -240,7 +240,7 @@ class Silences:
     # Changing
 
     def set(self, silence: Silence, user: str = "", *, is_exempt: bool = False, new_id: str = "") -> str:
-        """Create or update (docs/alertmanager/api.md, Updating silences); returns the id it now has.
+        """Create or update (docs/development/alertmanager/api.md, Updating silences); returns the id it now has.
 
         The history names the ``user``. Raises SilenceNotFound for an unknown id, SilenceRefused beyond a limit.
         A new silence that ``is_exempt`` does not have to pass :attr:`check`.

@@ -1,4 +1,4 @@
-"""Decides whether a notification is due, given the notification log (docs/alertmanager/notify.md, Deduplication)."""
+"""Decides whether a notification is due, given the notification log (docs/development/alertmanager/notify.md, Deduplication)."""
 
 from __future__ import annotations
 

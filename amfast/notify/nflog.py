@@ -1,7 +1,7 @@
 """The notification log: what was last sent for each group to each integration, shared by the cluster.
 
 It is what keeps a second node, a restart or a reload from sending again. The entry with the latest timestamp wins
-wherever two meet (docs/alertmanager/storage.md, Merging).
+wherever two meet (docs/development/alertmanager/storage.md, Merging).
 """
 
 from __future__ import annotations

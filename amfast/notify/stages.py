@@ -1,4 +1,4 @@
-"""The stages that every flush passes before its alerts are delivered (docs/alertmanager/notify.md, Pipeline).
+"""The stages that every flush passes before its alerts are delivered (docs/development/alertmanager/notify.md, Pipeline).
 
 The daemon, explain, replay and the simulator all run :data:`STAGES`. A new stage is a class here and an entry there.
 """

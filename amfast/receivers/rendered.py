@@ -4,7 +4,7 @@ A rendered text is read as YAML: if it is a number, a boolean, null, a list or a
 A text in quotes is the text within them, which is how ``toJson`` keeps a number from becoming one.
 Any other stays as it is, also if that reading would lose a part of it, as with ``[FIRING:1] DiskFull`` or ``#ops``.
 
-See docs/alertmanager/notify.md, Webhook.
+See docs/development/alertmanager/notify.md, Webhook.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The generic webhook (docs/alertmanager/notify.md, Webhook)."""
+"""The generic webhook (docs/development/alertmanager/notify.md, Webhook)."""
 
 from __future__ import annotations
 

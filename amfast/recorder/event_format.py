@@ -1,4 +1,4 @@
-"""Defines the messages of recorded events, and fills them (docs/alertmanager/storage.md, Events)."""
+"""Defines the messages of recorded events, and fills them (docs/development/alertmanager/storage.md, Events)."""
 
 from __future__ import annotations
 

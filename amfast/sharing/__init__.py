@@ -1,1 +1,1 @@
-"""Shares alerts between the amfast members of a cluster (docs/gossip.md, Shared alerts)."""
+"""Shares alerts between the amfast members of a cluster (docs/development/gossip.md, Shared alerts)."""

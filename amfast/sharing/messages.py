@@ -1,4 +1,4 @@
-"""The requests with which members share alerts, and their answers (docs/gossip.md, Shared alerts)."""
+"""The requests with which members share alerts, and their answers (docs/development/gossip.md, Shared alerts)."""
 
 from __future__ import annotations
 

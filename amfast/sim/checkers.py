@@ -1,4 +1,4 @@
-"""Checks what must always hold in a cluster, from outside the nodes (docs/gossip.md, What is checked)."""
+"""Checks what must always hold in a cluster, from outside the nodes (docs/development/gossip.md, What is checked)."""
 
 from __future__ import annotations
 

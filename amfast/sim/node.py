@@ -141,7 +141,7 @@ class SimNode:
         self._join(iter([ip for ip in self._context.seed_peers if ip != self.ip]), self.begin_rejoining)
 
     def begin_rejoining(self) -> None:
-        """Try from now on to join missing members (docs/alertmanager/gossip.md, Missing peers)."""
+        """Try from now on to join missing members (docs/development/alertmanager/gossip.md, Missing peers)."""
         self._later(self._context.timing.reconnect_interval_us, self._reconnect)
         self._later(self._context.timing.refresh_interval_us, self._refresh)
 

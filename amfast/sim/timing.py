@@ -19,7 +19,7 @@ _SEEN_BY_SOMEBODY = 20
 class GossipTiming:
     """Alertmanager's defaults. Bounds are for clusters of ``n`` nodes.
 
-    See docs/alertmanager/gossip.md, Intervals and limits.
+    See docs/development/alertmanager/gossip.md, Intervals and limits.
     """
 
     probe_interval_us: int = 1_000_000
@@ -41,7 +41,7 @@ class GossipTiming:
         return suspicion_span_us(n, self.probe_interval_us)
 
     def push_pull_us(self, n: int) -> int:
-        """Return the push/pull interval, which grows with the cluster (docs/alertmanager/gossip.md, Push and pull)."""
+        """Return the push/pull interval, which grows with the cluster (docs/development/alertmanager/gossip.md, Push and pull)."""
         times = 1
         while _SCALE_FROM << (times - 1) < n:
             times += 1

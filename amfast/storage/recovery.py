@@ -1,4 +1,4 @@
-"""Saves what can be read of a damaged file of delimited records (docs/alertmanager/storage.md, Files).
+"""Saves what can be read of a damaged file of delimited records (docs/development/alertmanager/storage.md, Files).
 
 Such a file has neither checksums nor marks: a record is a length (base-128 varint) and so many bytes. After damage, a
 record counts only if it is certainly one, and another one, or the end of the file, follows at once.

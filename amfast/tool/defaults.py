@@ -1,6 +1,6 @@
 """Reads defaults for flags from amtool's configuration files, which amfast-tool shares.
 
-See docs/alertmanager/amtool.md, Defaults from files.
+See docs/development/alertmanager/amtool.md, Defaults from files.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Prints tables, JSON, labels and matchers as amtool does (docs/alertmanager/amtool.md, Output)."""
+"""Prints tables, JSON, labels and matchers as amtool does (docs/development/alertmanager/amtool.md, Output)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The errors of the API's framework: ``{"code": …, "message": …}`` (docs/alertmanager/api.md, Requests and errors)."""
+"""The errors of the API's framework: ``{"code": …, "message": …}`` (docs/development/alertmanager/api.md, Requests and errors)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Limits the number of concurrent GETs and the time of a request (docs/alertmanager/api.md, Limits)."""
+"""Limits the number of concurrent GETs and the time of a request (docs/development/alertmanager/api.md, Limits)."""
 
 from __future__ import annotations
 

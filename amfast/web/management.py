@@ -1,4 +1,4 @@
-"""Serves the health checks and the reload (docs/alertmanager/api.md, Paths outside the API)."""
+"""Serves the health checks and the reload (docs/development/alertmanager/api.md, Paths outside the API)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Media types of requests and responses (docs/alertmanager/api.md, Headers)."""
+"""Media types of requests and responses (docs/development/alertmanager/api.md, Headers)."""
 
 from __future__ import annotations
 

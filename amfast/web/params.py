@@ -1,4 +1,4 @@
-"""Parses query parameters as Alertmanager does (docs/alertmanager/api.md, Requests and errors)."""
+"""Parses query parameters as Alertmanager does (docs/development/alertmanager/api.md, Requests and errors)."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Finds the handler, redirect or error for paths outside version 2 of the API.
 
-See docs/alertmanager/api.md, Paths outside the API.
+See docs/development/alertmanager/api.md, Paths outside the API.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""When Alertmanager would flush a group if every service accepted at once (docs/alertmanager/notify.md, Groups)."""
+"""When Alertmanager would flush a group if every service accepted at once (docs/development/alertmanager/notify.md, Groups)."""
 
 from __future__ import annotations
 

@@ -3,7 +3,7 @@
 None of them is a complete claim about a member with a usable address (that would be a valid message and may change the
 cluster) and none asks a node to send anywhere.
 
-See docs/alertmanager/gossip.md, Messages.
+See docs/development/alertmanager/gossip.md, Messages.
 """
 
 from __future__ import annotations

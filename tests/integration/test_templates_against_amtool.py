@@ -87,7 +87,7 @@ def test_the_mail_has_all_words_and_sources_of_debians(tmp_path: Path, case: dic
 def test_the_manuals_links_are_the_mails_buttons_also_when_go_renders_them(
     tmp_path: Path, case: dict[str, Any]
 ) -> None:
-    manual = (Path(__file__).parents[2] / "docs/page-reference.md").read_text()
+    manual = (Path(__file__).parents[2] / "docs/web-ui-reference.md").read_text()
     file = tmp_path / "links.tmpl"
     file.write_text(manual.split("```template\n")[1].split("```")[0])
     text = " ".join(f'{{{{ template "link.{name}" . }}}}' for name in ("open", "acknowledge", "silence"))

@@ -1,4 +1,4 @@
-"""Plain twin of the table of alerts: a dict, a merge and a sort (docs/alertmanager/api.md, Storing alerts)."""
+"""Plain twin of the table of alerts: a dict, a merge and a sort (docs/development/alertmanager/api.md, Storing alerts)."""
 
 from __future__ import annotations
 
@@ -208,4 +208,4 @@ def _compare(a: Labels, b: Labels) -> int:
 
 
 group_order = cmp_to_key(_compare)
-"""Sort key of the labels of alerts within a group (docs/alertmanager/notify.md, Order within a group)."""
+"""Sort key of the labels of alerts within a group (docs/development/alertmanager/notify.md, Order within a group)."""

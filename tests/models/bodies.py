@@ -1,6 +1,6 @@
 """Plain twin of the message bodies: which fields there are, and how each is written.
 
-See docs/alertmanager/gossip.md, MessagePack.
+See docs/development/alertmanager/gossip.md, MessagePack.
 """
 
 NUMBERS = {  # name: (signed family, largest value)

@@ -1,6 +1,6 @@
 """Plain twin of the broadcast queue: a list, searched from the start each time.
 
-See docs/alertmanager/gossip.md, Queues.
+See docs/development/alertmanager/gossip.md, Queues.
 """
 
 from dataclasses import dataclass

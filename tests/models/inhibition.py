@@ -1,6 +1,6 @@
 """A plain twin of inhibition: every question looks at all rules and all alerts.
 
-See docs/alertmanager/notify.md, Inhibition.
+See docs/development/alertmanager/notify.md, Inhibition.
 """
 
 from __future__ import annotations

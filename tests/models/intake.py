@@ -1,6 +1,6 @@
 """A plain twin of the parser of posted alerts: a body in, alerts and errors out.
 
-See docs/alertmanager/api.md, Posted alerts.
+See docs/development/alertmanager/api.md, Posted alerts.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import body_unreadable, required, wrong_format
 
 NameCheck: TypeAlias = Callable[[str], bool]
-"""Whether a text may be the name of a label (docs/alertmanager/configuration.md, Matchers)."""
+"""Whether a text may be the name of a label (docs/development/alertmanager/configuration.md, Matchers)."""
 
 _FIELDS: Final = {
     name.lower(): name for name in ("annotations", "endsAt", "generatorURL", "labels", "startsAt")

@@ -9,7 +9,7 @@ def compare_labels(a: Labels, b: Labels) -> int:
     """Order of label sets: fewer labels first, then by the sorted union of names.
 
     At the first difference the set that lacks the name is the smaller, else the smaller value decides
-    (docs/alertmanager/notify.md, Order within a group).
+    (docs/development/alertmanager/notify.md, Order within a group).
     """
     if len(a) != len(b):
         return -1 if len(a) < len(b) else 1

@@ -1,4 +1,4 @@
-"""Plain twin of the LZW kernel, written from docs/alertmanager/gossip.md, Compression."""
+"""Plain twin of the LZW kernel, written from docs/development/alertmanager/gossip.md, Compression."""
 
 CLEAR, END = 256, 257
 

@@ -19,9 +19,6 @@ from typing import Final, NamedTuple
 
 ROOT: Final = Path(__file__).parents[2]
 _FOR_CONTRIBUTORS: Final = {
-    "adding-a-receiver.md",
-    "dependencies.md",
-    "gossip.md",
     "guarantees.md",
     "performance.md",
 }

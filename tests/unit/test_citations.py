@@ -1,4 +1,4 @@
-"""Comments cite pages of ``docs/`` by name and heading, such as (docs/alertmanager/notify.md, Routing)."""
+"""Comments cite pages of ``docs/`` by name and heading, such as (docs/development/alertmanager/notify.md, Routing)."""
 
 import re
 from pathlib import Path
@@ -44,12 +44,21 @@ def test_whatever_a_comment_cites_is_in_the_repository():
 @pytest.mark.parametrize(
     ("comment", "wrong"),
     [
-        ("Which route takes an alert (docs/alertmanager/notify.md, Routing).", []),
-        ("Which route\n    # takes an alert. See docs/alertmanager/notify.md,\n    # Routing.", []),
+        ("Which route takes an alert (docs/development/alertmanager/notify.md, Routing).", []),
+        (
+            "Which route\n    # takes an alert. See docs/development/alertmanager/notify.md,\n    # Routing.",
+            [],
+        ),
         ("Whatever is kept on disk (docs/storage.md).", []),
         ("The phrase of a status line (RFC 9110, section 15).", []),
-        ("Routes (docs/alertmanager/notify.md, Roots).", ["docs/alertmanager/notify.md, Roots"]),
-        ("Routes (docs/alertmanager/routes.md, Routing).", ["docs/alertmanager/routes.md, Routing"]),
+        (
+            "Routes (docs/development/alertmanager/notify.md, Roots).",
+            ["docs/development/alertmanager/notify.md, Roots"],
+        ),
+        (
+            "Routes (docs/development/alertmanager/routes.md, Routing).",
+            ["docs/development/alertmanager/routes.md, Routing"],
+        ),
         ("Routes (reference notify, section 3).", ["reference notify", "section 3"]),
     ],
 )

@@ -394,7 +394,7 @@ def test_whatever_is_imported_is_declared_as_a_dependency():
 
 def test_every_dependency_has_its_reason_in_the_documentation():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
-    text = (ROOT / "docs" / "dependencies.md").read_text()
+    text = (ROOT / "docs" / "development" / "dependencies.md").read_text()
     for line in [*project["dependencies"], *project["optional-dependencies"]["dev"]]:
         assert re.split(r"[^\w.-]", line)[0] in text
 

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Parses the body of ``POST /api/v2/alerts`` and then stores it (docs/alertmanager/api.md, Posted alerts).
+"""Parses the body of ``POST /api/v2/alerts`` and then stores it (docs/development/alertmanager/api.md, Posted alerts).
 
 Nearly every posted alert was also posted a minute ago, with another end. So the parser looks up the bytes of each
 alert, without the text of its end, by their hash, and if they are known it parses only the end. It also predicts the

@@ -92,7 +92,7 @@ class GroupRows:
 
         True when all are in order; else it is to be called again.
 
-        See docs/alertmanager/notify.md, Order within a group.
+        See docs/development/alertmanager/notify.md, Order within a group.
         """
 
     def stored(self) -> list[StoredAlert]:

@@ -368,7 +368,7 @@ cdef class Places(Router):
 cdef bint comes_before(Table table, uint32_t a, uint32_t b) noexcept:
     """Compare two alerts in the order of a group: by job, then instance, then label set.
 
-    See docs/alertmanager/notify.md, Order within a group.
+    See docs/development/alertmanager/notify.md, Order within a group.
     """
     cdef Row* x = &table.rows[a]
     cdef Row* y = &table.rows[b]

@@ -347,7 +347,7 @@ cdef class Table:
         self.states[id] = (self.states[id] & ~<int>KNOWN_TO_FIRE) | (KNOWN_TO_FIRE if is_known else 0)
 
     cdef void _merge(self, uint32_t id, Report* reported, Instant* now) noexcept:
-        """Merge the times of two reports of one label set (docs/alertmanager/api.md, Storing alerts)."""
+        """Merge the times of two reports of one label set (docs/development/alertmanager/api.md, Storing alerts)."""
         cdef Row* row = &self.rows[id]
         cdef bint keeps_end = is_before(&reported.ends, &row.ends)
         if is_before(now, &reported.ends):

@@ -1,4 +1,4 @@
-# FNV-1a, 64 bit: the fingerprints that name alerts (docs/alertmanager/api.md, Times and fingerprints).
+# FNV-1a, 64 bit: the fingerprints that name alerts (docs/development/alertmanager/api.md, Times and fingerprints).
 from libc.stdint cimport uint8_t, uint64_t
 
 cdef extern from *:

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""RFC 3339 times, read and written as the API does (docs/alertmanager/api.md, Times and fingerprints)."""
+"""RFC 3339 times, read and written as the API does (docs/development/alertmanager/api.md, Times and fingerprints)."""
 
 from cpython.bytes cimport PyBytes_FromStringAndSize
 from cpython.unicode cimport PyUnicode_1BYTE_DATA, PyUnicode_GET_LENGTH

@@ -1,7 +1,7 @@
 # cython: freethreading_compatible=True
 """Protobuf messages of silences, log entries, cluster parts and gossip frames.
 
-See docs/alertmanager/storage.md, Messages.
+See docs/development/alertmanager/storage.md, Messages.
 """
 
 from cpython.buffer cimport PyBUF_SIMPLE, PyBuffer_Release, PyObject_GetBuffer

@@ -1,4 +1,4 @@
-"""The queue of messages to spread, each a limited number of times (docs/alertmanager/gossip.md, Queues)."""
+"""The queue of messages to spread, each a limited number of times (docs/development/alertmanager/gossip.md, Queues)."""
 
 from typing import final
 

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""The broadcast queue (docs/alertmanager/gossip.md, Queues): one sorted array, small enough to move entries about."""
+"""The broadcast queue (docs/development/alertmanager/gossip.md, Queues): one sorted array, small enough to move entries about."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
 from libc.stdint cimport int32_t, uint8_t, uint16_t, uint32_t, uint64_t

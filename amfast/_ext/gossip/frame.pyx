@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Packets from messages: compound, compress, checksum and label layers (docs/alertmanager/gossip.md, Layers)."""
+"""Packets from messages: compound, compress, checksum and label layers (docs/development/alertmanager/gossip.md, Layers)."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from libc.stdint cimport uint8_t, uint16_t, uint32_t

@@ -1,6 +1,6 @@
 """Tracks pings that are made on behalf of other members, until they are answered or time out.
 
-See docs/alertmanager/gossip.md, Pings for others.
+See docs/development/alertmanager/gossip.md, Pings for others.
 """
 
 from typing import final

@@ -1,7 +1,7 @@
 # cython: freethreading_compatible=True
 """Pings made for others: a ring, in order of both sequence number and deadline.
 
-See docs/alertmanager/gossip.md, Pings for others.
+See docs/development/alertmanager/gossip.md, Pings for others.
 """
 
 from libc.stdint cimport INT64_MAX, int32_t, int64_t, uint32_t

@@ -1,6 +1,6 @@
 """LZW as memberlist uses it: GIF's variant, least significant bit first, literal width 8.
 
-See docs/alertmanager/gossip.md, Compression.
+See docs/development/alertmanager/gossip.md, Compression.
 """
 
 def compress(data: bytes) -> bytes:

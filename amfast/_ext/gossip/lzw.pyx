@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""LZW with the parameters of GIF and least significant bit first (docs/alertmanager/gossip.md, Compression)."""
+"""LZW with the parameters of GIF and least significant bit first (docs/development/alertmanager/gossip.md, Compression)."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from libc.stdint cimport uint8_t, uint16_t, uint32_t, uint64_t

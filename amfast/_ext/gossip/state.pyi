@@ -1,4 +1,4 @@
-"""The members of the cluster and their states (docs/alertmanager/gossip.md, Members)."""
+"""The members of the cluster and their states (docs/development/alertmanager/gossip.md, Members)."""
 
 from typing import Final, NamedTuple, final
 

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""The state of each member, and the rules that change it (docs/alertmanager/gossip.md, Members)."""
+"""The state of each member, and the rules that change it (docs/development/alertmanager/gossip.md, Members)."""
 
 from typing import NamedTuple
 

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""One message from the bytes of a TCP stream, within memory bounds (docs/alertmanager/gossip.md, Streams)."""
+"""One message from the bytes of a TCP stream, within memory bounds (docs/development/alertmanager/gossip.md, Streams)."""
 
 from typing import NamedTuple
 

@@ -1,7 +1,7 @@
 """The membership core: memberlist's protocol without any I/O.
 
 Bytes and *now* go in; packets, dials, events and the next deadline come out. Times are integers of
-microseconds on a monotonic clock. Every random draw comes from the seed. See docs/alertmanager/gossip.md.
+microseconds on a monotonic clock. Every random draw comes from the seed. See docs/development/alertmanager/gossip.md.
 """
 
 from typing import NamedTuple, final

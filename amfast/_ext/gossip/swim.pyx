@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""The membership core: probing, gossip and packets around the table of members (docs/alertmanager/gossip.md)."""
+"""The membership core: probing, gossip and packets around the table of members (docs/development/alertmanager/gossip.md)."""
 
 from typing import NamedTuple
 

@@ -1,4 +1,4 @@
-"""The messages in a received packet, within one budget for all its layers (docs/alertmanager/gossip.md, Layers)."""
+"""The messages in a received packet, within one budget for all its layers (docs/development/alertmanager/gossip.md, Layers)."""
 
 from typing import final
 

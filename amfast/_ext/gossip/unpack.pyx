@@ -1,7 +1,7 @@
 # cython: freethreading_compatible=True
 """Packets to messages: label, checksum, compound and compress layers, within limits.
 
-See docs/alertmanager/gossip.md, Layers.
+See docs/development/alertmanager/gossip.md, Layers.
 """
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE

@@ -1,4 +1,4 @@
-"""The bodies of gossip messages (docs/alertmanager/gossip.md, MessagePack), for compiled modules."""
+"""The bodies of gossip messages (docs/development/alertmanager/gossip.md, MessagePack), for compiled modules."""
 
 class RemoteError(Exception):
     """A peer sent bytes that break the protocol or a limit; nothing of them was applied."""
@@ -6,7 +6,7 @@ class RemoteError(Exception):
     answer: bool
     """Whether the accepting side sends the peer an error reply before it closes.
 
-    See docs/alertmanager/gossip.md, Streams.
+    See docs/development/alertmanager/gossip.md, Streams.
     """
     def __init__(self, text: str, answer: bool = False) -> None: ...
 

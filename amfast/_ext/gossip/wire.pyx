@@ -1,7 +1,7 @@
 # cython: freethreading_compatible=True
 """Message bodies: MessagePack maps with fixed fields, read and written by table.
 
-See docs/alertmanager/gossip.md, MessagePack.
+See docs/development/alertmanager/gossip.md, MessagePack.
 """
 
 from libc.stdint cimport INT64_MAX, int8_t, int16_t, int32_t, int64_t, uint8_t, uint32_t, uint64_t

@@ -59,7 +59,7 @@ def ask_rules_again(table: Table, rows: Collection[int]) -> None:
 
 @final
 class Listing:
-    """One listing under way (docs/alertmanager/api.md, Listing alerts)."""
+    """One listing under way (docs/development/alertmanager/api.md, Listing alerts)."""
 
     is_done: bool
     is_tagging: bool

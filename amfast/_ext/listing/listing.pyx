@@ -4,7 +4,7 @@
 Between two portions anything may change. A list of alerts goes on behind the last fingerprint it has shown; a group is
 shown as its members were when it began.
 
-See docs/alertmanager/api.md, Listing alerts.
+See docs/development/alertmanager/api.md, Listing alerts.
 """
 
 cimport cython

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Writes the parts of a webhook's JSON from stored pieces (docs/alertmanager/notify.md, Webhook)."""
+"""Writes the parts of a webhook's JSON from stored pieces (docs/development/alertmanager/notify.md, Webhook)."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from cpython.unicode cimport PyUnicode_AsUTF8AndSize

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Writes the JSON message of a webhook (docs/alertmanager/notify.md, Webhook)."""
+"""Writes the JSON message of a webhook (docs/development/alertmanager/notify.md, Webhook)."""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize
 from libc.stdio cimport snprintf

@@ -1,4 +1,4 @@
-# What one member says to another about one alert; see docs/gossip.md, Shared alerts.
+# What one member says to another about one alert; see docs/development/gossip.md, Shared alerts.
 
 from libc.stdint cimport int64_t, uint8_t, uint16_t, uint32_t
 

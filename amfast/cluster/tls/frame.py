@@ -1,4 +1,4 @@
-"""The frames that carry packets, and that begin streams (docs/alertmanager/gossip.md, TLS)."""
+"""The frames that carry packets, and that begin streams (docs/development/alertmanager/gossip.md, TLS)."""
 
 from __future__ import annotations
 

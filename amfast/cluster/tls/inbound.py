@@ -1,4 +1,4 @@
-"""Accepts connections of peers: packets, or one stream (docs/alertmanager/gossip.md, TLS)."""
+"""Accepts connections of peers: packets, or one stream (docs/development/alertmanager/gossip.md, TLS)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Sends all gossip over TLS and TCP, packets and streams on one port (docs/alertmanager/gossip.md, TLS)."""
+"""Sends all gossip over TLS and TCP, packets and streams on one port (docs/development/alertmanager/gossip.md, TLS)."""
 
 from __future__ import annotations
 

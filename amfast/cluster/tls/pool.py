@@ -1,4 +1,4 @@
-"""Sends packets over one connection for each address (docs/alertmanager/gossip.md, TLS).
+"""Sends packets over one connection for each address (docs/development/alertmanager/gossip.md, TLS).
 
 Sending never waits and never fails. A packet that cannot be sent is lost, as a datagram would be. So a peer that cannot
 be reached counts as one that does not answer, and does not delay packets for others.

@@ -48,7 +48,7 @@ class Session:
         return b"".join(plaintext)
 
     def write(self, data: bytes) -> None:
-        """Encrypt ``data`` so that its end is the end of a record (docs/alertmanager/gossip.md, TLS)."""
+        """Encrypt ``data`` so that its end is the end of a record (docs/development/alertmanager/gossip.md, TLS)."""
         left = memoryview(data)
         while left:
             left = left[self._ssl.write(left) :]

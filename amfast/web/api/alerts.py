@@ -1,4 +1,4 @@
-"""``/api/v2/alerts`` and ``/api/v2/alerts/groups`` (docs/alertmanager/api.md, Listing alerts)."""
+"""``/api/v2/alerts`` and ``/api/v2/alerts/groups`` (docs/development/alertmanager/api.md, Listing alerts)."""
 
 from __future__ import annotations
 

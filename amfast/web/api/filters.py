@@ -1,4 +1,4 @@
-"""What the query of a listing of alerts asks for (docs/alertmanager/api.md, Listing alerts)."""
+"""What the query of a listing of alerts asks for (docs/development/alertmanager/api.md, Listing alerts)."""
 
 from __future__ import annotations
 

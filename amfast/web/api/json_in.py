@@ -1,4 +1,4 @@
-"""Parses request bodies as Alertmanager does (docs/alertmanager/api.md, Requests and errors).
+"""Parses request bodies as Alertmanager does (docs/development/alertmanager/api.md, Requests and errors).
 
 Only the first value counts; property names match in any case; unknown properties are ignored; bytes that are not UTF-8
 become U+FFFD one by one. An object is read as a tuple of (name, value) pairs, so that it cannot be mistaken for an

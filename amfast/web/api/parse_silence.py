@@ -1,4 +1,4 @@
-"""Parses the body of ``POST /api/v2/silences`` (docs/alertmanager/api.md, Silences)."""
+"""Parses the body of ``POST /api/v2/silences`` (docs/development/alertmanager/api.md, Silences)."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from amfast.web.api import json_in
 from amfast.web.errors import RequestRefused, body_unreadable, required, too_few
 
 NameCheck: TypeAlias = Callable[[str], bool]
-"""Whether a text may be the name of a label (docs/alertmanager/configuration.md, Matchers)."""
+"""Whether a text may be the name of a label (docs/development/alertmanager/configuration.md, Matchers)."""
 
 _FIELDS: Final = {
     name.lower(): name

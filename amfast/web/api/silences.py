@@ -1,4 +1,4 @@
-"""``/api/v2/silences`` and ``/api/v2/silence/{silenceID}`` (docs/alertmanager/api.md, Silences)."""
+"""``/api/v2/silences`` and ``/api/v2/silence/{silenceID}`` (docs/development/alertmanager/api.md, Silences)."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """``/api/v2/status``, ``/api/v2/receivers`` and what is left of version 1.
 
-See docs/alertmanager/api.md, Status and receivers.
+See docs/development/alertmanager/api.md, Status and receivers.
 """
 
 from __future__ import annotations

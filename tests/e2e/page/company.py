@@ -115,7 +115,7 @@ class Company:
 
     def _prepare_nodes(self) -> None:
         subprocess.run(["sh", "-ec", _shown("sh")], cwd=self._folder, check=True)
-        (self._folder / "links.tmpl").write_text(_shown("links.tmpl", "page-reference.md"))
+        (self._folder / "links.tmpl").write_text(_shown("links.tmpl", "web-ui-reference.md"))
         self.nodes.start()
 
     def _start_prometheus(self) -> None:

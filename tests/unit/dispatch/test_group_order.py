@@ -12,7 +12,7 @@ from amfast.dispatch.group_order import GroupOrder
 
 
 @dataclass(eq=False)
-class Members:
+class Rows:
     number: int
     is_closed: bool = False
 
@@ -20,7 +20,7 @@ class Members:
 @dataclass(eq=False)
 class Group:
     order: tuple[object, str]
-    members: Members = field(default_factory=lambda: Members(0))
+    rows: Rows = field(default_factory=lambda: Rows(0))
 
 
 @pytest.mark.parametrize("seed", range(40))
@@ -37,7 +37,7 @@ def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_m
     for number in range(400):
         action = rng.random()
         if action < 0.5:
-            group = Group((rng.randrange(20), rng.choice("ab")), Members(number))
+            group = Group((rng.randrange(20), rng.choice("ab")), Rows(number))
             groups.append(group)
             order.add(group)  # type: ignore[arg-type]
         elif action < 0.6 and groups:
@@ -64,7 +64,7 @@ def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_m
 def test_groups_that_have_ended_do_not_pile_up() -> None:
     order = GroupOrder()
     for number in range(5000):
-        group = Group((number, ""), Members(number))
+        group = Group((number, ""), Rows(number))
         order.add(group)  # type: ignore[arg-type]
         for _ in order.members():
             pass
@@ -76,7 +76,7 @@ def test_groups_that_have_ended_do_not_pile_up() -> None:
 def test_groups_that_are_in_order_already_are_handed_over_in_slices() -> None:
     order = GroupOrder()
     for number in range(30_000):
-        order.add(Group((number, ""), Members(number)))  # type: ignore[arg-type]
+        order.add(Group((number, ""), Rows(number)))  # type: ignore[arg-type]
     for _ in order.members():
         pass
     assert len(list(order.members())) == 30_000 // group_order.STEP_ITEMS - 1

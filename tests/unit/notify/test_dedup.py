@@ -1,6 +1,6 @@
 """Each row of the table of reasons to notify, and the resolution of alerts that the entry omits.
 
-See docs/alertmanager/notify.md, Deduplication.
+See docs/development/alertmanager/notify.md, Deduplication.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The kind of receiver that docs/adding-a-receiver.md makes up works as it stands there."""
+"""The kind of receiver that docs/development/adding-a-receiver.md makes up works as it stands there."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 
 from amfast.receivers import prompt_sender, sender
 
-PAGE = Path(__file__).parents[3] / "docs" / "adding-a-receiver.md"
+PAGE = Path(__file__).parents[3] / "docs" / "development" / "adding-a-receiver.md"
 
 
 def test_the_example_of_the_manual_passes_its_own_test(monkeypatch: pytest.MonkeyPatch) -> None:
