@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from amfast.config.cursor import join_path
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
-from amfast.config.places import join_path
 
 _WORD = re.compile(r"[ \t]+#[^\s#]\S*\s*\Z")
 """Matches a comment of one word. A real comment beside a key whose value follows below usually has several."""

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterable
 from types import MappingProxyType
 from typing import Any, Final, TypeVar
 
+from amfast.config.cursor import pairs
 from amfast.config.emit import Key, Tree, natural_order
 from amfast.config.kinds import TEXT, Text
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
-from amfast.config.places import pairs
 from amfast.config.scalars import resolve
 from amfast.config.schema import (
     Block,

@@ -10,11 +10,11 @@ from typing import Any, Final
 
 from amfast.config.comments import values_lost_to_comments
 from amfast.config.containers import BlockOf
+from amfast.config.cursor import Advice, PlacedTemplate
 from amfast.config.emit import Printed
 from amfast.config.extra import KNOWN, NOTIFIED, UNKNOWN, Extra, ReceiverExtra
 from amfast.config.globals import inherit_global
 from amfast.config.lines import document, lines_of
-from amfast.config.places import Advice, PlacedTemplate
 from amfast.config.receivers.email import with_oauth2
 from amfast.config.schema import Block, ConfigWalk, Rows, YamlCursor, read_block, rows_of
 from amfast.config.tree import ReceiverKind, rows

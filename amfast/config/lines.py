@@ -6,8 +6,8 @@ from typing import Final
 
 from amfast.config import syntax_errors
 from amfast.config.compose import YamlError, compose
+from amfast.config.cursor import is_null, is_template
 from amfast.config.nodes import Mapping, Node, Scalar
-from amfast.config.places import is_null, is_template
 from amfast.model.errors import ConfigError
 from amfast.model.goquote import quote
 

@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import Final
 
 from amfast.config.comments import values_lost_to_comments
+from amfast.config.cursor import TemplateProblem, any_template
 from amfast.config.emit import Printed
 from amfast.config.extra_file import IN_EXTRA, IN_FIRST, joined, read_extra
 from amfast.config.files import read_bytes
 from amfast.config.lines import document, lines_of
-from amfast.config.places import TemplateProblem, any_template
 from amfast.config.schema import ConfigWalk, YamlCursor
 from amfast.config.tree import File, read_file
 from amfast.config.types import Config

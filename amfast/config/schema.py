@@ -13,9 +13,9 @@ from dataclasses import dataclass, field, fields, replace
 from typing import Any, ClassVar, Final, Generic, Self, TypeVar
 
 from amfast.config import unknown_keys
+from amfast.config.cursor import ConfigWalk, YamlCursor, describe, is_null, join_path, pairs
 from amfast.config.emit import Tree
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
-from amfast.config.places import ConfigWalk, YamlCursor, describe, is_null, join_path, pairs
 from amfast.config.variables import has_variable, is_variable, unreplaced
 
 __all__ = [

@@ -6,11 +6,11 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Final, Protocol, Self
 
 from amfast.config.containers import Pairs
+from amfast.config.cursor import PlacedTemplate
 from amfast.config.emit import Printed
 from amfast.config.extra import Extra, ReceiverExtra
 from amfast.config.globals import Global
 from amfast.config.observability import EventRecorder, Tracing
-from amfast.config.places import PlacedTemplate
 from amfast.matching.matcher import Matcher
 from amfast.model.interval import TimeInterval
 from amfast.model.pace import Pace

@@ -11,8 +11,8 @@ from collections.abc import Collection, Iterable
 from difflib import get_close_matches
 from typing import Final
 
+from amfast.config.cursor import UNNAMED, YamlCursor
 from amfast.config.nodes import Scalar
-from amfast.config.places import UNNAMED, YamlCursor
 from amfast.config.syntax_errors import NO_VALUE
 
 _NAME_MAX: Final = 64

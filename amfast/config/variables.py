@@ -6,7 +6,7 @@ import re
 from collections.abc import Container
 from typing import Final
 
-from amfast.config.places import ConfigWalk, YamlCursor
+from amfast.config.cursor import ConfigWalk, YamlCursor
 from amfast.config.template_marks import TEMPLATE_MARK
 
 THE_FLAG: Final = "--config.expand-env replaces ${NAME} in the secrets of alertmanager.yml and amfast.yml"

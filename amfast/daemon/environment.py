@@ -11,8 +11,8 @@ from typing import Final, Protocol
 
 from amfast.client.http import HttpClient
 from amfast.cluster.network import Network
+from amfast.config.cursor import TemplateProblem
 from amfast.config.load import load
-from amfast.config.places import TemplateProblem
 from amfast.config.types import Config
 from amfast.history.worker import Worker
 from amfast.matching.matcher import MatcherMode

@@ -15,8 +15,8 @@ from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 from amfast.config.compose import YamlError, compose
+from amfast.config.cursor import MERGE
 from amfast.config.nodes import Node, Scalar, Sequence
-from amfast.config.places import MERGE
 from amfast.config.scalars import resolve
 
 VALUES_MAX: Final = 100_000

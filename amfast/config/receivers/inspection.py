@@ -9,11 +9,11 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any, Final
 
+from amfast.config.cursor import PlacedTemplate, is_null, pairs
 from amfast.config.globals import global_of
 from amfast.config.http import HttpConfig, OAuth2
 from amfast.config.mailboxes import mailboxes, sender_problem
 from amfast.config.nodes import Mapping, Scalar, Sequence
-from amfast.config.places import PlacedTemplate, is_null, pairs
 from amfast.config.receivers.email import COPY_HEADERS, MIME_HEADERS, EmailConfig
 from amfast.config.receivers.jira import JiraConfig
 from amfast.config.receivers.pagerduty import PagerdutyConfig

@@ -9,8 +9,8 @@ from random import Random
 from typing import TypeVar
 
 from amfast.cli.flags import Options
+from amfast.config.cursor import TemplateProblem
 from amfast.config.load import loads
-from amfast.config.places import TemplateProblem
 from amfast.config.types import Config
 from amfast.daemon.app import App
 from amfast.daemon.environment import Environment, Http

@@ -12,9 +12,9 @@ import pytest
 
 from amfast.config.compose import YamlError, compose
 from amfast.config.containers import ANYTHING
+from amfast.config.cursor import ConfigWalk, YamlCursor
 from amfast.config.documents import extra_json_schema, json_schema, markdown
 from amfast.config.load import loads
-from amfast.config.places import ConfigWalk, YamlCursor
 from amfast.matching.matcher import MatcherMode
 from amfast.program import main
 from tests.support.corpus import cases
