@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import logging
 from collections import deque
-from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable, Iterator
 from typing import Protocol
 
 from amfast._ext.codec.pb import (
@@ -17,7 +17,8 @@ from amfast._ext.codec.pb import (
     full_state_head,
 )
 from amfast.model.metric import Histogram
-from amfast.runtime.slices import STEP_BYTES, Slices, completed, exhaust
+from amfast.runtime.slices import STEP_BYTES, completed, exhaust
+from amfast.runtime.work_queue import WorkQueue
 
 GOSSIP_BYTES_MAX = 700
 """A Part of up to half a packet travels by gossip. A longer one goes by TCP and is never passed on."""
@@ -163,7 +164,7 @@ class Channels:
     """All channels of one node, in the order in which they were added.
 
     ``gossip`` queues a Part for the packets. ``on_oversize`` is called when a channel has an update for TCP. A large
-    state is merged in ``slices``.
+    state is merged in steps by ``queue``, or at once if there is none.
     """
 
     def __init__(
@@ -172,7 +173,7 @@ class Channels:
         on_oversize: Callable[[Channel], None],
         log: logging.Logger,
         may_warn: Callable[[], bool],
-        slices: Slices | None = None,
+        queue: WorkQueue | None = None,
         is_backlogged: Callable[[], bool] = bool,
     ) -> None:
         self.gossip = gossip
@@ -184,13 +185,14 @@ class Channels:
         self.update = MessageCounts()
         self._log = log
         self._may_warn = may_warn
-        self._slices = slices
+        self._queue = queue
         self._merging: deque[Iterator[None]] = deque()
         """These are the most recently received states. Some of them may still be merging."""
 
-    def pending_merges(self) -> Callable[[], Awaitable[object]] | None:
-        """Something to call and wait for until all states that came are merged; None if they are."""
-        return None if self._slices is None else self._slices.pending_work()
+    async def wait_merged(self) -> None:
+        """Return when all states that were received are merged."""
+        if self._queue is not None:
+            await self._queue.done()
 
     def add(self, key: str, state: ReplicatedState, merging: Merging | None = None) -> Channel:
         channel = self.by_key[key] = Channel(key, state, self, merging)
@@ -263,9 +265,9 @@ class Channels:
             self._warn("merge remote state", error)
             return
         merging = self._merge_all(parts)
-        if self._slices is not None and len(state) > STEP_BYTES:
+        if self._queue is not None and len(state) > STEP_BYTES:
             self._merging.append(merging)
-            self._slices.do(merging)
+            self._queue.add(merging)
         else:
             exhaust(merging)
 

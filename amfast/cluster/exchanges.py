@@ -99,8 +99,7 @@ class Exchanges:
         reply = await self._network.exchange(ip, port, request, self._tcp_timeout_s)
         self._node.take_push_pull(reply)
         self._pump()
-        if (wait := self._node.channels.pending_merges()) is not None:
-            await wait()  # The next peer then gets the state that was just received.
+        await self._node.channels.wait_merged()  # The next peer then gets the state that was just received.
 
     async def _ping(self, dial: Dial) -> None:
         timeout_s = (dial.deadline_us - self._clock.monotonic_us()) / _US

@@ -45,8 +45,9 @@ from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import Gate
-from amfast.runtime.slices import Slices
+from amfast.runtime.slices import RunInThread
 from amfast.runtime.tasks import Tasks
+from amfast.runtime.work_queue import WorkQueue
 
 _US = 1_000_000
 _NAME_BYTES_MAX = 255
@@ -73,7 +74,7 @@ class Peer:
     Without ``network``, ``lookup`` and ``interfaces``, those of the machine are used.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - the simulator replaces each thing that a peer takes from the machine
         self,
         options: ClusterOptions,
         *,
@@ -83,7 +84,8 @@ class Peer:
         network: Network | None = None,
         lookup: Lookup = system_lookup,
         interfaces: Interfaces = interface_addresses,
-        slices: Slices | None = None,
+        queue: WorkQueue | None = None,
+        run: RunInThread = asyncio.to_thread,
     ) -> None:
         self.name = options.peer_name or new_ulid(clock.now_ns() // 1_000_000, random)
         self.address = ""
@@ -100,7 +102,8 @@ class Peer:
         self._network: Network = network or self._tls or Sockets(clock, options.tcp_timeout_s)
         self._lookup = lookup
         self._interfaces = interfaces
-        self._slices = slices or Slices(clock)
+        self._queue = queue
+        self._run = run
         self._resolved: list[str] = []
         self._tasks = Tasks(clock)
         self._sending_oversize: set[str] = set()
@@ -341,14 +344,14 @@ class Peer:
                 self._start_sending_oversize,
                 self._log,
                 LogRateLimit(self._clock).allows,
-                self._slices,
+                self._queue,
                 self._is_backlogged,
             ),
             peers=PeerTable(),
             roster=self.roster,
             clock=self._clock,
             log=self._log,
-            run=self._slices.in_thread,
+            run=self._run,
             label=label,
         )
         self._node.peers.expect(self._resolved, self.address, self._clock.monotonic_us())
@@ -360,7 +363,7 @@ class Peer:
             requests=self.requests,
             begin=self._tasks.begin,
             pump=self.pump,
-            run=self._slices.in_thread,
+            run=self._run,
         )
         self._build_dialling()
 

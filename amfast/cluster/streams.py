@@ -192,8 +192,7 @@ class Acceptor:
             answer = await self._streams.node.answer_push_pull(message)
             self._streams.pump()  # This is needed even if the peer is gone by now.
             self.on_answer(answer)
-            if (wait := self._streams.node.channels.pending_merges()) is not None:
-                await wait()
+            await self._streams.node.channels.wait_merged()
         finally:
             self._streams.states_bytes -= len(message.user_state)
 

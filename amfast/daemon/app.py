@@ -77,9 +77,10 @@ from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import Slices
+from amfast.runtime.settling import Settling
 from amfast.runtime.tasks import Tasks
 from amfast.runtime.tracing import CurrentTracer
+from amfast.runtime.work_queue import WorkQueue
 from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import Restored
 from amfast.tracing.manager import TracingManager
@@ -115,8 +116,9 @@ class App:
         self._started_us = clock.monotonic_us()
         self._recording = Recording(self._new_uuid)
         self._nflog = parts.notification_log(options, clock)
-        self._slices = Slices(clock, environment.run)
-        self._silences = parts.silences(options, clock, self._new_uuid, self._recording, self._slices)
+        self._tasks = Tasks(clock)
+        self._queue = WorkQueue(clock, self._tasks)
+        self._silences = parts.silences(options, clock, self._new_uuid, self._recording, self._queue)
         self._store = parts.alert_store(options, clock, rng.getrandbits(64))
         self._queries = AlertQueries(
             self._store,
@@ -134,7 +136,7 @@ class App:
         self._mail: MailClient = environment.mail or SmtpPool(tokens_through(self._http, clock, rng))
         self._recorder_http = NetworkClient(clock, rng, os.environ, dials=self._dials)
         self._recorder = parts.event_recorder(options, clock, self._recording, self._recorder_http)
-        self._peer = parts.peer(options, clock, rng, environment, self._slices)
+        self._peer = parts.peer(options, clock, rng, environment, self._queue)
         history_store = self.history_store = parts.history_store(options)
         self._history = parts.history(
             options, clock, environment, self._recording, self._store, history_store
@@ -143,7 +145,6 @@ class App:
         """What inhibition and silences have muted, as far as the history knows."""
         self._mutes_in_force = MutesInForce()
         self._explain_thread = SearchThread(clock)
-        self._tasks = Tasks(clock)
         self._web = WebAccess(options, clock, environment.run, self._tasks)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
         self._server = self._web.server(self._answer, self._permission_of, rng)
@@ -186,7 +187,6 @@ class App:
         self._silences.check = self._check_silence
         if self.sharing is not None:
             self.sharing.watch_clock = self._upkeep.watch_clock
-        self._slices.on_work = partial(self._tasks.keep, self._slices.run)
         read_all = partial(self._silences.large.read_all, self._environment.run)
         self._silences.large.on_unread = partial(self._tasks.keep, read_all)
 
@@ -238,15 +238,15 @@ class App:
         await self._follow_failures(self._coordinator)
         self.health.serve()
         self._tasks.keep(self.health.missing_files.watch)
-        self._slices.do(self._answers.begin(self._coordinator))
+        self._queue.add(self._answers.begin(self._coordinator))
         if self._installation is not None:
             self._installation.begin(self._tasks, self._coordinator, self._folder, joined_us)
-        await self.on_call.begin(self._tasks, self._settled)
+        await self.on_call.begin(self._tasks, self._cluster)
         await self._serve()
         self._is_up = True
         self._upkeep.begin(self._tasks, options, self._coordinator, self._web.settings)
         watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
-        await watchers.begin(self._tasks, lambda: self._settled() is None)
+        await watchers.begin(self._tasks, self._is_settled)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
 
     def _open_folder(self) -> None:
@@ -432,7 +432,7 @@ class App:
             nflog=self._nflog,
             counts=self._counts,
             cluster_wait_s=self._cluster_wait_s,
-            cluster_settled=self._settled,
+            cluster=self._cluster,
             last_peer_wait_s=self._last_peer_wait_s,
             has_first_member_flushed=self._has_first_member_flushed,
             can_escalate=self.on_call.can_escalate,
@@ -599,10 +599,13 @@ class App:
                 float(passed_on),
             )
 
-    def _settled(self) -> Callable[[], Awaitable[None]] | None:
-        if self.sharing is not None:
-            return self.sharing.settled()
-        return None if self._peer is None or self._peer.is_settled else self._peer.wait_settled
+    @property
+    def _cluster(self) -> Settling | None:
+        """What has to settle before the node notifies; None if clustering is off."""
+        return self._peer if self.sharing is None else self.sharing
+
+    def _is_settled(self) -> bool:
+        return self._cluster is None or self._cluster.is_settled
 
     def _cluster_wait_s(self) -> float:
         return 0.0 if self._peer is None else self._peer.position() * self._options.cluster_peer_timeout_s
@@ -630,7 +633,7 @@ class App:
         if self.sharing is not None:
             self.sharing.halt()
         await self._tasks.cancel()
-        self._slices.finish()
+        self._queue.finish()
         if self._coordinator is not None:
             await self._coordinator.halt()
         if self._peer is not None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Hashable, Sequence
+from collections.abc import Callable, Collection, Hashable, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -36,6 +36,7 @@ from amfast.oncall.series import Planned, Series
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
+from amfast.runtime.settling import Settling
 from amfast.runtime.slices import batches, in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
@@ -70,10 +71,10 @@ class OnCall:
         self._series = Series(silences, clock, logger("silences"))
         self.series_edits = SeriesEdits(silences, self._series, clock)
 
-    async def begin(self, tasks: Tasks, settled: Callable[[], Callable[[], Awaitable[None]] | None]) -> None:
+    async def begin(self, tasks: Tasks, cluster: Settling | None) -> None:
         """Begin the periodic work, after the saved alerts are read and before others are taken."""
-        if self._peers is not None:
-            self._peers.begin(tasks, settled, self._on_older_incidents)
+        if self._peers is not None and cluster is not None:
+            self._peers.begin(tasks, cluster, self._on_older_incidents)
         await self._incident_ends.look()  # The first report may already begin another incident.
         tasks.every(CHECK_INTERVAL_S, self.check)
 

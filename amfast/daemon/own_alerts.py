@@ -104,8 +104,7 @@ class Watchers:
             await self._reminders.check(self._coordinator.config.extra.silences.remind_before)
 
     async def _count(self) -> Mapping[str, int]:
-        while (wait := self._queries.mutes.silences.pending_matchers()) is not None:
-            await wait()
+        await self._queries.mutes.silences.wait_indexed()
         return await self._queries.counts_by_silence(_NO_REMINDERS)
 
     async def _answer(self, _request: None) -> Mapping[str, HeartbeatSighting]:

@@ -41,7 +41,7 @@ from amfast.notify.restored_alerts import MissedNews
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import Slices
+from amfast.runtime.work_queue import WorkQueue
 from amfast.sharing.sharing import Sharing
 from amfast.storage.alerts import AlertsFile, Contents
 from amfast.storage.disk import MachineDisk
@@ -69,7 +69,7 @@ def notification_log(options: Options, clock: Clock) -> NotificationLog:
 
 
 def silences(
-    options: Options, clock: Clock, new_id: Callable[[], str], recording: Recording, slices: Slices
+    options: Options, clock: Clock, new_id: Callable[[], str], recording: Recording, queue: WorkQueue
 ) -> Silences:
     """The silences, with the limits that the flags set."""
     return Silences(
@@ -80,7 +80,7 @@ def silences(
         limits=SilenceLimits(options.silences_max_silences, options.silences_max_silence_size_bytes),
         recording=recording,
         stopwatch_ns=time.perf_counter_ns,
-        slices=slices,
+        queue=queue,
     )
 
 
@@ -100,7 +100,7 @@ def alert_store(options: Options, clock: Clock, seed: int) -> AlertStore:
 
 
 def peer(
-    options: Options, clock: Clock, rng: random.Random, environment: Environment, slices: Slices
+    options: Options, clock: Clock, rng: random.Random, environment: Environment, queue: WorkQueue
 ) -> Peer | None:
     """The node's membership of the cluster; None if ``--cluster.listen-address`` is empty."""
     if not options.cluster_listen_address:
@@ -133,7 +133,8 @@ def peer(
         log=logger("cluster"),
         random=rng,
         network=environment.network,
-        slices=slices,
+        queue=queue,
+        run=environment.run,
     )
 
 

@@ -18,6 +18,7 @@ from amfast.cluster.questions import Form, Question, Topic, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
 from amfast.oncall.incident_ends import PeersView
 from amfast.runtime.clock import Clock
+from amfast.runtime.settling import Settling
 from amfast.runtime.tasks import Tasks
 
 FETCHED_EVERY_S: Final = 240.0
@@ -83,7 +84,7 @@ class PeerIncidents:
     def begin(
         self,
         tasks: Tasks,
-        settled: Callable[[], Callable[[], Awaitable[None]] | None],
+        cluster: Settling,
         on_earlier: Callable[[], Awaitable[None]],
     ) -> None:
         """Begin, once the saved incidents are read. ``on_earlier`` is awaited if some began earlier than was known."""
@@ -96,8 +97,8 @@ class PeerIncidents:
             await self._want_all()
             if await self._fetch_wanted():
                 await on_earlier()
-            if (wait := settled()) is not None:
-                await wait()
+            if not cluster.is_settled:
+                await cluster.wait_settled()
                 await self._want_all()
             while await self._is_wanted.wait():
                 if await self._fetch_wanted():

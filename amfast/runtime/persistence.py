@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable
 from typing import Protocol
 
 
@@ -13,8 +12,13 @@ class Persistence(Protocol):
         """Queue a record for the disk. The call never blocks."""
         ...
 
-    def pending_write(self) -> Awaitable[None] | None:
-        """Return an awaitable that ends when all queued records are on disk or given up, or None if there are none."""
+    @property
+    def is_write_pending(self) -> bool:
+        """Whether :meth:`wait_written` would have to wait."""
+        ...
+
+    async def wait_written(self) -> None:
+        """Return when all records queued so far are on disk or given up."""
         ...
 
     def hurry(self) -> None:
@@ -28,8 +32,13 @@ class NoPersistence:
     def add(self, record: bytes) -> None:
         """Ignore the record."""
 
-    def pending_write(self) -> None:
-        """Return None, because there is never anything to wait for."""
+    @property
+    def is_write_pending(self) -> bool:
+        """Nothing is ever written."""
+        return False
+
+    async def wait_written(self) -> None:
+        """Return at once."""
 
     def hurry(self) -> None:
         """Do nothing."""

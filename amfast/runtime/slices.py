@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Generator, Iterable, Iterator
-from functools import partial
 from itertools import islice
 from typing import Any, Final, Protocol, TypeVar, cast
 
 from amfast._ext.containers.large import LargeDict
-from amfast.runtime.clock import Clock
-from amfast.runtime.gate import Gate
-from amfast.runtime.tasks import attempt, report_failure
 
 T = TypeVar("T")
 
@@ -26,53 +21,6 @@ class RunInThread(Protocol):
     """Runs a function off the event loop and returns its result, as ``asyncio.to_thread`` does."""
 
     def __call__(self, work: Callable[[], T], /) -> Awaitable[T]: ...
-
-
-class Slices:
-    """Runs queued generators one after the other, with pauses. ``in_thread`` runs work that has no steps."""
-
-    def __init__(self, clock: Clock, in_thread: RunInThread = asyncio.to_thread) -> None:
-        self._clock = clock
-        self.in_thread = in_thread
-        self._work: deque[Iterator[None]] = deque()
-        self._is_done = Gate()
-        self.on_work: Callable[[], object] | None = None
-        """This callback has to arrange a call of :meth:`run`.
-
-        While it is None, work is done at once instead of queued.
-        """
-
-    def do(self, work: Iterator[None]) -> None:
-        """Queue the work."""
-        if self.on_work is None:
-            exhaust(work)
-            return
-        self._work.append(work)
-        if len(self._work) == 1:
-            self._is_done.clear()
-            self.on_work()
-
-    def finish(self) -> None:
-        """Do all queued work at once, and queue none from now on."""
-        self.on_work = None
-        while self._work:
-            attempt(partial(exhaust, self._work.popleft()))
-        self._is_done.set()
-
-    def pending_work(self) -> Callable[[], Awaitable[object]] | None:
-        """Return a function that waits until all queued work is done, or None if there is none."""
-        return self._is_done.wait if self._work else None
-
-    async def run(self) -> None:
-        """Do the queued work until there is none left."""
-        while self._work:
-            try:
-                for _ in self._work[0]:
-                    await self._clock.pause()
-            except Exception as error:  # noqa: BLE001 - it is logged, and the other work continues
-                report_failure(error)
-            self._work.popleft()
-        self._is_done.set()
 
 
 def exhaust(work: Iterator[None]) -> None:

@@ -1,55 +1,90 @@
-"""Runs coroutines in the background, one after the other."""
+"""Runs jobs in the background, one after the other."""
 
 from __future__ import annotations
 
-import asyncio
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from functools import partial
 
 from amfast.runtime.clock import Clock
-from amfast.runtime.tasks import Tasks, report_failure
+from amfast.runtime.gate import Gate
+from amfast.runtime.slices import exhaust
+from amfast.runtime.tasks import Tasks, attempt, report_failure
+
+Job = Callable[[], Awaitable[object]] | Iterator[None]
+"""A coroutine function, or an iterator that does one short step of its work for each item."""
 
 
 class WorkQueue:
-    """A queue whose task exists only while there is work. ``on_done`` is called whenever it becomes empty."""
+    """A queue whose task exists only while there is work. ``on_done`` is called whenever it becomes empty.
 
-    def __init__(self, clock: Clock, on_done: Callable[[], None] = lambda: None) -> None:
+    An owner that passes its own ``tasks`` cancels them itself, and then calls :meth:`finish` instead of :meth:`stop`.
+    """
+
+    def __init__(
+        self, clock: Clock, tasks: Tasks | None = None, on_done: Callable[[], None] = lambda: None
+    ) -> None:
         self._on_done = on_done
         self._clock = clock
-        self._tasks = Tasks(clock)
-        self._waiting: deque[Callable[[], Awaitable[object]]] = deque()
-        self._is_done = asyncio.Event()
+        self._tasks = tasks or Tasks(clock)
+        self._jobs: deque[Job] = deque()
+        """The job that is running stays at the front until it has ended."""
+        self._emptied = Gate()
         self._has_stopped = False
 
-    def add(self, work: Callable[[], Awaitable[object]]) -> None:
-        """Have work done after all that was added before. After :meth:`stop` it is dropped."""
+    def add(self, job: Job) -> None:
+        """Have a job done after all earlier ones. A queue that has stopped treats it as :meth:`finish` does."""
         if self._has_stopped:
+            _finish_at_once(job)
             return
-        self._waiting.append(work)
-        if len(self._waiting) == 1:
-            self._is_done.clear()
-            self._tasks.begin(self._do_all())
+        self._jobs.append(job)
+        if len(self._jobs) == 1:
+            self._emptied.clear()
+            self._tasks.begin(self._run_all())
+
+    @property
+    def is_done(self) -> bool:
+        """Whether no job runs or waits."""
+        return not self._jobs
 
     async def done(self) -> None:
         """Return when the queue is empty."""
-        if self._waiting:
-            await self._is_done.wait()
+        if self._jobs:
+            await self._emptied.wait()
 
     async def stop(self) -> None:
-        """Cancel the work that runs, and drop the rest."""
+        """Cancel the queue's task, and then :meth:`finish`."""
         self._has_stopped = True
         await self._tasks.cancel()
-        self._waiting.clear()
-        self._is_done.set()
+        self.finish()
+
+    def finish(self) -> None:
+        """Do all remaining steps without a pause. Coroutines are dropped, because they could wait for long."""
+        self._has_stopped = True
+        while self._jobs:
+            attempt(partial(_finish_at_once, self._jobs.popleft()))
+        self._emptied.set()
         self._on_done()
 
-    async def _do_all(self) -> None:
-        while self._waiting:
-            await self._clock.pause()
+    async def _run_all(self) -> None:
+        while self._jobs:
             try:
-                await self._waiting[0]()
-            except Exception as error:  # noqa: BLE001 - it is logged, and the rest is done
+                await self._run(self._jobs[0])
+            except Exception as error:  # noqa: BLE001 - it is logged, and the other jobs are done
                 report_failure(error)
-            self._waiting.popleft()
-        self._is_done.set()
+            self._jobs.popleft()
+        self._emptied.set()
         self._on_done()
+
+    async def _run(self, job: Job) -> None:
+        if isinstance(job, Iterator):
+            for _ in job:
+                await self._clock.pause()
+        else:
+            await self._clock.pause()
+            await job()
+
+
+def _finish_at_once(job: Job) -> None:
+    if isinstance(job, Iterator):
+        exhaust(job)

@@ -191,12 +191,18 @@ class SilenceStore(Protocol):
         """End a silence now; False when the id is unknown."""
         ...
 
-    def pending_write(self) -> Awaitable[None] | None:
-        """Return an awaitable that ends when all changes so far are on disk, or None if they are."""
+    @property
+    def is_write_pending(self) -> bool:
+        """Whether a change still waits for the disk."""
         ...
 
-    def pending_matchers(self) -> Callable[[], Awaitable[object]] | None:
-        """Return a function to await until every silence mutes its alerts, or None if each does."""
+    async def wait_written(self) -> None:
+        """Return when all changes so far are on disk."""
+        ...
+
+    @property
+    def are_indexed(self) -> bool:
+        """Whether the matchers of every stored silence are in the index. Until then a silence mutes nothing."""
         ...
 
 

@@ -15,7 +15,6 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.streams import STREAMS_MAX
 from amfast.daemon.loop_clock import LoopClock
 from amfast.model.errors import AmfastError
-from amfast.runtime.slices import Slices
 from tests.e2e.ports import free_port
 
 TEST_TIMEOUT_S = 90.0
@@ -71,7 +70,7 @@ class Node:
             clock=LoopClock(),
             log=logging.getLogger("test.cluster"),
             random=random.Random(name),
-            slices=Slices(LoopClock(), run),
+            run=run,
         )
         self.nfl, self.sil = Records(), Records()
         self.broadcast = None

@@ -38,9 +38,8 @@ class Life:
         self.silences._new_id = lambda: name  # type: ignore[method-assign]
         matchers = (MatcherSpec(0, "job", name),)
         self.silences.set(Silence("", (matchers,), START_NS, START_NS + HOUR_NS, 0, "me", "why", {}))
-        settled = self.silences.pending_write()
-        assert settled is not None
-        await settled
+        assert self.silences.is_write_pending
+        await self.silences.wait_written()
 
     def ids(self) -> set[str]:
         return {silence.id for silence in self.silences.list()}

@@ -91,8 +91,7 @@ class OnCallApi:
                 return json_response(409, f"{error} (confirm=true acknowledges it all the same)")
             except SilenceRefused as error:
                 return json_response(400, str(error))
-            if (on_disk := self._silences.pending_write()) is not None:
-                await on_disk
+            await self._silences.wait_written()
             return response
 
         # The change is completed even if the client does not wait for the response.

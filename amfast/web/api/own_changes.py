@@ -53,7 +53,7 @@ class OwnChanges:
         is_read = request.method == "GET"
         until_us = self._clock.monotonic_us() + (READ_WAIT_S if is_read else CHANGE_WAIT_S) * 1e6
         while versions and self._clock.monotonic_us() < until_us:
-            if self._has(versions) and self._silences.pending_matchers() is None:
+            if self._has(versions) and self._silences.are_indexed:
                 break
             await self._clock.sleep(_LOOK_S)
         is_behind = not self._has(versions) or self._reads_too_early(request)

@@ -74,8 +74,7 @@ class SeriesApi:
             return json_response(404, "no series has this ID")
         except SilenceRefused as error:
             return json_response(400, str(error))
-        if (settled := self._store.pending_write()) is not None:
-            await settled
+        await self._store.wait_written()
         answer: dict[str, object] = {"seriesID": change.series_id}
         for name, window in ("window", change.window), ("next", change.next_window):
             if window is not None:

@@ -215,8 +215,11 @@ class SilencesApi:
 
     def _once_kept(self, response: Response) -> Response | Awaitable[Response]:
         """Return the response once the change is on disk. If the disk fails, the change still holds in memory."""
-        settled = self._store.pending_write()
-        return response if settled is None else _after(settled, response)
+        return self._after_write(response) if self._store.is_write_pending else response
+
+    async def _after_write(self, response: Response) -> Response:
+        await self._store.wait_written()
+        return response
 
 
 def _match_alike(old: Silence, new: Silence) -> bool:
@@ -227,11 +230,6 @@ def _tagged(response: Response, digest: xxh3_64 | None) -> Response:
     """Add an ``ETag`` to a streamed list, whose content is not known when its head is sent."""
     if digest is not None and response.parts is not None:
         response.headers = (*response.headers, ("ETag", f'W/"{digest.hexdigest()}"'))
-    return response
-
-
-async def _after(settled: Awaitable[None], response: Response) -> Response:
-    await settled
     return response
 
 

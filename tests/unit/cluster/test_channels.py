@@ -8,7 +8,8 @@ import pytest
 from amfast._ext.codec.pb import decode_full_state, decode_part, encode_full_state, encode_part
 from amfast.cluster.channels import BATCHED_BYTES_MAX, OVERSIZE_QUEUE_MAX, STATE_BYTES_MAX, Channels
 from amfast.cluster.log_rate_limit import LINES_A_SECOND, LogRateLimit
-from amfast.runtime.slices import STEP_BYTES, Slices
+from amfast.runtime.slices import STEP_BYTES
+from amfast.runtime.work_queue import WorkQueue
 from tests.support.virtual import run_virtual
 
 LOG = logging.getLogger("test.cluster")
@@ -146,19 +147,18 @@ def test_an_undecodable_part_ends_a_full_state(wires, caplog):
 @pytest.mark.parametrize(("bad", "merged"), [(False, [1, 2]), (True, [0])])
 def test_each_part_of_a_large_state_is_merged_in_a_turn_of_its_own(caplog, bad, merged):
     async def main(clock):
-        slices = Slices(clock)
-        slices.on_work = lambda: asyncio.ensure_future(slices.run())
-        channels = Channels(lambda _: None, lambda _: None, LOG, lambda: True, slices)
+        queue = WorkQueue(clock)
+        channels = Channels(lambda _: None, lambda _: None, LOG, lambda: True, queue)
         records, turns = Records(), []
         for key in ("nfl", "sil"):
             channels.add(key, records)
         channels.receive_full_state(encode_full_state([("nfl", b"small"), ("sil", b"small")]))
         assert records.seen == [b"small"] * 2
-        assert channels.pending_merges() is None
+        assert queue.is_done
         records.seen.clear()
         parts = [("nfl", b"bad" if bad else bytes(STEP_BYTES)), ("sil", bytes(STEP_BYTES))]
         channels.receive_full_state(encode_full_state(parts))
-        while channels.pending_merges() is not None:
+        while not queue.is_done:
             await asyncio.sleep(0)
             turns.append(len(records.seen))
         assert turns[: len(merged)] == merged
@@ -169,9 +169,8 @@ def test_each_part_of_a_large_state_is_merged_in_a_turn_of_its_own(caplog, bad, 
 
 def test_a_peer_gets_what_has_come_even_while_it_is_still_being_merged():
     async def main(clock):
-        slices = Slices(clock)
-        slices.on_work = lambda: asyncio.ensure_future(slices.run())
-        channels, records = Channels(lambda _: None, lambda _: None, LOG, lambda: True, slices), Records()
+        queue = WorkQueue(clock)
+        channels, records = Channels(lambda _: None, lambda _: None, LOG, lambda: True, queue), Records()
 
         def merging(data):
             yield
@@ -183,7 +182,7 @@ def test_a_peer_gets_what_has_come_even_while_it_is_still_being_merged():
         channels.receive_full_state(state)
         await asyncio.sleep(0)
         assert (records.seen, channels.local_state()) == ([bytes(STEP_BYTES + 1)], state)
-        await channels.pending_merges()()
+        await channels.wait_merged()
         assert len(records.seen) == 1
 
     run_virtual(main)

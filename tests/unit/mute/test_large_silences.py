@@ -123,12 +123,11 @@ def test_large_silences_hold_as_if_they_had_been_read_at_once(seed: int) -> None
                     one.merge(data)
             await clock.sleep(rng.choice([0, 1, READING_S, 100, 4000]))
             known = {pod: plain.silencing({"pod": pod}) for pod in "abc"}
-            if tested.large.pending_work() is None:
+            if tested.large.are_read:
                 assert {pod: tested.silencing({"pod": pod}) for pod in "abc"} == known
             for pod in "abc":
                 assert set(tested.silencing({"pod": pod})) <= set(known[pod])
-        while (wait := tested.large.pending_work()) is not None:
-            await wait()
+        await tested.large.wait_read()
         assert [tested.silencing({"pod": pod}) for pod in "abc"] == [
             plain.silencing({"pod": pod}) for pod in "abc"
         ]

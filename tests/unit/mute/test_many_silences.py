@@ -24,7 +24,8 @@ from amfast.model.labels import Labels
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute import silences as module
 from amfast.mute.silences import Silences
-from amfast.runtime.slices import STEP_ITEMS, Slices, exhaust
+from amfast.runtime.slices import STEP_ITEMS, exhaust
+from amfast.runtime.work_queue import WorkQueue
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
 from tests.support.flushes import silencer
@@ -51,10 +52,18 @@ def many(count: int, now_ns: int, **more: float) -> bytes:
     return b"".join(record(f"id-{number}", f"pod{number}x", now_ns, **more) for number in range(count))  # type: ignore[arg-type]
 
 
-def build(clock: VirtualClock, slices: Slices | None = None) -> Silences:
+class LateQueue(WorkQueue):
+    """Begins its work two seconds late, as on a busy event loop."""
+
+    async def _run_all(self) -> None:
+        await self._clock.sleep(2)
+        await super()._run_all()
+
+
+def build(clock: VirtualClock, queue: WorkQueue | None = None) -> Silences:
     ids = (f"new-{number}" for number in itertools.count())
     return Silences(
-        clock=clock, retention_ns=HOUR_NS, new_id=lambda: next(ids), log=logging.getLogger(), slices=slices
+        clock=clock, retention_ns=HOUR_NS, new_id=lambda: next(ids), log=logging.getLogger(), queue=queue
     )
 
 
@@ -68,7 +77,7 @@ def filed(silences: Silences, gauge: str = "matcher_index_size") -> int:
 async def sizes_of_slices(silences: Silences, gauge: str = "matcher_index_size") -> list[int]:
     """By how many the silences that a gauge counts change each time the event loop goes around."""
     before, changes = filed(silences, gauge), []
-    while silences.pending_matchers() is not None:
+    while not silences.are_indexed:
         await asyncio.sleep(0)
         now = filed(silences, gauge)
         changes.append(abs(now - before))
@@ -78,9 +87,8 @@ async def sizes_of_slices(silences: Silences, gauge: str = "matcher_index_size")
 
 def test_many_silences_are_known_at_once_and_found_a_slice_at_a_time() -> None:
     async def main(clock: VirtualClock) -> None:
-        slices = Slices(clock)
-        slices.on_work = lambda: asyncio.ensure_future(slices.run())
-        silences = build(clock, slices)
+        queue = WorkQueue(clock)
+        silences = build(clock, queue)
         data = many(10 * STEP_ITEMS, clock.now_ns())
         assert silences.merge(data) == 10 * STEP_ITEMS
         assert silences.marshal() == data
@@ -93,13 +101,13 @@ def test_many_silences_are_known_at_once_and_found_a_slice_at_a_time() -> None:
 
 def test_many_silences_are_forgotten_a_slice_at_a_time_but_not_what_a_peer_has_changed_meanwhile() -> None:
     async def main(clock: VirtualClock) -> None:
-        slices = Slices(clock)
-        silences = build(clock, slices)
+        queue = WorkQueue(clock)
+        silences = build(clock, queue)
         silences.merge(many(10 * STEP_ITEMS, clock.now_ns()))
+        await silences.wait_indexed()
         await clock.sleep(7201)
         assert silences.collect_garbage() == 0, "the clock may be wrong"
         await clock.sleep(3601)
-        slices.on_work = lambda: asyncio.ensure_future(slices.run())
         assert silences.collect_garbage() == 10 * STEP_ITEMS
         silences.merge(record("id-999", "pod999x", clock.now_ns()))
         changes = await sizes_of_slices(silences, "state_size")
@@ -145,12 +153,13 @@ def test_a_flush_waits_until_all_silences_that_came_are_found() -> None:
     with Nodes(CONFIG) as nodes:
         (node,) = nodes.nodes
         app, busy_s = node.app, 30
-        go_on, app._slices.on_work = app._slices.on_work, lambda: None  # the event loop has much else to do
+        go_on = asyncio.Event()
+        nodes.loop.at(nodes.loop.now_us, app._queue.add, go_on.wait)  # the queue has much else to do
         nodes.post({"pod": "pod500x"}, {"pod": "other"})
         nodes.loop.at(nodes.loop.now_us, app.silences.merge, many(2 * STEP_ITEMS + 400, node.now_ns()))
         nodes.pass_s(busy_s)
         assert nodes.notified == []
-        nodes.loop.at(nodes.loop.now_us, go_on)
+        nodes.loop.at(nodes.loop.now_us, go_on.set)
         nodes.pass_s(60)
         assert [one.group for one in nodes.notified] == ['{}:{pod="other"}']
 
@@ -203,17 +212,15 @@ def test_many_at_once_come_to_the_same_as_one_after_the_other(
     rng = Random(seed)
 
     async def main(clock: VirtualClock) -> None:
-        slices = Slices(clock)
-        slices.on_work = lambda: clock.call_later(2, lambda: asyncio.ensure_future(slices.run()))
-        plain, tested, versions = build(clock), build(clock, slices), itertools.count()
+        queue = LateQueue(clock)
+        plain, tested, versions = build(clock), build(clock, queue), itertools.count()
         for _ in range(40):
             way, old = rng.random(), f"id-{rng.randrange(12)}"
             if way < 0.1:
                 assert plain.expire(old) == tested.expire(old)
             elif way < 0.2:
                 assert plain.collect_garbage() == tested.collect_garbage()
-                if (wait := tested.pending_matchers()) is not None:
-                    await wait()
+                await tested.wait_indexed()
             elif way < 0.3 and (known := plain.get(old)) is not None:
                 later = replace(known, ends_at_ns=clock.now_ns() + HOUR_NS, comment=str(rng.random()))
                 assert plain.set(later) == tested.set(later)
@@ -225,10 +232,10 @@ def test_many_at_once_come_to_the_same_as_one_after_the_other(
             assert decode_silences(tested.marshal()) == decode_silences(plain.marshal())
             assert list(tested.list()) == list(plain.list())
             await clock.sleep(rng.choice([0, 0, 1, 3, 100, 4000]))
-            while (wait := tested.pending_matchers()) is not None and rng.random() < 0.5:
-                await wait()
+            if not tested.are_indexed and rng.random() < 0.5:
+                await tested.wait_indexed()
             found, known_ids = ({pod: one.silencing({"pod": pod}) for pod in PODS} for one in (tested, plain))
-            if tested.pending_matchers() is None:
+            if tested.are_indexed:
                 assert found == known_ids
             assert all(set(found[pod]) <= set(known_ids[pod]) for pod in PODS)
 

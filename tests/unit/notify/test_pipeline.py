@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import random
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from contextlib import suppress
 
 import pytest
@@ -89,13 +89,24 @@ class FakeIntegration:
         self.sent.append((now_s, notification.reason, [it.labels["i"] for it in notification.alerts]))
 
 
+class SettlingEvent(asyncio.Event):
+    """A cluster that has settled while the event is set."""
+
+    @property
+    def is_settled(self) -> bool:
+        return self.is_set()
+
+    async def wait_settled(self) -> None:
+        await self.wait()
+
+
 class Node:
     """The notifying half of a node: a log, a position, one receiver."""
 
     def __init__(self, clock: VirtualClock, *integrations: FakeIntegration, wait_s: float = 0.0) -> None:
         self.clock = clock
         self.counts = NotifyCounts()
-        self.settled = asyncio.Event()
+        self.settled = SettlingEvent()
         self.settled.set()
         self.nflog = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
         self.context = context = DeliveryContext(
@@ -106,7 +117,7 @@ class Node:
             counts=self.counts,
             cluster_wait_s=lambda: wait_s,
             external_url="http://am:9093",
-            cluster_settled=lambda: None if self.settled.is_set() else self.settled.wait,
+            cluster=self.settled,
         )
         self.muted: set[str] = set()
         self.inhibited: dict[int, str] = {}
@@ -654,8 +665,8 @@ class SlowKeeper:
     def add(self, record: bytes) -> None:
         self.records.append(record)
 
-    def pending_write(self) -> Awaitable[None]:
-        return self.clock.sleep(10)
+    async def wait_written(self) -> None:
+        await self.clock.sleep(10)
 
 
 def test_a_notified_resolution_is_on_disk_before_the_group_forgets_it_and_gossip_does_not_wait() -> None:

@@ -27,3 +27,17 @@ def test_work_is_done_in_order_and_a_failure_is_reported_without_stopping_the_re
         assert (done, failures) == ([2, 6], [ZeroDivisionError])
 
     run_virtual(main)
+
+
+def test_a_queue_that_stops_still_does_all_steps() -> None:
+    async def main(clock: VirtualClock) -> None:
+        queue, done = WorkQueue(clock), list[int]()
+        queue.add(partial(clock.sleep, 10))
+        queue.add(map(done.append, (1, 2)))
+        await clock.sleep(1)
+        assert (done, queue.is_done) == ([], False)
+        await queue.stop()
+        queue.add(map(done.append, (3,)))
+        assert (done, queue.is_done) == ([1, 2, 3], True)
+
+    run_virtual(main)

@@ -58,8 +58,7 @@ class Process:
         self.silences._new_id = lambda: name  # type: ignore[method-assign]
         matchers = (MatcherSpec(0, "job", name),)
         self.silences.set(Silence("", (matchers,), START_NS, START_NS + 3600 * NS, 0, "me", "why", {}))
-        if (settled := self.silences.pending_write()) is not None:
-            await settled
+        await self.silences.wait_written()
         post(self.store, alert(i=name, ends=3600))
 
     @property

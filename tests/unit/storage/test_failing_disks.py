@@ -50,12 +50,11 @@ def test_a_disk_that_hangs_holds_up_nobody_for_ever(tmp_path: Path) -> None:
         failures: list[Exception] = []
         journal = Journal(tmp_path / "j", failures.append, never)
         journal.add(b"x")
-        settled = journal.pending_write()
-        assert settled is not None
-        await settled
+        assert journal.is_write_pending
+        await journal.wait_written()
         assert clock.elapsed_s == 10
         assert [str(error) for error in failures] == ["a write has taken more than 10 s"]
-        assert journal.pending_write() is None, "nor does whoever comes later wait for what was given up"
+        assert not journal.is_write_pending, "nor does whoever comes later wait for what was given up"
 
     run_virtual(main)
 
@@ -64,8 +63,7 @@ def test_after_a_close_that_failed_nothing_is_written_to_whoever_got_the_descrip
     async def main(_clock: VirtualClock) -> None:
         async def add(record: bytes) -> None:
             journal.add(record)
-            if (settled := journal.pending_write()) is not None:
-                await settled
+            await journal.wait_written()
 
         disk: Any = FailingDisk()
         failures: list[Exception] = []
@@ -90,9 +88,8 @@ def test_a_write_of_which_half_is_left_costs_no_later_one(tmp_path: Path) -> Non
         for record in (b"one", b"two", b"three"):
             disk.is_full = record == b"two"
             journal.add(record)
-            settled = journal.pending_write()
-            assert settled is not None
-            await settled
+            assert journal.is_write_pending
+            await journal.wait_written()
         assert contents_of(tmp_path / "j") == [b"one", b"three"]
         journal.close()
 
@@ -127,13 +124,11 @@ def test_what_waits_for_a_disk_that_hangs_is_bounded(tmp_path: Path, monkeypatch
             journal.add(b"0123456789")
         assert [str(error) for error in failures] == ["changes come faster than the disk takes them"]
         journal.add(b"after it")
-        settled = journal.pending_write()
-        assert settled is not None
-        await settled
+        assert journal.is_write_pending
+        await journal.wait_written()
         journal.add(b"last")
-        settled = journal.pending_write()
-        assert settled is not None
-        await settled
+        assert journal.is_write_pending
+        await journal.wait_written()
         contents: list[bytes] = []
         with (tmp_path / "j").open("rb") as file:
             Journal(tmp_path / "j", failures.append, slowly).replay(file, contents.append)

@@ -34,9 +34,8 @@ def test_what_was_answered_is_there_after_a_crash_without_any_snapshot(tmp_path:
         await first.add("a")
         await first.add("b")
         first.silences.expire("a")
-        settled = first.silences.pending_write()
-        assert settled is not None
-        await settled
+        assert first.silences.is_write_pending
+        await first.silences.wait_written()
         assert not (tmp_path / "silences").exists()
         second = Life(tmp_path, clock)
         assert second.silences.marshal() == first.silences.marshal()
@@ -53,9 +52,8 @@ def test_what_peers_sent_is_in_the_journal_too(tmp_path: Path) -> None:
         await there.add("a")
         here = Life(tmp_path, clock)
         assert here.silences.merge(there.silences.marshal()) == 1
-        settled = here.silences.pending_write()
-        assert settled is not None
-        await settled
+        assert here.silences.is_write_pending
+        await here.silences.wait_written()
         assert Life(tmp_path, clock).ids() == {"a"}
 
     run_virtual(main)
@@ -109,9 +107,8 @@ def test_many_changes_at_one_time_are_written_in_portions(
         journal = Journal(tmp_path / "j", lambda _error: None, at_once)
         for size in (4, 4, 3, 7, 12, 1, 9, 1):
             journal.add(b"%x" % size * size)
-        settled = journal.pending_write()
-        assert settled is not None
-        await settled
+        assert journal.is_write_pending
+        await journal.wait_written()
         assert [len(content) for content in contents_of(tmp_path / "j")] == [8, 10, 12, 10, 1]
         assert (
             b"".join(contents_of(tmp_path / "j"))
@@ -258,10 +255,9 @@ def test_changes_that_come_while_the_disk_is_busy_are_written_together(tmp_path:
         await clock.sleep(0.5)
         for number in range(50):
             journal.add(b"%02d" % number)
-        settled = journal.pending_write()
-        assert settled is not None
-        await settled
-        assert (clock.elapsed_s, journal.writes, journal.pending_write()) == (2, 2, None)
+        assert journal.is_write_pending
+        await journal.wait_written()
+        assert (clock.elapsed_s, journal.writes, journal.is_write_pending) == (2, 2, False)
         contents: list[bytes] = []
         again = Journal(tmp_path / "j", lambda _error: None, slowly)
         with (tmp_path / "j").open("rb") as file:
@@ -284,9 +280,8 @@ def test_where_nobody_is_in_a_hurry_writes_keep_a_distance_and_the_first_does_no
             journal.add(b"x")
             await clock.sleep(0.01)
             journal.add(b"y")
-            settled = journal.pending_write()
-            assert settled is not None
-            await settled
+            assert journal.is_write_pending
+            await journal.wait_written()
             ends_s.append(clock.elapsed_s)
         assert (ends_s, journal.writes) == ([0.05, 0.1, 0.15], 4)
 
@@ -303,9 +298,8 @@ def test_a_waiter_that_gives_up_does_not_end_the_wait_of_others(tmp_path: Path) 
         journal.add(b"x")
 
         async def wait() -> None:
-            settled = journal.pending_write()
-            assert settled is not None
-            await settled
+            assert journal.is_write_pending
+            await journal.wait_written()
 
         impatient, patient = asyncio.ensure_future(wait()), asyncio.ensure_future(wait())
         await clock.sleep(0.1)

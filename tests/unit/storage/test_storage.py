@@ -255,8 +255,7 @@ def test_a_file_system_that_cannot_sync_keeps_what_it_can_and_the_log_says_so_on
         )
         file.load()
         log.record(LogKey(b"g", "r", "webhook", 0), {1}, set(), HOUR_NS)
-        while (settled := log.pending_write()) is not None:
-            await settled
+        await log.wait_written()
         assert (tmp_path / "nflog.journal").stat().st_size > 0
         file.maintain()
         await file.finish()
