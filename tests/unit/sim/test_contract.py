@@ -424,7 +424,7 @@ def test_the_promises_with_the_usual_flags():
 
 
 def test_the_document_has_the_names_and_the_values_of_the_formulas():
-    text = (ROOT / "docs" / "guarantees.md").read_text()
+    text = (ROOT / "docs" / "development" / "formulas.md").read_text()
     usual = Promises(nodes=3)
     formulas = {name for name, member in vars(Promises).items() if isinstance(member, property)}
     rows = dict(re.findall(r"^\| `(\w+)` \| .*? \| (\d+) \|", text, re.MULTILINE))
