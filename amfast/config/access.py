@@ -26,20 +26,22 @@ class _Network(Text):
 
     is_text = False
 
-    def read(self, place: YamlCursor) -> str:
-        text = super().read(place)
+    def read(self, cursor: YamlCursor) -> str:
+        text = super().read(cursor)
         try:
             ip_network(text)
         except ValueError:
-            place.refuse(f"{text!r} is neither an address such as 10.0.0.5 nor a network such as 10.0.0.0/24")
+            cursor.refuse(
+                f"{text!r} is neither an address such as 10.0.0.5 nor a network such as 10.0.0.0/24"
+            )
         return text
 
 
 class _Names(Kind[tuple[str, ...]]):
     title = "text or list of text"
 
-    def read(self, place: YamlCursor) -> tuple[str, ...]:
-        return TEXTS.read(place) if isinstance(place.node, Sequence) else (TEXT.read(place),)
+    def read(self, cursor: YamlCursor) -> tuple[str, ...]:
+        return TEXTS.read(cursor) if isinstance(cursor.node, Sequence) else (TEXT.read(cursor),)
 
     def show(self, value: tuple[str, ...]) -> Tree:
         return TEXTS.show(value)
@@ -51,11 +53,11 @@ class _Names(Kind[tuple[str, ...]]):
 _NETWORKS: Final = ListOf(_Network("address or network"))
 
 
-def _refuse_empty(place: YamlCursor, values: dict[str, tuple[object, ...]]) -> None:
+def _refuse_empty(cursor: YamlCursor, values: dict[str, tuple[object, ...]]) -> None:
     """A key that a template has left empty would otherwise count as missing, and allow more than was meant."""
     for name, items in values.items():
-        if name in place.values and not (items and all(items)):
-            place.refuse("must not be empty, nor have an empty item", name)
+        if name in cursor.values and not (items and all(items)):
+            cursor.refuse("must not be empty, nor have an empty item", name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,17 +95,17 @@ class AccessProxy(Block):
     groups_separator: str = key(TEXT, ",", "What stands between two groups.")
     sign_out_url: str = key(TEXT, "", "Where a person signs out. The web UI and refusals lead there.")
 
-    def checked(self, place: YamlCursor) -> AccessProxy:
+    def checked(self, cursor: YamlCursor) -> AccessProxy:
         _refuse_empty(
-            place, {"from": self.networks, "as": self.users, "groups_separator": (self.groups_separator,)}
+            cursor, {"from": self.networks, "as": self.users, "groups_separator": (self.groups_separator,)}
         )
         if not (self.networks or self.users):
-            place.refuse("needs from or as, or any client could name any user")
+            cursor.refuse("needs from or as, or any client could name any user")
         if self.sign_out_url and not self.sign_out_url.startswith(("/", "http://", "https://")):
-            place.refuse("must begin with /, http:// or https://", "sign_out_url")
+            cursor.refuse("must begin with /, http:// or https://", "sign_out_url")
         for name in ("user_header", "groups_header"):
             if not _HEADER_NAME.fullmatch(getattr(self, name)):
-                place.refuse("must be the name of a header, such as X-Forwarded-User", name)
+                cursor.refuse("must be the name of a header, such as X-Forwarded-User", name)
         return self
 
 
@@ -122,24 +124,24 @@ class AccessRule(Block):
     may: tuple[str, ...] = key(TEXTS, (), f"Any of {', '.join(Permission)}.", required=True)
     only: Pairs = key(TEXT_MAP, (), "`silence` holds only for alerts with all these labels.")
 
-    def checked(self, place: YamlCursor) -> AccessRule:
+    def checked(self, cursor: YamlCursor) -> AccessRule:
         _refuse_empty(
-            place, {"users": self.users, "groups": self.groups, "from": self.networks, "only": self.only}
+            cursor, {"users": self.users, "groups": self.groups, "from": self.networks, "only": self.only}
         )
         if self.anybody == bool(self.users or self.groups or self.networks):
-            place.refuse("needs either anybody: true, or some of users, groups and from")
+            cursor.refuse("needs either anybody: true, or some of users, groups and from")
         for word in self.may:
             if word not in tuple(Permission):
-                place.refuse(f"{word!r} is none of {', '.join(Permission)}", "may")
+                cursor.refuse(f"{word!r} is none of {', '.join(Permission)}", "may")
         if self.only and Permission.SILENCE not in self.may:
-            place.refuse("has no effect, as it narrows nothing but the permission silence", "only")
+            cursor.refuse("has no effect, as it narrows nothing but the permission silence", "only")
         elif self.only and Permission.SEND in self.may:
-            place.refuse("does not narrow the permission send; grant that in a rule of its own", "only")
+            cursor.refuse("does not narrow the permission send; grant that in a rule of its own", "only")
         for name, value in self.only:
-            if not (value and valid_label_name(name, place.walk.mode)):
-                place.refuse(f"{name!r} must be the name of a label, and have a value", "only")
+            if not (value and valid_label_name(name, cursor.walk.mode)):
+                cursor.refuse(f"{name!r} must be the name of a label, and have a value", "only")
             elif "|" in value or "*" in value:
-                place.warn(f"{value!r} in only is no regular expression; write a rule for each value")
+                cursor.warn(f"{value!r} in only is no regular expression; write a rule for each value")
         return self
 
 
@@ -155,17 +157,17 @@ class Access(Block):
         ListOf(BlockOf(lambda: AccessRule)), (), "What no rule grants is refused.", required=True
     )
 
-    def checked(self, place: YamlCursor) -> Access:
+    def checked(self, cursor: YamlCursor) -> Access:
         has_groups = self.proxy is not None and self.proxy.groups_header
         if not has_groups and any(rule.groups for rule in self.rules):
-            place.refuse("a rule with groups needs proxy.groups_header", "rules")
+            cursor.refuse("a rule with groups needs proxy.groups_header", "rules")
         if self.rules and not any(Permission.SEND in rule.may for rule in self.rules):
-            place.refuse("no rule grants send, so every alert would be refused", "rules")
+            cursor.refuse("no rule grants send, so every alert would be refused", "rules")
         for group in (group for rule in self.rules for group in rule.groups):
             if self.proxy is not None and self.proxy.groups_separator in group:
-                place.warn(f"the group {group!r} has the groups_separator in it, so nobody is ever in it")
+                cursor.warn(f"the group {group!r} has the groups_separator in it, so nobody is ever in it")
         for warning in self.idle_tokens():
-            place.warn(warning)
+            cursor.warn(warning)
         return self
 
     def idle_tokens(self) -> list[str]:
@@ -185,4 +187,6 @@ class Access(Block):
 
     def _named_users(self) -> set[str]:
         named = {user for rule in self.rules for user in rule.users}
-        return named.union(self.proxy.users if self.proxy else ())
+        if self.proxy:
+            named.update(self.proxy.users)
+        return named

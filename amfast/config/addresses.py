@@ -27,12 +27,12 @@ class _Url(Kind["Url | None"]):
         self._problem = problem
         self._pattern = pattern
 
-    def read(self, place: YamlCursor) -> Url | None:
-        text = text_of(place)
+    def read(self, cursor: YamlCursor) -> Url | None:
+        text = text_of(cursor)
         if text is None:
             return None
         if problem := self._problem(text):
-            place.refuse(problem)
+            cursor.refuse(problem)
             return None
         return normal_url(text)
 
@@ -49,23 +49,25 @@ class _Url(Kind["Url | None"]):
 class _SecretUrl(Kind["Secret | None"]):
     """A URL that may contain a token.
 
-    The mask that a printed configuration shows in its place is refused as a URL.
+    The mask that a printed configuration shows in its place is accepted, with a warning.
     """
 
     title = "secret URL"
     is_secret: ClassVar = True
 
-    def read(self, place: YamlCursor) -> Secret | None:
-        return self._checked(place, secret_of(place, may_be_template=False))
+    def read(self, cursor: YamlCursor) -> Secret | None:
+        return self._checked(cursor, secret_of(cursor, may_be_template=False))
 
-    def _checked(self, place: YamlCursor, secret: Secret | None) -> Secret | None:
+    def _checked(self, cursor: YamlCursor, secret: Secret | None) -> Secret | None:
         if secret is None or secret.reveal() == SECRET_TEXT:
             return secret
-        if secret.parts and place.walk.keeps_variables:
+        if secret.parts and cursor.walk.keeps_variables:
             if problem := url_problem(with_example_values(secret.reveal())):
-                place.refuse(problem)
+                cursor.refuse(problem)
         elif problem := url_problem(secret.reveal()):
-            place.refuse(f"{problem}, with the values from the environment" if secret.parts else problem)
+            if secret.parts:
+                problem += ", with the values from the environment"
+            cursor.refuse(problem)
         return secret
 
     def show(self, value: Secret | None) -> Tree:
@@ -80,14 +82,14 @@ class _SecretTemplateUrl(_SecretUrl):
 
     title = "secret URL template"
 
-    def read(self, place: YamlCursor) -> Secret | None:
-        secret = secret_of(place, may_be_template=True)
+    def read(self, cursor: YamlCursor) -> Secret | None:
+        secret = secret_of(cursor, may_be_template=True)
         if secret is None or not secret.reveal():
             return None
         if TEMPLATE_MARK not in secret.reveal():
-            return self._checked(place, secret)
-        if problem := place.walk.template_problem(secret.reveal()):
-            place.refuse(problem)
+            return self._checked(cursor, secret)
+        if problem := cursor.walk.template_problem(secret.reveal()):
+            cursor.refuse(problem)
         return secret
 
     def json_schema(self) -> JsonSchema:
@@ -108,17 +110,17 @@ class HostPort:
 class _HostPort(Kind["HostPort | None"]):
     title = "host:port"
 
-    def read(self, place: YamlCursor) -> HostPort | None:
-        text = text_of(place)
+    def read(self, cursor: YamlCursor) -> HostPort | None:
+        text = text_of(cursor)
         if not text:
             return None
         host, colon, port = text.rpartition(":")
         bracketed = host.startswith("[") and host.endswith("]")
         bare = host[1:-1] if bracketed else host
         if not colon or not port or "]" in port:
-            place.refuse("expected host:port, with a port")
+            cursor.refuse("expected host:port, with a port")
         elif (":" in bare and not bracketed) or "[" in bare or "]" in bare:
-            place.refuse("expected host:port, with brackets around an IPv6 address")
+            cursor.refuse("expected host:port, with brackets around an IPv6 address")
         return HostPort(bare, port)
 
     def show(self, value: HostPort | None) -> Tree:

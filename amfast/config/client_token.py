@@ -23,7 +23,7 @@ def client_token(token_file: str) -> str:
     """
     if not token_file:
         token = os.environ.get(_VARIABLE, "").strip()
-        return token and _checked(token, _VARIABLE)
+        return _checked(token, _VARIABLE) if token else ""
     try:
         # A shell expands no tilde behind the equals sign of a flag, nor in the file of defaults.
         token = read_secret(os.path.expanduser(token_file), may_wait=True)  # noqa: PTH111 - Path raises for unknown users

@@ -43,22 +43,22 @@ class ClientTls(Block):
     min_version: str = key(VERSION, "")
     max_version: str = key(VERSION, "")
 
-    def checked(self, place: YamlCursor) -> ClientTls:
+    def checked(self, cursor: YamlCursor) -> ClientTls:
         for name, text, file in (
             ("ca", self.ca, self.ca_file),
             ("cert", self.cert, self.cert_file),
             ("key", self.key_text, self.key_file),
         ):
             if text and file:
-                place.refuse(f"{name} and {name}_file cannot both be set", f"{name}_file")
+                cursor.refuse(f"{name} and {name}_file cannot both be set", f"{name}_file")
         cert, private_key = self.cert or self.cert_file, self.key_text or self.key_file
         if cert and not private_key:
-            place.refuse("a certificate needs its key: key_file or key")
+            cursor.refuse("a certificate needs its key: key_file or key")
         elif private_key and not cert:
-            place.refuse("a key needs its certificate: cert_file or cert")
+            cursor.refuse("a key needs its certificate: cert_file or cert")
         if not _is_host_name(self.server_name):
-            place.refuse("is not a host name", "server_name")
-        check_versions(self.min_version or "TLS12", self.max_version, place)
+            cursor.refuse("is not a host name", "server_name")
+        check_versions(self.min_version or "TLS12", self.max_version, cursor)
         return self
 
     @property
@@ -79,12 +79,12 @@ class ClusterTls(Block):
     server: ServerTls = key(BlockOf(lambda: ServerTls), ServerTls(), name="tls_server_config")
     client: ClientTls = key(BlockOf(lambda: ClientTls), ClientTls(), name="tls_client_config")
 
-    def checked(self, place: YamlCursor) -> ClusterTls:
-        server, client = (place.values.get(f"tls_{side}_config") for side in ("server", "client"))
+    def checked(self, cursor: YamlCursor) -> ClusterTls:
+        server, client = (cursor.values.get(f"tls_{side}_config") for side in ("server", "client"))
         if server is None or is_null(server):
-            place.refuse("needs a tls_server_config")
+            cursor.refuse("needs a tls_server_config")
         if client is not None and is_null(client):
-            place.refuse("must not be null: leave it out for the defaults", "tls_client_config")
+            cursor.refuse("must not be null: leave it out for the defaults", "tls_client_config")
         return self
 
 
@@ -96,7 +96,7 @@ def load_cluster_tls(path: str | Path) -> ClusterTls:
     """
     path = Path(path)
     root = document(read_bytes(path, "the file of --cluster.tls-config"), path.name)
-    walk = ConfigWalk(MatcherMode.FALLBACK, found={FILE: path})
+    walk = ConfigWalk(MatcherMode.FALLBACK, notes={FILE: path})
     tls = read_block(ClusterTls, YamlCursor(walk, root))
     if walk.problems:
         raise ConfigError("\n".join(lines_of(path.name, walk.problems)))

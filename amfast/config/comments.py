@@ -26,7 +26,8 @@ def values_lost_to_comments(data: bytes, root: Node) -> Iterator[tuple[Node, str
 def _empty(node: Node, path: str) -> Iterator[tuple[Node, str]]:
     if isinstance(node, Mapping):
         for name, value in node.entries:
-            yield from _empty(value, join_path(path, name.text if isinstance(name, Scalar) else "?"))
+            key = name.text if isinstance(name, Scalar) else "?"
+            yield from _empty(value, join_path(path, key))
     elif isinstance(node, Sequence):
         for index, value in enumerate(node.items):
             yield from _empty(value, f"{path}[{index}]")

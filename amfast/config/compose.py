@@ -59,8 +59,10 @@ def compose(data: bytes, *, alone: bool = False) -> Node | None:
         if alone and parser.get_event() and not parser.check_event(yaml.StreamEndEvent):
             raise YamlError("more follows after the document")
     except yaml.MarkedYAMLError as error:
-        begun = error.context in syntax_errors.UNFINISHED  # the parser stops far behind these
-        mark = (begun and error.context_mark) or error.problem_mark or error.context_mark
+        mark = error.problem_mark or error.context_mark
+        if error.context in syntax_errors.UNFINISHED and error.context_mark:
+            # The parser stops far behind the beginning of something that is never closed.
+            mark = error.context_mark
         line, column = (mark.line + 1, mark.column + 1) if mark else (1, 1)
         message, line, column = syntax_errors.unparsable(
             data, str(error.problem or error.context), line, column
@@ -111,12 +113,13 @@ class _Composer:
 
     def document(self, parser: yaml.CSafeLoader) -> Node:
         """Read to the end of the document. Scalars come first here, because most nodes are scalars."""
-        opened, next_event = self._open, parser.get_event
+        opened = self._open
+        next_event = parser.get_event
         while True:
             event: Any = next_event()
             mark, end = event.start_mark, event.end_mark
             if type(event) is not yaml.ScalarEvent:
-                done = self._other(event, mark.line + 1, mark.column + 1)
+                done = self._collection_or_alias(event, mark.line + 1, mark.column + 1)
                 if done is not None and not opened:
                     return done
                 continue
@@ -132,19 +135,19 @@ class _Composer:
                 self._anchors[event.anchor] = node, 1, 1
             if not opened:
                 return node
-            last = opened[-1]
-            if last.size >= NODES_MAX:
-                last.add(node, 1)  # raises the error
-            last.size += 1
-            if last.items is not None:
-                last.items.append(node)
-            elif last.key is None:
-                last.key = node
+            parent = opened[-1]
+            if parent.size >= NODES_MAX:
+                parent.add(node, 1)  # raises the error
+            parent.size += 1
+            if parent.items is not None:
+                parent.items.append(node)
+            elif parent.key is None:
+                parent.key = node
             else:
-                last.entries.append((last.key, node))
-                last.key = None
+                parent.entries.append((parent.key, node))
+                parent.key = None
 
-    def _other(self, event: Any, line: int, column: int) -> Node | None:  # noqa: ANN401 - PyYAML's are untyped
+    def _collection_or_alias(self, event: Any, line: int, column: int) -> Node | None:  # noqa: ANN401 - PyYAML's are untyped
         """Begin or end a list or mapping, or resolve an alias. Gives the node that is complete now."""
         kind = type(event)
         if kind is yaml.AliasEvent:
@@ -153,12 +156,12 @@ class _Composer:
                 raise YamlError(syntax_errors.ALIAS, line, column)
             return self._add(*self._anchors[name])
         if kind is yaml.SequenceEndEvent or kind is yaml.MappingEndEvent:
-            last = self._open.pop()
-            if last.has_braces:
-                self._mark_keys_without_colons(last.entries)
-            if last.anchor is not None:
-                self._anchors[last.anchor] = last.node, last.size, last.depth + 1
-            return self._add(last.node, last.size, last.depth + 1)
+            closed = self._open.pop()
+            if closed.has_braces:
+                self._mark_keys_without_colons(closed.entries)
+            if closed.anchor is not None:
+                self._anchors[closed.anchor] = closed.node, closed.size, closed.depth + 1
+            return self._add(closed.node, closed.size, closed.depth + 1)
         _check_tag(event.tag, line, column)
         self._anchors.pop(event.anchor, None)  # an alias inside would mean the collection itself
         if kind is yaml.SequenceStartEvent:

@@ -49,38 +49,40 @@ class ListOf(Kind[tuple[T, ...]]):
         super().__init__(())
         self._item = item
 
-    def read(self, place: YamlCursor) -> tuple[T, ...]:
-        return tuple(value for _, value in items(place, self._item))
+    def read(self, cursor: YamlCursor) -> tuple[T, ...]:
+        return tuple(value for _, value in items(cursor, self._item))
 
     def show(self, value: tuple[T, ...]) -> Tree:
-        return [self._item.show(one) for one in value]
+        return [self._item.show(element) for element in value]
 
     def named(self) -> str:
         return f"list of {self._item.named()}"
 
     def json_schema(self) -> JsonSchema:
         item = self._item.json_schema()
-        return {"type": "array", "items": item if self._item.null_is_absent else nullable(item)}
+        if not self._item.null_is_absent:
+            item = nullable(item)
+        return {"type": "array", "items": item}
 
     def shapes(self) -> Iterable[BlockShape]:
         return self._item.shapes()
 
 
-def items(place: YamlCursor, kind: Kind[T]) -> list[tuple[YamlCursor, T]]:
-    """The items of a list, each with its place."""
-    if not isinstance(place.node, Sequence):
-        single = isinstance(place.node, Scalar) and isinstance(kind, Text)
-        found_instead = "a single value: write [ ] around it" if single else describe(place.node)
-        place.refuse(f"expected a list, found {found_instead}")
+def items(cursor: YamlCursor, kind: Kind[T]) -> list[tuple[YamlCursor, T]]:
+    """The items of a list, each with its cursor."""
+    if not isinstance(cursor.node, Sequence):
+        single = isinstance(cursor.node, Scalar) and isinstance(kind, Text)
+        found_instead = "a single value: write [ ] around it" if single else describe(cursor.node)
+        cursor.refuse(f"expected a list, found {found_instead}")
         return []
-    found = []
-    for index, node in enumerate(place.node.items):
-        at = place.at_index(index, node)
+    elements = []
+    for index, node in enumerate(cursor.node.items):
+        entry = cursor.at_index(index, node)
         if kind.null_is_absent and is_null(node):
-            at.refuse(f"expected {kind.noun}, found nothing")
+            entry.refuse(f"expected {kind.noun}, found nothing")
         else:
-            found.append((at, kind.value(at)))
-    return found
+            elements.append((entry, kind.value(entry)))
+    return elements
 
 
 class _Texts(Kind["tuple[str, ...] | None"]):
@@ -88,8 +90,8 @@ class _Texts(Kind["tuple[str, ...] | None"]):
 
     title = "list of text"
 
-    def read(self, place: YamlCursor) -> tuple[str, ...]:
-        return ListOf(TEXT).read(place)
+    def read(self, cursor: YamlCursor) -> tuple[str, ...]:
+        return ListOf(TEXT).read(cursor)
 
     def show(self, value: tuple[str, ...] | None) -> Tree:
         return list(value or ())
@@ -99,20 +101,17 @@ class _Texts(Kind["tuple[str, ...] | None"]):
 
 
 class MapOf(Kind[tuple[tuple[str, T], ...]]):
-    """A map from names to values of one kind, in the order of the file.
-
-    ``as_null`` says which values are printed as null.
-    """
+    """A map from names to values of one kind, in the order of the file."""
 
     def __init__(self, item: Kind[T]) -> None:
         super().__init__(())
         self._item = item
 
-    def read(self, place: YamlCursor) -> tuple[tuple[str, T], ...]:
-        return tuple((at.key, self._item.value(at)) for at in entries(place))
+    def read(self, cursor: YamlCursor) -> tuple[tuple[str, T], ...]:
+        return tuple((entry.key, self._item.value(entry)) for entry in entries(cursor))
 
     def show(self, value: tuple[tuple[str, T], ...]) -> Tree:
-        return {name: self._item.show(one) for name, one in natural_order(value)}
+        return {name: self._item.show(element) for name, element in natural_order(value)}
 
     def named(self) -> str:
         return f"map to {self._item.named()}"
@@ -129,18 +128,18 @@ class _RegexpMap(Kind[Pairs]):
 
     title = "map to regular expression"
 
-    def read(self, place: YamlCursor) -> Pairs:
-        found = []
-        for at in entries(place):
-            if is_null(at.node):
-                at.refuse("expected a regular expression, found nothing")
-            text = TEXT.value(at)
+    def read(self, cursor: YamlCursor) -> Pairs:
+        patterns = []
+        for entry in entries(cursor):
+            if is_null(entry.node):
+                entry.refuse("expected a regular expression, found nothing")
+            text = TEXT.value(entry)
             try:
-                Matcher(MatchType.REGEXP, at.key, text)
+                Matcher(MatchType.REGEXP, entry.key, text)
             except MatcherError as error:
-                at.refuse(_explained(error))
-            found.append((at.key, text))
-        return tuple(found)
+                entry.refuse(_explained(error))
+            patterns.append((entry.key, text))
+        return tuple(patterns)
 
     def show(self, value: Pairs) -> Tree:
         shown: dict[Key, Tree] = {name: text or None for name, text in natural_order(value)}
@@ -155,9 +154,9 @@ def _explained(error: MatcherError) -> str:
     return f"{error} (to leave out values, write matchers with !~)" if "`(?!`" in str(error) else str(error)
 
 
-def entries(place: YamlCursor) -> list[YamlCursor]:
-    """The values of a map with their places."""
-    return [place.at_key(name.text, node) for name, node in pairs(place, once_with_merges=True)]
+def entries(cursor: YamlCursor) -> list[YamlCursor]:
+    """The cursors of the values of a map."""
+    return [cursor.at_key(name.text, node) for name, node in pairs(cursor, once_with_merges=True)]
 
 
 class _Matchers(Kind[tuple[Matcher, ...]]):
@@ -165,21 +164,23 @@ class _Matchers(Kind[tuple[Matcher, ...]]):
 
     title = "list of matchers"
 
-    def read(self, place: YamlCursor) -> tuple[Matcher, ...]:
-        if isinstance(place.node, Sequence):
-            simple = [_matcher_of(node) for node in place.node.items]
+    def read(self, cursor: YamlCursor) -> tuple[Matcher, ...]:
+        if isinstance(cursor.node, Sequence):
+            simple = [_matcher_of(node) for node in cursor.node.items]
             if None not in simple:  # nearly always true
                 return tuple(sorted(filter(None, simple), key=matcher_order))
-        elif meant := place.node.text if isinstance(place.node, Scalar) else _meant_matchers(place.node):
-            place.refuse(f"expected a list, write [{meant}]")
-            return ()
-        found: list[Matcher] = []
-        for at, text in items(place, _MATCHER_TEXT):
+        else:
+            meant = cursor.node.text if isinstance(cursor.node, Scalar) else _meant_matchers(cursor.node)
+            if meant:
+                cursor.refuse(f"expected a list, write [{meant}]")
+                return ()
+        matchers: list[Matcher] = []
+        for entry, text in items(cursor, _MATCHER_TEXT):
             try:
-                found.extend(parse_matchers(text, place.walk.mode, at.warn))
+                matchers.extend(parse_matchers(text, cursor.walk.mode, entry.warn))
             except MatcherError as error:
-                at.refuse(_explained(error))
-        return tuple(sorted(found, key=matcher_order))
+                entry.refuse(_explained(error))
+        return tuple(sorted(matchers, key=matcher_order))
 
     def show(self, value: tuple[Matcher, ...]) -> Tree:
         return [str(matcher) for matcher in value]
@@ -194,23 +195,23 @@ class _MatcherText(Text):
     If somebody writes a mapping of names to values, the error has the text to write instead.
     """
 
-    def read(self, place: YamlCursor) -> str:
-        if meant := _meant_matchers(place.node):
-            place.refuse(f"expected text, write {meant}")
+    def read(self, cursor: YamlCursor) -> str:
+        if meant := _meant_matchers(cursor.node):
+            cursor.refuse(f"expected text, write {meant}")
             return ""
-        return super().read(place)
+        return super().read(cursor)
 
 
 def _meant_matchers(node: Node) -> str:
     """The matchers that a mapping of names to values stands for; empty if it is something else."""
     if not isinstance(node, Mapping):
         return ""
-    found = [
+    matchers = [
         str(Matcher(MatchType.EQUAL, name.text, value.text))
         for name, value in node.entries
         if isinstance(name, Scalar) and isinstance(value, Scalar)
     ]
-    return ", ".join(found) if len(found) == len(node.entries) else ""
+    return ", ".join(matchers) if len(matchers) == len(node.entries) else ""
 
 
 def _matcher_of(node: Node) -> Matcher | None:
@@ -238,8 +239,10 @@ class BlockOf(Kind[B]):
     def named(self) -> str:
         return f"[{name_of(self._block())}](#{name_of(self._block()).lower()})"
 
-    def read(self, place: YamlCursor) -> B:
-        return read_block(self._block(), place.based() if self._based else place)
+    def read(self, cursor: YamlCursor) -> B:
+        if self._based:
+            cursor = cursor.based()
+        return read_block(self._block(), cursor)
 
     def show(self, value: B) -> Tree:
         return show_rows(rows_of(type(value)), lambda row: getattr(value, row.field))
@@ -262,8 +265,8 @@ class ValueBlockOf(BlockOf[B]):
     def __init__(self, block: Callable[[], type[B]], *, based: bool = False) -> None:
         super().__init__(block, based=based)
 
-    def value(self, place: YamlCursor) -> B:
-        return self._block()() if is_null(place.node) else self.read(place)
+    def value(self, cursor: YamlCursor) -> B:
+        return self._block()() if is_null(cursor.node) else self.read(cursor)
 
     def empty(self, value: B | None) -> bool:
         return value is None or value == type(value)()
@@ -274,22 +277,23 @@ class _Anything(Kind[Any]):
 
     title = "anything"
 
-    def read(self, place: YamlCursor) -> Any:  # noqa: ANN401 - see the title
-        node = place.node
+    def read(self, cursor: YamlCursor) -> Any:  # noqa: ANN401 - see the title
+        node = cursor.node
         if isinstance(node, Scalar):
             return resolve(node.text) if node.plain else node.text
         if isinstance(node, Sequence):
-            return tuple(self.value(place.at_index(n, one)) for n, one in enumerate(node.items))
-        found = {}
-        for name, one in pairs(place, once_with_merges=True):
-            found[resolve(name.text) if name.plain else name.text] = self.value(place.at_key(name.text, one))
-        return MappingProxyType(found)
+            return tuple(self.value(cursor.at_index(index, child)) for index, child in enumerate(node.items))
+        mapping = {}
+        for name, child in pairs(cursor, once_with_merges=True):
+            key = resolve(name.text) if name.plain else name.text
+            mapping[key] = self.value(cursor.at_key(name.text, child))
+        return MappingProxyType(mapping)
 
     def show(self, value: Any) -> Tree:  # noqa: ANN401 - see the title
         if isinstance(value, tuple):
-            return [self.show(one) for one in value]
+            return [self.show(element) for element in value]
         if isinstance(value, MappingProxyType):
-            return {name: self.show(one) for name, one in natural_order(value.items())}
+            return {name: self.show(element) for name, element in natural_order(value.items())}
         shown: Tree = value
         return shown
 
@@ -305,11 +309,11 @@ class _Free(_Anything):
 
     title = "map to anything"
 
-    def read(self, place: YamlCursor) -> Any:  # noqa: ANN401 - see the title
-        if not isinstance(place.node, Mapping):
-            place.refuse(f"expected a mapping, found {describe(place.node)}")
+    def read(self, cursor: YamlCursor) -> Any:  # noqa: ANN401 - see the title
+        if not isinstance(cursor.node, Mapping):
+            cursor.refuse(f"expected a mapping, found {describe(cursor.node)}")
             return self.zero
-        return MappingProxyType({at.key: ANYTHING.value(at) for at in entries(place)})
+        return MappingProxyType({entry.key: ANYTHING.value(entry) for entry in entries(cursor)})
 
     def empty(self, value: Any) -> bool:  # noqa: ANN401 - see the title
         return not value

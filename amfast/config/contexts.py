@@ -52,10 +52,10 @@ class RenewedContext:
 
 def server_source(server: ServerTls) -> RenewedContext:
     """The context for accepted connections. Raises AmfastError if a file cannot be used."""
-    return RenewedContext(
-        (*(server.pair or ()), *((server.authorities,) if server.authorities else ())),
-        lambda texts: _server_context(server, texts),
-    )
+    pems = list(server.pair or ())
+    if server.authorities:
+        pems.append(server.authorities)
+    return RenewedContext(tuple(pems), lambda texts: _server_context(server, texts))
 
 
 def _server_context(server: ServerTls, texts: Texts) -> ssl.SSLContext:
@@ -74,12 +74,10 @@ def _server_context(server: ServerTls, texts: Texts) -> ssl.SSLContext:
         context.set_ciphers(suites)
     if server.only_tls13_suites:
         context.minimum_version = ssl.TLSVersion.TLSv1_3
-    has_curves = _set_curves(context, server.curve_preferences)
-    if not has_curves or client_auth == ANY:
-        if not has_curves:
-            openssl.set_curves(context, server.curve_preferences)
-        if client_auth == ANY:
-            openssl.take_any_certificate(context)
+    if not _set_curves(context, server.curve_preferences):
+        openssl.set_curves(context, server.curve_preferences)
+    if client_auth == ANY:
+        openssl.take_any_certificate(context)
     return context
 
 
@@ -111,7 +109,8 @@ def configure(
         try:
             show(context, texts[cert], texts[key])
         except PemError as error:
-            raise AmfastError(f"{(key if error.part == 'key' else cert).where}: {error}") from None
+            faulty = key if error.part == "key" else cert
+            raise AmfastError(f"{faulty.where}: {error}") from None
     if authorities:
         try:
             trust(context, texts[authorities])

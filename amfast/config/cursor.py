@@ -1,4 +1,4 @@
-"""The places of values in a file, and the errors and warnings that are found while it is read."""
+"""A cursor that points at a value in a file, and collects the errors and warnings while the file is read."""
 
 from __future__ import annotations
 
@@ -26,16 +26,16 @@ def any_template(_: str) -> None:
 
 
 @dataclass(frozen=True, slots=True)
-class PlacedTemplate:
-    """A template of a receiver, with its place for a warning. The text may be secret."""
+class LocatedTemplate:
+    """A template of a receiver, with its position in the file for a warning. The text may be secret."""
 
-    place: str
+    position: str
     text: str = field(repr=False)
     is_html: bool
 
-    def in_file(self, name: str) -> PlacedTemplate:
+    def in_file(self, name: str) -> LocatedTemplate:
         """Put the name of the file before line and column."""
-        return PlacedTemplate(f"{name}:{self.place}", self.text, self.is_html)
+        return LocatedTemplate(f"{name}:{self.position}", self.text, self.is_html)
 
 
 @dataclass(slots=True)
@@ -54,13 +54,13 @@ class ConfigWalk:
     """The variables that secrets may refer to; None without ``--config.expand-env``."""
     keeps_variables: bool = False
     """Whether a variable that ``environment`` lacks stays as ``${NAME}``, for a value that is right but not known."""
-    found: dict[str, Any] = field(default_factory=dict)
+    notes: dict[str, Any] = field(default_factory=dict)
     """Values that a block passes to blocks that are read later, by name."""
     problems: list[tuple[Node, str]] = field(default_factory=list)
     warnings: list[tuple[Node, str]] = field(default_factory=list)
     unsupported: list[tuple[Node, str]] = field(default_factory=list)
     """Valid settings that amfast does not support. A node refuses such a configuration."""
-    templates: list[PlacedTemplate] = field(default_factory=list)
+    templates: list[LocatedTemplate] = field(default_factory=list)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -86,6 +86,7 @@ class YamlCursor:
         if self.parent is None:
             return self.key
         node = self.node
+        # A key without a value may be a part of a mistyped secret, as in {password: ab,cd}.
         if self.key and isinstance(node, Scalar) and node.may_be_secret and node.text in ("", self.key):
             return join_path(self.parent.path, UNNAMED)
         return join_path(self.parent.path, self.key) if self.key else f"{self.parent.path}[{self.index}]"
@@ -96,7 +97,8 @@ class YamlCursor:
             return
         path = self.path if key is None else join_path(self.path, key)
         node = self.node if key is None else self.values.get(key, self.node)
-        self.walk.problems.append((node, f"{path}: {text}" if path else text))
+        message = f"{path}: {text}" if path else text
+        self.walk.problems.append((node, message))
 
     def warn(self, text: str) -> None:
         """Report a setting that works but should be changed."""
@@ -115,11 +117,11 @@ class YamlCursor:
         return YamlCursor(self.walk, node, self, "", index, self.base)
 
     def based(self) -> YamlCursor:
-        """Copy this place, so that relative file names below it start from the folder of the file."""
+        """Copy this cursor, so that relative file names below it start from the folder of the file."""
         return YamlCursor(self.walk, self.node, self.parent, self.key, self.index, self.walk.directory)
 
     def with_values(self, values: dict[str, Node], invalid_keys: Collection[str]) -> YamlCursor:
-        """Copy this place, with the nodes of its values and the keys whose values have errors."""
+        """Copy this cursor, with the nodes of its values and the keys whose values have errors."""
         return YamlCursor(
             self.walk, self.node, self.parent, self.key, self.index, self.base, values, invalid_keys
         )
@@ -135,18 +137,18 @@ def is_null(node: Node) -> bool:
     return isinstance(node, Scalar) and node.plain and node.text in NULLS
 
 
-def pairs(place: YamlCursor, *, once_with_merges: bool) -> Iterable[tuple[Scalar, Node]]:
-    """The entries of a mapping in the order of the file, with those of merge keys in their place.
+def pairs(cursor: YamlCursor, *, once_with_merges: bool) -> Iterable[tuple[Scalar, Node]]:
+    """The entries of a mapping in the order of the file, with each merge key replaced by what it brings.
 
     If a merge brings a key again, the last one counts as in yaml.v2, unless ``once_with_merges``.
     """
-    node = place.node
+    node = cursor.node
     if not isinstance(node, Mapping):
-        place.refuse(f"expected a mapping, found {describe(node)}")
+        cursor.refuse(f"expected a mapping, found {describe(node)}")
         return ()
     if _is_simple(node):
         return node.entries  # type: ignore[return-value] # its keys are scalars
-    return _pairs(place, node, set(), once_with_merges=once_with_merges)
+    return _pairs(cursor, node, set(), once_with_merges=once_with_merges)
 
 
 def _is_simple(mapping: Mapping) -> bool:
@@ -160,31 +162,32 @@ def _is_simple(mapping: Mapping) -> bool:
 
 
 def _pairs(
-    place: YamlCursor, mapping: Mapping, seen: set[str], *, once_with_merges: bool
+    cursor: YamlCursor, mapping: Mapping, seen: set[str], *, once_with_merges: bool
 ) -> Iterator[tuple[Scalar, Node]]:
     for name, node in mapping.entries:
         if not isinstance(name, Scalar):
-            place.at_key(UNNAMED, name).refuse(f"expected a key, found {describe(name)}")
+            cursor.at_key(UNNAMED, name).refuse(f"expected a key, found {describe(name)}")
         elif name.plain and name.text == MERGE:
-            for merged in _merged(place, node):
+            for merged in _merged(cursor, node):
                 inner = seen if once_with_merges else set()
-                yield from _pairs(place, merged, inner, once_with_merges=once_with_merges)
+                yield from _pairs(cursor, merged, inner, once_with_merges=once_with_merges)
         elif name.text in seen:
-            place.at_key(name.text, name).refuse("the key is there twice")
+            cursor.at_key(name.text, name).refuse("the key is there twice")
         else:
             seen.add(name.text)
             yield name, node
 
 
-def _merged(place: YamlCursor, node: Node) -> list[Mapping]:
+def _merged(cursor: YamlCursor, node: Node) -> list[Mapping]:
     """The mappings behind a merge key. The ones that win come last."""
-    found = []
-    for one in reversed(node.items) if isinstance(node, Sequence) else (node,):
-        if isinstance(one, Mapping):
-            found.append(one)
+    sources = reversed(node.items) if isinstance(node, Sequence) else (node,)
+    mappings = []
+    for source in sources:
+        if isinstance(source, Mapping):
+            mappings.append(source)
         else:
-            place.at_key(MERGE, one).refuse(f"expected a mapping to merge, found {describe(one)}")
-    return found
+            cursor.at_key(MERGE, source).refuse(f"expected a mapping to merge, found {describe(source)}")
+    return mappings
 
 
 def is_template(node: Node) -> bool:

@@ -124,7 +124,9 @@ amfast-tool check-config alertmanager.yml --config.extra=amfast.yml
 
 | key | for |
 |---|---|
-| `fallback`, `fallback_after` | [another receiver when this one fails](guarantees.md#fallback) |
+| `fallback`, `fallback_after` | [another receiver when this one fails](fallback.md) |
+| `pace` | [rate limits](rate-limits.md) |
+| `access` | [access rules](access.md) |
 | `min_age` | [escalation](on-call.md#escalate) |
 | `dingtalk_configs`, `feishu_configs`, `wecom_configs` | [three more kinds of receivers](receivers/README.md) |
 | `smtp_oauth2` | [mail through Microsoft 365](receivers/email.md#through-microsoft-365) |
@@ -172,38 +174,45 @@ def _sections(shapes: list[BlockShape]) -> Iterator[str]:
 
 def _all_shapes(top: BlockShape) -> list[BlockShape]:
     """The top level and all blocks below it, breadth first, each once."""
-    found = {top.name: top}
+    by_name = {top.name: top}
     waiting = [top]
     while waiting:
         for row in waiting.pop(0).rows:
-            for shape in row.kind.shapes() if row.kind is not None else ():
-                if shape.name not in found:
-                    found[shape.name] = shape
+            if row.kind is None:
+                continue
+            for shape in row.kind.shapes():
+                if shape.name not in by_name:
+                    by_name[shape.name] = shape
                     waiting.append(shape)
-    return list(found.values())
+    return list(by_name.values())
 
 
 def _mapping(shape: BlockShape) -> JsonSchema:
     rows = [row for row in shape.rows if row.kind is not None]
     rules: list[JsonSchema] = [
-        {"not": {"required": [row.name, other]}} for row in rows for other in row.excludes
+        {"not": {"required": [row.name, excluded]}} for row in rows for excluded in row.excludes
     ]
     rules += [{"anyOf": [{"required": [name]} for name in names]} for names in shape.one_of]
-    return {
+    schema: JsonSchema = {
         "type": "object",
         "description": shape.about,
         "properties": {row.name: _property(row) for row in shape.rows},
         "additionalProperties": False,
-        **({"required": needed} if (needed := [row.name for row in rows if row.required]) else {}),
-        **({"allOf": rules} if rules else {}),
     }
+    if required := [row.name for row in rows if row.required]:
+        schema["required"] = required
+    if rules:
+        schema["allOf"] = rules
+    return schema
 
 
 def _property(row: KeyRow) -> JsonSchema:
     if row.kind is None:
         return {"enum": [None, []], "description": "Not supported by this version of amfast."}
     schema = row.kind.json_schema()
-    return {**(schema if row.required else nullable(schema)), "description": _purpose(row)}
+    if not row.required:
+        schema = nullable(schema)
+    return {**schema, "description": _purpose(row)}
 
 
 def _purpose(row: KeyRow) -> str:
@@ -227,25 +236,26 @@ def _section(shape: BlockShape) -> Iterator[str]:
         yield "| key | value | default | |\n|---|---|---|---|"
         for row in shape.rows:
             if row.kind is not None:
-                yield f"| `{row.name}` | {row.kind.named()} | {_default(row)} | {_about(row)} |".replace(
-                    "|  |", "| |"
-                )
+                line = f"| `{row.name}` | {row.kind.named()} | {_default(row)} | {_about(row)} |"
+                yield line.replace("|  |", "| |")
         yield ""
 
 
 def _page(name: str) -> str:
     """The page that has an example; empty if the table is enough."""
+    if name in PAGES:
+        return PAGES[name]
     kind = name.removesuffix("Config").lower()
-    return PAGES.get(name, f"receivers/{kind}.md" if kind in (*BUILT, *ROBOTS) else "")
+    return f"receivers/{kind}.md" if kind in (*BUILT, *ROBOTS) else ""
 
 
 def _about(row: KeyRow) -> str:
-    beside = ", ".join(f"`{name}`" for name in row.excludes)
-    return " ".join(
-        filter(
-            None, ("Required." * row.required, _purpose(row), f"Not together with {beside}." * bool(beside))
-        )
-    ).replace("|", "\\|")
+    sentences = ["Required."] if row.required else []
+    if purpose := _purpose(row):
+        sentences.append(purpose)
+    if excluded := ", ".join(f"`{name}`" for name in row.excludes):
+        sentences.append(f"Not together with {excluded}.")
+    return " ".join(sentences).replace("|", "\\|")
 
 
 def _default(row: KeyRow) -> str:

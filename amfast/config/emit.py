@@ -104,7 +104,8 @@ def _float(value: float) -> str:
     exponent = len(digits) - 1 + int(last)
     if value and not _EXPONENT_MIN <= exponent < _EXPONENT_END:
         first, rest = str(digits[0]), "".join(map(str, digits[1:]))
-        return f"{'-' * sign}{first}{'.' * bool(rest)}{rest}e{exponent:+03d}"
+        mantissa = f"{first}.{rest}" if rest else first
+        return f"{'-' * sign}{mantissa}e{exponent:+03d}"
     return f"{decimal.Decimal(repr(value)).normalize():f}"
 
 
@@ -130,19 +131,22 @@ class _NaturalKey:
         self._text = text
 
     def __lt__(self, other: _NaturalKey) -> bool:
-        a, b = self._text, other._text
-        position = next((i for i, (x, y) in enumerate(zip(a, b, strict=False)) if x != y), None)
+        text, other_text = self._text, other._text
+        chars = zip(text, other_text, strict=False)
+        position = next((index for index, (char, other_char) in enumerate(chars) if char != other_char), None)
         if position is None:
-            return len(a) < len(b)
-        x, y = a[position], b[position]
-        if x.isalpha() and y.isalpha():
-            return x < y
-        if x.isalpha() or y.isalpha():
-            return y.isalpha()
-        lead = "1" if "0" in (x, y) and _digit_before(a, position) else ""
-        a_run, b_run = _digits(a, position), _digits(b, position)
-        a_number, b_number = int(f"0{lead}{a_run}"), int(f"0{lead}{b_run}")
-        return (a_number, len(a_run), x) < (b_number, len(b_run), y)
+            return len(text) < len(other_text)
+        char, other_char = text[position], other_text[position]
+        if char.isalpha() and other_char.isalpha():
+            return char < other_char
+        if char.isalpha() or other_char.isalpha():
+            return other_char.isalpha()
+        # Within a number such as 100, a zero is no leading zero. A 1 before both runs makes it count.
+        is_inner_zero = "0" in (char, other_char) and _digit_before(text, position)
+        lead = "1" if is_inner_zero else ""
+        digits, other_digits = _digits(text, position), _digits(other_text, position)
+        number, other_number = int(f"0{lead}{digits}"), int(f"0{lead}{other_digits}")
+        return (number, len(digits), char) < (other_number, len(other_digits), other_char)
 
 
 def _digits(text: str, start: int) -> str:

@@ -36,30 +36,32 @@ from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.pace import Pace
 
 KNOWN: Final = "receivers of the first file"
-"""The entry of ``Walk.found`` with the receivers by name. It is missing if the first file has errors."""
+"""The entry of ``ConfigWalk.notes`` with the receivers by name. It is missing if the first file has errors."""
 UNKNOWN: Final = "names that the first file lacks"
 NOTIFIED: Final = "receivers that keys of amfast.yml notify"
 _FALLBACK_AFTER_NS: Final = 120 * 10**9
 
 
-def _is_known(place: YamlCursor, name: str) -> bool:
+def _is_known(cursor: YamlCursor, name: str) -> bool:
     """Whether the first file has this receiver.
 
     If it has not, that is only a warning. The two files are often changed one after the other, and by different people.
     """
-    known = place.walk.found.get(KNOWN)
-    if known is None or name in known:
+    receivers = cursor.walk.notes.get(KNOWN)
+    if receivers is None or name in receivers:
         return True
-    near = unknown_keys.meant_name(place, name, known)
-    place.warn(f"has no effect, as the configuration file has no receiver named {name!r}{near}")
-    place.walk.found.setdefault(UNKNOWN, set()).add(name)
+    suggestion = unknown_keys.meant_name(cursor, name, receivers)
+    cursor.warn(f"has no effect, as the configuration file has no receiver named {name!r}{suggestion}")
+    cursor.walk.notes.setdefault(UNKNOWN, set()).add(name)
     return False
 
 
-def _kept_for_a_group(place: YamlCursor) -> str:
+def _kept_for_a_group(cursor: YamlCursor) -> str:
     """Say which integration of a receiver keeps one incident or one message for a group; empty if none does."""
-    receiver = place.walk.found.get(KNOWN, {}).get(place.key)
-    for integration in () if receiver is None else receiver.integrations:
+    receiver = cursor.walk.notes.get(KNOWN, {}).get(cursor.key)
+    if receiver is None:
+        return ""
+    for integration in receiver.integrations:
         if integration.kind in WITH_ONE_INCIDENT:
             return f"{integration.kind}_configs keeps one {WITH_ONE_INCIDENT[integration.kind]}"
         if integration.kind == "slack" and integration.update_message:
@@ -72,11 +74,11 @@ class _ReceiverName(Text):
 
     is_text = False
 
-    def read(self, place: YamlCursor) -> str:
-        name = super().read(place)
-        if not name or not _is_known(place, name):
+    def read(self, cursor: YamlCursor) -> str:
+        name = super().read(cursor)
+        if not name or not _is_known(cursor, name):
             return ""
-        place.walk.found.setdefault(NOTIFIED, set()).add(name)
+        cursor.walk.notes.setdefault(NOTIFIED, set()).add(name)
         return name
 
 
@@ -86,13 +88,14 @@ RECEIVER_NAME: Final = _ReceiverName("name of a receiver")
 class _SmtpOAuth2(BlockOf[OAuth2]):
     """The settings for the token of a receiver's mails."""
 
-    def read(self, place: YamlCursor) -> OAuth2:
-        oauth2 = super().read(place)
+    def read(self, cursor: YamlCursor) -> OAuth2:
+        oauth2 = super().read(cursor)
         for name in oauth2.references():
-            place.cannot(f"{name} names something in a secret manager, and there is none")
-        receiver = place.walk.found.get(KNOWN, {}).get(place.parent and place.parent.key)
-        if receiver is not None and all(one.kind != "email" for one in receiver.integrations):
-            place.warn("has no effect, as the receiver has no email_configs")
+            cursor.cannot(f"{name} names something in a secret manager, and there is none")
+        receiver_name = cursor.parent.key if cursor.parent else None
+        receiver = cursor.walk.notes.get(KNOWN, {}).get(receiver_name)
+        if receiver is not None and all(config.kind != "email" for config in receiver.integrations):
+            cursor.warn("has no effect, as the receiver has no email_configs")
         return oauth2
 
 
@@ -148,19 +151,19 @@ class ReceiverExtra(Block):
         lost="the mail server gets auth_password instead of a token, or no mail",
     )
 
-    def checked(self, place: YamlCursor) -> ReceiverExtra:
-        if self.fallback and self.fallback == place.key:
-            place.refuse("must name another receiver", "fallback")
-        if "fallback_after" in place.values and "fallback" not in place.values:
-            place.refuse("has no effect without fallback", "fallback_after")
+    def checked(self, cursor: YamlCursor) -> ReceiverExtra:
+        if self.fallback and self.fallback == cursor.key:
+            cursor.refuse("must name another receiver", "fallback")
+        if "fallback_after" in cursor.values and "fallback" not in cursor.values:
+            cursor.refuse("has no effect without fallback", "fallback_after")
         if self.fallback_after_ns <= 0:
-            place.refuse("must be more than 0s", "fallback_after")
-        if self.only_changes and (overwritten := _kept_for_a_group(place)):
+            cursor.refuse("must be more than 0s", "fallback_after")
+        if self.only_changes and (overwritten := _kept_for_a_group(cursor)):
             text = f"{overwritten} for each group, which a message with only the changes would overwrite or close"
-            place.refuse(f"{text}; move that integration to a receiver of its own", "only_changes")
+            cursor.refuse(f"{text}; move that integration to a receiver of its own", "only_changes")
         for name in (f"{kind}_configs" for kind in ROBOTS):
-            if name in place.values:
-                inspect_integrations(place.at_key(name, place.values[name]), getattr(self, name))
+            if name in cursor.values:
+                inspect_integrations(cursor.at_key(name, cursor.values[name]), getattr(self, name))
         return self
 
     @property
@@ -172,22 +175,23 @@ class ReceiverExtra(Block):
 class _ByReceiver(MapOf[ReceiverExtra]):
     """A map from the names of receivers. The entry of an unknown name is checked, and then left out."""
 
-    def read(self, place: YamlCursor) -> tuple[tuple[str, ReceiverExtra], ...]:
-        read = [(at, self._item.value(at)) for at in entries(place)]
-        known = place.walk.found.get(KNOWN, {})
-        with_robots = {at.key for at, value in read if value.robots}
-        for at, value in read:
-            if value.fallback in known and not (
-                known[value.fallback].integrations or value.fallback in with_robots
-            ):
-                at.warn(f"the fallback {value.fallback!r} has no integrations, so it notifies nobody")
-        return tuple((at.key, value) for at, value in read if _is_known(at, at.key))
+    def read(self, cursor: YamlCursor) -> tuple[tuple[str, ReceiverExtra], ...]:
+        extras = [(entry, self._item.value(entry)) for entry in entries(cursor)]
+        receivers = cursor.walk.notes.get(KNOWN, {})
+        with_robots = {entry.key for entry, extra in extras if extra.robots}
+        for entry, extra in extras:
+            fallback = receivers.get(extra.fallback)
+            if fallback is not None and not fallback.integrations and extra.fallback not in with_robots:
+                entry.warn(f"the fallback {extra.fallback!r} has no integrations, so it notifies nobody")
+        return tuple((entry.key, extra) for entry, extra in extras if _is_known(entry, entry.key))
 
     def show(self, value: tuple[tuple[str, ReceiverExtra], ...]) -> Tree:
         """Leave out ``fallback_after`` without a fallback, or the printed file could not be read again."""
-        return super().show(
-            tuple((name, one if one.fallback else replace(one, fallback_after_ns=0)) for name, one in value)
-        )
+        printable = []
+        for name, extra in value:
+            fallback_after_ns = extra.fallback_after_ns if extra.fallback else 0
+            printable.append((name, replace(extra, fallback_after_ns=fallback_after_ns)))
+        return super().show(tuple(printable))
 
 
 @dataclass(frozen=True, slots=True)
@@ -210,10 +214,10 @@ class SilenceRules(Block):
         lost="silences of any breadth are taken",
     )
 
-    def checked(self, place: YamlCursor) -> SilenceRules:
+    def checked(self, cursor: YamlCursor) -> SilenceRules:
         for name in self.must_name_one_of:
-            if not valid_label_name(name, place.walk.mode):
-                place.refuse(f"invalid label name {name!r}", "must_name_one_of")
+            if not valid_label_name(name, cursor.walk.mode):
+                cursor.refuse(f"invalid label name {name!r}", "must_name_one_of")
         return self
 
 
@@ -228,26 +232,28 @@ class Expectation(Block):
     )
     labels: Pairs = key(TEXT_MAP, (), "More labels of `HeartbeatMissing`, by which it can be routed.")
 
-    def checked(self, place: YamlCursor) -> Expectation:
-        if self.matchers and all(one.matches("") for one in self.matchers):
-            place.refuse("must ask for a label, or any alert would count as the heartbeat", "matchers")
+    def checked(self, cursor: YamlCursor) -> Expectation:
+        if self.matchers and all(matcher.matches("") for matcher in self.matchers):
+            cursor.refuse("must ask for a label, or any alert would count as the heartbeat", "matchers")
         for name, _ in self.labels:
             if name in ("alertname", EXPECT_LABEL):
-                place.refuse(f"the node sets the label {name!r} itself", "labels")
-            elif not valid_label_name(name, place.walk.mode):
-                place.refuse(f"invalid label name {name!r}", "labels")
+                cursor.refuse(f"the node sets the label {name!r} itself", "labels")
+            elif not valid_label_name(name, cursor.walk.mode):
+                cursor.refuse(f"invalid label name {name!r}", "labels")
         return self
 
 
 class _Expectations(ListOf[Expectation]):
     """A list of heartbeats with different names."""
 
-    def read(self, place: YamlCursor) -> tuple[Expectation, ...]:
-        found: dict[str, Expectation] = {}
-        for at, one in items(place, self._item):
-            if one is not None and found.setdefault(one.name, one) is not one and one.name:
-                at.refuse(f"the name {one.name!r} is used twice")
-        return tuple(found.values())
+    def read(self, cursor: YamlCursor) -> tuple[Expectation, ...]:
+        by_name: dict[str, Expectation] = {}
+        for entry, heartbeat in items(cursor, self._item):
+            if heartbeat.name not in by_name:
+                by_name[heartbeat.name] = heartbeat
+            elif heartbeat.name:
+                entry.refuse(f"the name {heartbeat.name!r} is used twice")
+        return tuple(by_name.values())
 
 
 @dataclass(frozen=True, slots=True)
@@ -273,7 +279,7 @@ class Extra(Block):
         lost="whoever passes --web.config.file may do everything, and tokens are not known",
     )
 
-    def checked(self, place: YamlCursor) -> Extra:
-        if self.access is None and "access" in place.values:
-            place.refuse("needs rules; leave the key out to allow everything", "access")
+    def checked(self, cursor: YamlCursor) -> Extra:
+        if self.access is None and "access" in cursor.values:
+            cursor.refuse("needs rules; leave the key out to allow everything", "access")
         return self

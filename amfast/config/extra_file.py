@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from amfast.config.comments import values_lost_to_comments
 from amfast.config.containers import BlockOf
-from amfast.config.cursor import Advice, PlacedTemplate
+from amfast.config.cursor import Advice, LocatedTemplate
 from amfast.config.emit import Printed
 from amfast.config.extra import KNOWN, NOTIFIED, UNKNOWN, Extra, ReceiverExtra
 from amfast.config.globals import inherit_global
@@ -42,17 +42,17 @@ class ExtraFile:
     unknown: frozenset[str]
     warnings: tuple[str, ...]
     unsupported: tuple[str, ...]
-    templates: tuple[PlacedTemplate, ...]
+    templates: tuple[LocatedTemplate, ...]
 
 
 def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -> ExtraFile:
     """Read and check the file. Without ``first``, names and inherited values are not checked. Raises ConfigError."""
     root = document(data, name)
-    place = YamlCursor(walk, root).based()
+    cursor = YamlCursor(walk, root).based()
     if first is not None:
-        walk.found[KNOWN] = {receiver.name: receiver for receiver in first.receivers}
-        inherit_global(place, first.global_)
-    extra = read_block(Extra, place)
+        walk.notes[KNOWN] = {receiver.name: receiver for receiver in first.receivers}
+        inherit_global(cursor, first.global_)
+    extra = read_block(Extra, cursor)
     if walk.problems:
         raise ConfigError("\n".join(lines_of(name, walk.problems)))
     # Only the first document of a file is read, and rules that go unread would leave the node open.
@@ -61,38 +61,39 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
         raise ConfigError(f"{name}:{line}: access stands in a second document; remove the --- before it")
     return ExtraFile(
         extra,
-        notified=frozenset(walk.found.get(NOTIFIED, ())),
-        unknown=frozenset(walk.found.get(UNKNOWN, ())),
+        notified=frozenset(walk.notes.get(NOTIFIED, ())),
+        unknown=frozenset(walk.notes.get(UNKNOWN, ())),
         warnings=tuple(lines_of(name, [*walk.warnings, *values_lost_to_comments(data, root)])),
         unsupported=tuple(lines_of(name, walk.unsupported)),
-        templates=tuple(one.in_file(name) for one in walk.templates),
+        templates=tuple(template.in_file(name) for template in walk.templates),
     )
 
 
 def joined(first: Config, file: ExtraFile) -> Config:
     """The configuration of both files. ``original`` and ``hash`` stay those of the first."""
     extras = dict(file.extra.receivers)
+    printed_extra = None
+    if file.extra != Extra():
+        printed_extra = Printed(partial(BlockOf(lambda: Extra).show, file.extra))
     return replace(
         first,
         receivers=tuple(
-            _receiver(one, extras.get(one.name), is_notified=one.name in file.notified)
-            for one in first.receivers
+            _receiver(receiver, extras.get(receiver.name), is_notified=receiver.name in file.notified)
+            for receiver in first.receivers
         ),
         extra=file.extra,
-        printed_extra=Printed(partial(BlockOf(lambda: Extra).show, file.extra))
-        if file.extra != Extra()
-        else None,
+        printed_extra=printed_extra,
         notified_without_route=file.notified,
         unknown_receivers=file.unknown,
         warnings=first.warnings + file.warnings,
         unsupported=first.unsupported + file.unsupported,
-        placed_templates=first.placed_templates + file.templates,
+        located_templates=first.located_templates + file.templates,
     )
 
 
 def _receiver(receiver: Receiver, extra: ReceiverExtra | None, *, is_notified: bool) -> Receiver:
     if is_notified:
-        receiver = replace(receiver, integrations=tuple(one.used() for one in receiver.integrations))
+        receiver = replace(receiver, integrations=tuple(config.used() for config in receiver.integrations))
     if extra is None:
         return receiver
     if extra.smtp_oauth2 is not None:

@@ -27,10 +27,14 @@ def file_names_digest(config: Config) -> str:
         names.extend(
             files_in(receiver.integrations[: len(receiver.integrations) - len(receiver.extra.robots)])
         )
-    written = {posixpath.normpath(name.written if isinstance(name, JoinedName) else name) for name in names}
-    return (
-        hashlib.sha256(json.dumps(sorted(written)).encode()).digest()[:_DIGEST_BYTES].hex() if names else ""
-    )
+    if not names:
+        return ""
+    written = {posixpath.normpath(_as_written(name)) for name in names}
+    return hashlib.sha256(json.dumps(sorted(written)).encode()).digest()[:_DIGEST_BYTES].hex()
+
+
+def _as_written(name: str) -> str:
+    return name.written if isinstance(name, JoinedName) else name
 
 
 def files_in(value: object, *, is_file: bool = False) -> Iterator[str]:

@@ -22,20 +22,19 @@ def shown_name(path: str | Path) -> str:
     return "a file whose name looks like its content" if is_content else str(path)
 
 
-def read_bytes(path: str | Path, what: str) -> bytes:
+def read_bytes(path: str | Path, description: str) -> bytes:
     """The first bytes of a file, at most one more than :data:`BYTES_MAX`.
 
-    ``what`` names the file in errors. Raises ConfigError.
+    ``description`` names the file in errors. Raises ConfigError.
     """
     try:
-        if not stat.S_ISREG(
-            Path(path).stat().st_mode
-        ):  # reading a pipe would stop the whole node until somebody writes
-            raise ConfigError(f"cannot read {what} {path}: it is not a regular file")
+        # Reading a pipe would stop the whole node until somebody writes to it.
+        if not stat.S_ISREG(Path(path).stat().st_mode):
+            raise ConfigError(f"cannot read {description} {path}: it is not a regular file")
         with Path(path).open("rb") as file:
             return file.read(BYTES_MAX + 1)
     except OSError as error:
-        raise ConfigError(f"cannot read {what} {path}: {error.strerror or error}") from None
+        raise ConfigError(f"cannot read {description} {path}: {error.strerror or error}") from None
 
 
 def read_start(path: str | Path, bytes_max: int, *, may_wait: bool = False) -> bytes:
@@ -44,7 +43,8 @@ def read_start(path: str | Path, bytes_max: int, *, may_wait: bool = False) -> b
     The node can use this while it works. A command ``may_wait``, for a password manager behind a pipe.
     Raises OSError.
     """
-    descriptor = os.open(path, os.O_RDONLY if may_wait else os.O_RDONLY | os.O_NONBLOCK)
+    flags = os.O_RDONLY if may_wait else os.O_RDONLY | os.O_NONBLOCK
+    descriptor = os.open(path, flags)
     with open(descriptor, "rb") as file:  # noqa: PTH123 - a descriptor has no path
         return file.read(bytes_max) or b""
 
@@ -56,4 +56,5 @@ def read_secret(path: str | Path, *, may_wait: bool = False) -> str:
     """
     data = read_start(path, _SECRET_BYTES_MAX, may_wait=may_wait)
     is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return data.decode("utf-16" if is_wide else "utf-8").removeprefix("\ufeff").strip()
+    encoding = "utf-16" if is_wide else "utf-8"
+    return data.decode(encoding).removeprefix("\ufeff").strip()

@@ -118,15 +118,15 @@ class Global(Block):
     )
     mattermost_webhook_url_file: str = key(PATH, "", "File with Mattermost's incoming webhook.")
 
-    def checked(self, place: YamlCursor) -> Global:
-        place.walk.found[_GLOBAL] = self
+    def checked(self, cursor: YamlCursor) -> Global:
+        cursor.walk.notes[_GLOBAL] = self
         hook = self.slack_api_url or self.slack_api_url_file
         app = self.slack_app_token or self.slack_app_token_file
-        same = self.slack_app_url is not None and may_equal(
-            place, self.slack_api_url, self.slack_app_url.reveal()
+        is_app_url = self.slack_app_url is not None and may_equal(
+            cursor, self.slack_api_url, self.slack_app_url.reveal()
         )
-        if hook and app and not same:
-            place.refuse(
+        if hook and app and not is_app_url:
+            cursor.refuse(
                 "slack_api_url and slack_app_token cannot both be set, unless the URL is slack_app_url"
             )
         return self
@@ -136,35 +136,35 @@ _GLOBAL: Final = "global"
 _SLASHED: Final = "global URLs that receivers gave a slash"
 
 
-def global_of(place: YamlCursor) -> Global:
+def global_of(cursor: YamlCursor) -> Global:
     """The global block of the file. It is read before everything else."""
-    found: Global = place.walk.found.get(_GLOBAL, _NO_GLOBAL)
-    return found
+    global_: Global = cursor.walk.notes.get(_GLOBAL, _NO_GLOBAL)
+    return global_
 
 
 _NO_GLOBAL: Final = Global()
 
 
-def inherit_global(place: YamlCursor, global_: Global) -> None:
+def inherit_global(cursor: YamlCursor, global_: Global) -> None:
     """Make the global block of another file that of the file which is being read."""
-    place.walk.found[_GLOBAL] = global_
+    cursor.walk.notes[_GLOBAL] = global_
 
 
-def slashed(place: YamlCursor, own: Url | None, name: str) -> Url | None:
+def slashed(cursor: YamlCursor, own_url: Url | None, name: str) -> Url | None:
     """The receiver's own URL, or the global one of this name, with a slash at its end.
 
     Reports an error if there is none. As in Alertmanager, the global URL is then printed with the slash, too.
     """
-    inherited: Url | None = getattr(global_of(place), name)
-    url = own or inherited
+    inherited: Url | None = getattr(global_of(cursor), name)
+    url = own_url or inherited
     if url is None:
-        place.refuse(f"needs a URL here or in global.{name}")
+        cursor.refuse(f"needs a URL here or in global.{name}")
         return None
-    if own is None:
-        place.walk.found.setdefault(_SLASHED, {})[name] = url.with_slash()
+    if own_url is None:
+        cursor.walk.notes.setdefault(_SLASHED, {})[name] = url.with_slash()
     return url.with_slash()
 
 
-def as_used(place: YamlCursor) -> Global:
+def as_used(cursor: YamlCursor) -> Global:
     """The global block as it is printed, after all receivers were read."""
-    return replace(global_of(place), **place.walk.found.get(_SLASHED, {}))
+    return replace(global_of(cursor), **cursor.walk.notes.get(_SLASHED, {}))

@@ -45,12 +45,12 @@ Headers = tuple[tuple[str, Header], ...]
 class _Headers(MapOf[Header]):
     """A map from header names to values. An empty one differs from a missing one."""
 
-    def read(self, place: YamlCursor) -> Headers:
-        found = super().read(place)
-        for name, _ in found:
+    def read(self, cursor: YamlCursor) -> Headers:
+        headers = super().read(cursor)
+        for name, _ in headers:
             if canonical(name) in RESERVED:
-                place.refuse(f"the header {canonical(name)} cannot be set here")
-        return found
+                cursor.refuse(f"the header {canonical(name)} cannot be set here")
+        return headers
 
     def show(self, value: Headers | None) -> Tree:
         return super().show(value or ())

@@ -45,10 +45,10 @@ class Authorization(Block):
     credentials_file: str = key(FILE, "", "File with the rest of the header.", excludes=("credentials_ref",))
     credentials_ref: str = key(TEXT, "", "Refused, as it needs a secret manager.")
 
-    def checked(self, place: YamlCursor) -> Authorization:
+    def checked(self, cursor: YamlCursor) -> Authorization:
         kind = self.type.strip()
         if kind.lower() == "basic":
-            place.refuse("use basic_auth for a name and a password", "type")
+            cursor.refuse("use basic_auth for a name and a password", "type")
         return replace(self, type=kind or "Bearer")
 
 
@@ -97,13 +97,13 @@ class OAuth2(Block):
         """See :meth:`HttpConfig.references`."""
         yield from (f"oauth2.{name}" for name in self._secrets() if name.endswith("_ref"))
 
-    def checked(self, place: YamlCursor) -> OAuth2:
-        check_proxy(self, place)
-        given = self._secrets()
-        for name in given[1:]:
-            place.refuse(f"cannot be set beside {given[0]}", name)
+    def checked(self, cursor: YamlCursor) -> OAuth2:
+        check_proxy(self, cursor)
+        sources = self._secrets()
+        for name in sources[1:]:
+            cursor.refuse(f"cannot be set beside {sources[0]}", name)
         if self.signs and self.signature_algorithm not in _SIGNATURES:
-            place.refuse("must be RS256, RS384 or RS512", "signature_algorithm")
+            cursor.refuse("must be RS256, RS384 or RS512", "signature_algorithm")
         return self
 
 
@@ -158,22 +158,22 @@ class HttpConfig(Block):
         if self.oauth2 is not None:
             yield from self.oauth2.references()
 
-    def checked(self, place: YamlCursor) -> HttpConfig:
-        check_proxy(self, place)
+    def checked(self, cursor: YamlCursor) -> HttpConfig:
+        check_proxy(self, cursor)
         if not (self.bearer_token or self.bearer_token_file):
             return self
         bearer = Authorization(credentials=self.bearer_token, credentials_file=self.bearer_token_file)
         return replace(self, authorization=bearer, bearer_token=None, bearer_token_file="")
 
 
-def check_proxy(block: OAuth2 | HttpConfig, place: YamlCursor) -> None:
+def check_proxy(block: OAuth2 | HttpConfig, cursor: YamlCursor) -> None:
     """Report proxy settings that contradict each other."""
-    proxy = block.proxy_url is not None and block.proxy_url.reveal() != ""
-    if block.proxy_connect_header and not (proxy or block.proxy_from_environment):
-        place.refuse("needs proxy_url or proxy_from_environment", "proxy_connect_header")
-    if block.proxy_from_environment and proxy:
-        place.refuse("cannot be set beside proxy_from_environment", "proxy_url")
+    has_proxy = block.proxy_url is not None and block.proxy_url.reveal() != ""
+    if block.proxy_connect_header and not (has_proxy or block.proxy_from_environment):
+        cursor.refuse("needs proxy_url or proxy_from_environment", "proxy_connect_header")
+    if block.proxy_from_environment and has_proxy:
+        cursor.refuse("cannot be set beside proxy_from_environment", "proxy_url")
     if block.proxy_from_environment and block.no_proxy:
-        place.refuse("cannot be set beside proxy_from_environment", "no_proxy")
+        cursor.refuse("cannot be set beside proxy_from_environment", "no_proxy")
     elif block.proxy_url is None and block.no_proxy:
-        place.refuse("needs proxy_url", "no_proxy")
+        cursor.refuse("needs proxy_url", "no_proxy")

@@ -31,12 +31,12 @@ class InhibitRuleBlock(Block):
         TEXTS, (), "Labels whose values must agree; a missing label has the empty value."
     )
 
-    def checked(self, place: YamlCursor) -> InhibitRuleBlock:
-        check_match(place, "source_", self.source_match, self.source_match_re)
-        check_match(place, "target_", self.target_match, self.target_match_re)
+    def checked(self, cursor: YamlCursor) -> InhibitRuleBlock:
+        check_match(cursor, "source_", self.source_match, self.source_match_re)
+        check_match(cursor, "target_", self.target_match, self.target_match_re)
         for name in self.equal:
-            if not valid_label_name(name, place.walk.mode):
-                place.refuse(f"invalid label name {name!r}", "equal")
+            if not valid_label_name(name, cursor.walk.mode):
+                cursor.refuse(f"invalid label name {name!r}", "equal")
         return self
 
     def rule(self) -> InhibitRule:

@@ -63,7 +63,9 @@ def service_digest(config: IntegrationConfig) -> str:
         _plain(getattr(config, key, None) or _address_in(getattr(config, f"{key}_file", "")))
         for key in _ADDRESS_KEYS
     ]
-    return _digest([config.kind, *(_HOST.findall(str(address))[:1] or address for address in addresses)])
+    # An address that is no URL, such as that of a mail server, counts as a whole.
+    hosts = [_HOST.findall(str(address))[:1] or address for address in addresses]
+    return _digest([config.kind, *hosts])
 
 
 def _address_in(path: str) -> str:

@@ -41,7 +41,7 @@ _WEEK: Final = Range(0, 6)
 
 
 class _RangeKind(Kind[Range]):
-    """``begin:end`` or a single value. ``names`` stand for numbers, and ``name_of`` prints them."""
+    """``begin:end`` or a single value. ``names`` stand for numbers, and are printed if ``prints_names``."""
 
     null_is_absent = True
     noun = "a value"
@@ -55,24 +55,28 @@ class _RangeKind(Kind[Range]):
         self._numbers = numbers
         self._printed = {number: name for name, number in names.items()} if prints_names else {}
 
-    def read(self, place: YamlCursor) -> Range:
-        text = text_of(place)
+    def read(self, cursor: YamlCursor) -> Range:
+        text = text_of(cursor)
         if text is None:
             return self.zero
-        ends = [self._member(part) for part in text.lower().split(":")]
+        ends = [self._number(part) for part in text.lower().split(":")]
         first, last = ends[0], ends[-1]
         if len(ends) > 2 or first is None or last is None:  # noqa: PLR2004 - a begin and an end
-            whole = f" (write names whole, like {next(iter(self._names))})" if self._names else ""
-            place.refuse(f"expected {self.title}, or two of them with : between, found {text[:40]!r}{whole}")
+            advice = f" (write names whole, like {next(iter(self._names))})" if self._names else ""
+            cursor.refuse(
+                f"expected {self.title}, or two of them with : between, found {text[:40]!r}{advice}"
+            )
             return self.zero
         if problem := self._problem(first, last):
-            place.refuse(problem)
+            cursor.refuse(problem)
         return Range(first, last)
 
-    def _member(self, text: str) -> int | None:
+    def _number(self, text: str) -> int | None:
         if text in self._names:
             return self._names[text]
-        return int(text) if self._numbers and _NUMBER.fullmatch(text) else None
+        if self._numbers and _NUMBER.fullmatch(text):
+            return int(text)
+        return None
 
     def _problem(self, first: int, last: int) -> str | None:
         return "the end is before the begin" if last < first else None
@@ -92,20 +96,20 @@ class _WeekdayRange(_RangeKind):
 
 def _within_the_week(ranges: Iterable[Range]) -> Iterator[Range]:
     """Split the ranges that go around the end of the week."""
-    for one in ranges:
-        if one.first <= one.last:
-            yield one
+    for days in ranges:
+        if days.first <= days.last:
+            yield days
         else:
-            yield from (Range(one.first, _WEEK.last), Range(_WEEK.first, one.last))
+            yield from (Range(days.first, _WEEK.last), Range(_WEEK.first, days.last))
 
 
 class _MonthRange(_RangeKind):
-    def read(self, place: YamlCursor) -> Range:
+    def read(self, cursor: YamlCursor) -> Range:
         """A month that does not exist is only a warning, so that a file for Alertmanager 0.34 still starts a node."""
-        found = super().read(place)
-        if found is not self.zero and not (found.first >= 1 and found.last <= len(_MONTHS)):
-            place.warn("a month is 1 to 12: other numbers never match, and Alertmanager 0.35 refuses them")
-        return found
+        months = super().read(cursor)
+        if months is not self.zero and not (months.first >= 1 and months.last <= len(_MONTHS)):
+            cursor.warn("a month is 1 to 12: other numbers never match, and Alertmanager 0.35 refuses them")
+        return months
 
 
 class _DayRange(_RangeKind):
@@ -114,7 +118,9 @@ class _DayRange(_RangeKind):
             return "a day of the month is 1 to 31, or -1 to -31 from its end"
         if first < 0 < last:
             return "a begin counted from the end of the month needs such an end too"
-        if last + _FEBRUARY * (last < 0) < first + _FEBRUARY * (first < 0):
+        first_in_february = first + _FEBRUARY if first < 0 else first
+        last_in_february = last + _FEBRUARY if last < 0 else last
+        if last_in_february < first_in_february:
             return "the end is before the begin"
         return None
 
@@ -130,12 +136,14 @@ class _ListOrUnset(Kind["tuple[T, ...] | None"]):
         self._list = ListOf(item)
         self._flow = flow
 
-    def read(self, place: YamlCursor) -> tuple[T, ...]:
-        return self._list.read(place)
+    def read(self, cursor: YamlCursor) -> tuple[T, ...]:
+        return self._list.read(cursor)
 
     def show(self, value: tuple[T, ...] | None) -> Tree:
         shown = self._list.show(value or ())
-        return Flow(shown) if self._flow and isinstance(shown, list) else shown
+        if self._flow and isinstance(shown, list):
+            return Flow(shown)
+        return shown
 
     def named(self) -> str:
         return self._list.named()
@@ -150,14 +158,14 @@ class _ListOrUnset(Kind["tuple[T, ...] | None"]):
 class _Location(Kind["Location | None"]):
     title = "time zone"
 
-    def read(self, place: YamlCursor) -> Location | None:
-        text = text_of(place)
+    def read(self, cursor: YamlCursor) -> Location | None:
+        text = text_of(cursor)
         if text is None:
             return None
         try:
             return find_location(text)
         except ZoneError as error:
-            place.refuse(str(error))
+            cursor.refuse(str(error))
             return None
 
     def show(self, value: Location | None) -> Tree:
@@ -174,13 +182,13 @@ class ClockTimes(Block):
     start_time: str = key(TEXT, "", "Begin, `00:00` to `23:59`.", required=True, shown=True)
     end_time: str = key(TEXT, "", "End, up to `24:00`.", required=True, shown=True)
 
-    def checked(self, place: YamlCursor) -> ClockTimes:
+    def checked(self, cursor: YamlCursor) -> ClockTimes:
         for name in ("start_time", "end_time"):
             if not _TIME.fullmatch(getattr(self, name)):
-                place.refuse("expected a time of day like 09:00, from 00:00 to 24:00", name)
+                cursor.refuse("expected a time of day like 09:00, from 00:00 to 24:00", name)
                 return self
         if self.end_time <= self.start_time:
-            place.refuse(
+            cursor.refuse(
                 "must be after start_time: write a night as two, until 24:00 and from 00:00", "end_time"
             )
         return self
@@ -232,7 +240,7 @@ class IntervalBlock(Block):
     def interval(self) -> TimeInterval:
         """The interval as the rest of the program uses it."""
         return TimeInterval(
-            times=None if self.times is None else tuple(one.minutes() for one in self.times),
+            times=None if self.times is None else tuple(times.minutes() for times in self.times),
             weekdays=None if self.weekdays is None else tuple(_within_the_week(self.weekdays)),
             days_of_month=self.days_of_month,
             months=self.months,
@@ -257,14 +265,14 @@ DEFINED_INTERVALS: Final = "defined time intervals"
 class _Named(BlockOf[NamedIntervals]):
     """Keeps the name of the interval for the routes, even if the interval has errors."""
 
-    def read(self, place: YamlCursor) -> NamedIntervals:
-        found = BlockOf.read(self, place)
-        names: set[str] = place.walk.found.setdefault(DEFINED_INTERVALS, set())
-        if found.name in names:
-            place.at_key("name", place.node).refuse(f"the time interval {found.name!r} is there twice")
-        elif found.name:
-            names.add(found.name)
-        return found
+    def read(self, cursor: YamlCursor) -> NamedIntervals:
+        intervals = BlockOf.read(self, cursor)
+        names: set[str] = cursor.walk.notes.setdefault(DEFINED_INTERVALS, set())
+        if intervals.name in names:
+            cursor.at_key("name", cursor.node).refuse(f"the time interval {intervals.name!r} is there twice")
+        elif intervals.name:
+            names.add(intervals.name)
+        return intervals
 
 
 INTERVALS: Final = ListOf(_Named(lambda: NamedIntervals))

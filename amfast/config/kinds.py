@@ -47,38 +47,42 @@ class Secret:
         return SECRET_TEXT
 
 
-def text_of(place: YamlCursor) -> str | None:
+def text_of(cursor: YamlCursor) -> str | None:
     """The text of a scalar, whatever it looks like; None after an error."""
-    if isinstance(place.node, Scalar):
-        return place.node.text
-    place.refuse(f"expected text, found {describe(place.node)}")
+    if isinstance(cursor.node, Scalar):
+        return cursor.node.text
+    cursor.refuse(f"expected text, found {describe(cursor.node)}")
     return None
 
 
-def secret_of(place: YamlCursor, *, may_be_template: bool) -> Secret | None:
+def secret_of(cursor: YamlCursor, *, may_be_template: bool) -> Secret | None:
     """A scalar as a secret, with the values of the variables that it refers to; None after an error."""
-    text = text_of(place)
+    text = text_of(cursor)
     if text is None:
         return None
     if text == SECRET_TEXT:
-        place.warn(f"{SECRET_TEXT} is what a node prints in place of a secret, and no service takes it")
+        cursor.warn(f"{SECRET_TEXT} is what a node prints in place of a secret, and no service takes it")
     # The block warns only of its own keys, not of the items of a list.
-    if not place.key and place.walk.environment is None and is_variable(text):
-        place.warn(unreplaced(place.walk, "", ()))
-    found = expanded(place, text, may_be_template=may_be_template)
-    return None if found is None else Secret(*found, written=text if "${" in text else "")
+    if not cursor.key and cursor.walk.environment is None and is_variable(text):
+        cursor.warn(unreplaced(cursor.walk, "", ()))
+    expansion = expanded(cursor, text, may_be_template=may_be_template)
+    if expansion is None:
+        return None
+    written = text if "${" in text else ""
+    return Secret(*expansion, written=written)
 
 
-def may_equal(place: YamlCursor, secret: Secret | None, text: str) -> bool:
+def may_equal(cursor: YamlCursor, secret: Secret | None, text: str) -> bool:
     """Whether a secret is this text, or has a variable whose value is not known."""
-    return secret is not None and (
-        secret.reveal() == text or (place.walk.keeps_variables and bool(secret.parts))
-    )
+    if secret is None:
+        return False
+    has_unknown_variable = cursor.walk.keeps_variables and bool(secret.parts)
+    return secret.reveal() == text or has_unknown_variable
 
 
-def plain_value(place: YamlCursor) -> Any:  # noqa: ANN401 - it is whatever the file says
+def plain_value(cursor: YamlCursor) -> Any:  # noqa: ANN401 - it is whatever the file says
     """What an unquoted scalar means, or the text of a quoted one; None if the node is no scalar."""
-    node = place.node
+    node = cursor.node
     if not isinstance(node, Scalar):
         return None
     return resolve(node.text) if node.plain else node.text
@@ -93,8 +97,8 @@ class Text(Kind[str]):
         super().__init__(zero)
         self.title = title
 
-    def read(self, place: YamlCursor) -> str:
-        return text_of(place) or ""
+    def read(self, cursor: YamlCursor) -> str:
+        return text_of(cursor) or ""
 
     def show(self, value: str) -> Tree:
         return value
@@ -104,7 +108,7 @@ class Text(Kind[str]):
 
 
 class _File(Text):
-    """A file name. A relative one starts from the folder that ``folder`` gives for its place."""
+    """A file name. A relative one starts from the folder that ``folder`` gives for its cursor."""
 
     is_text = False
 
@@ -112,8 +116,8 @@ class _File(Text):
         super().__init__("file name")
         self._folder = folder
 
-    def read(self, place: YamlCursor) -> str:
-        return join(self._folder(place), text_of(place) or "")
+    def read(self, cursor: YamlCursor) -> str:
+        return join(self._folder(cursor), text_of(cursor) or "")
 
 
 class JoinedName(str):
@@ -141,10 +145,10 @@ class Word(Text):
         self.words = tuple(words)
         super().__init__(" or ".join(f"`{word}`" for word in self.words if word), zero)
 
-    def read(self, place: YamlCursor) -> str:
-        text = text_of(place)
+    def read(self, cursor: YamlCursor) -> str:
+        text = text_of(cursor)
         if text is not None and text not in self.words:
-            place.refuse(f"expected one of {', '.join(filter(None, self.words))}, found {text[:40]!r}")
+            cursor.refuse(f"expected one of {', '.join(filter(None, self.words))}, found {text[:40]!r}")
         return text or ""
 
     def json_schema(self) -> JsonSchema:
@@ -162,8 +166,8 @@ class _Secret(Kind["Secret | None"]):
         self._may_be_template = may_be_template
         self._empty_is_unset = empty_is_unset
 
-    def read(self, place: YamlCursor) -> Secret | None:
-        secret = secret_of(place, may_be_template=self._may_be_template)
+    def read(self, cursor: YamlCursor) -> Secret | None:
+        secret = secret_of(cursor, may_be_template=self._may_be_template)
         if secret is None or (not secret.reveal() and self._empty_is_unset):
             return None
         # A block of YAML ends with a line break, and a tool that inlines a file brings its byte order mark along.
@@ -173,7 +177,9 @@ class _Secret(Kind["Secret | None"]):
         return Secret(value, secret.parts, written)
 
     def show(self, value: Secret | None) -> Tree:
-        return SECRET_TEXT if value is not None and value.reveal() else None
+        if value is None or not value.reveal():
+            return None
+        return SECRET_TEXT
 
     def empty(self, value: Secret | None) -> bool:
         return value is None
@@ -185,11 +191,11 @@ class _Secret(Kind["Secret | None"]):
 class _Bool(Kind[B]):
     title = "true or false"
 
-    def read(self, place: YamlCursor) -> B:
-        value = plain_value(place)
+    def read(self, cursor: YamlCursor) -> B:
+        value = plain_value(cursor)
         if isinstance(value, bool):
             return value
-        place.refuse("expected true or false, without quotes")
+        cursor.refuse("expected true or false, without quotes")
         return self.zero
 
     def show(self, value: B) -> Tree:
@@ -211,28 +217,30 @@ class _Whole(Kind[int]):
         self._first = first
         self._end = end
 
-    def read(self, place: YamlCursor) -> int:
-        value = _number(place)
+    def read(self, cursor: YamlCursor) -> int:
+        value = _number(cursor)
         if value is not None and self._first <= value < self._end:
             return int(value)
-        place.refuse(f"expected {self.title}{_unquoted(place)}")
+        cursor.refuse(f"expected {self.title}{_unquoted(cursor)}")
         return self.zero
 
     def show(self, value: int) -> Tree:
         return value
 
     def json_schema(self) -> JsonSchema:
-        return {"type": "number", **({"minimum": 0} if self._first == 0 else {})}
+        if self._first == 0:
+            return {"type": "number", "minimum": 0}
+        return {"type": "number"}
 
 
 class _Float(Kind[float]):
     title = "number"
 
-    def read(self, place: YamlCursor) -> float:
-        value = _number(place)
+    def read(self, cursor: YamlCursor) -> float:
+        value = _number(cursor)
         if value is not None:
             return float(value)
-        place.refuse(f"expected a number{_unquoted(place)}")
+        cursor.refuse(f"expected a number{_unquoted(cursor)}")
         return self.zero
 
     def show(self, value: float) -> Tree:
@@ -242,16 +250,18 @@ class _Float(Kind[float]):
         return {"type": "number"}
 
 
-def _unquoted(place: YamlCursor) -> str:
+def _unquoted(cursor: YamlCursor) -> str:
     """The advice to add to “expected a number” if the value is a number in quotes."""
-    node = place.node
+    node = cursor.node
     is_number = isinstance(node, Scalar) and isinstance(resolve(node.text), int | float)
     return ", without quotes" if is_number else ""
 
 
-def _number(place: YamlCursor) -> float | None:
-    value = plain_value(place)
-    return value if isinstance(value, int | float) and not isinstance(value, bool) else None
+def _number(cursor: YamlCursor) -> float | None:
+    value = plain_value(cursor)
+    if isinstance(value, int | float) and not isinstance(value, bool):
+        return value
+    return None
 
 
 class _Duration(Kind[D]):
@@ -259,14 +269,14 @@ class _Duration(Kind[D]):
 
     title = "duration"
 
-    def read(self, place: YamlCursor) -> D:
-        text = text_of(place)
+    def read(self, cursor: YamlCursor) -> D:
+        text = text_of(cursor)
         if text is None:
             return self.zero
         try:
             return parse_duration(text)
         except DurationError as error:
-            place.refuse(str(error))
+            cursor.refuse(str(error))
             return self.zero
 
     def show(self, value: D) -> Tree:
@@ -289,17 +299,17 @@ class _GoDuration(Kind[int]):
         super().__init__(0)
         self._bare_numbers = bare_numbers
 
-    def read(self, place: YamlCursor) -> int:
-        text = text_of(place)
+    def read(self, cursor: YamlCursor) -> int:
+        text = text_of(cursor)
         if text is None:
             return self.zero
-        value = _number(place) if self._bare_numbers else None
+        value = _number(cursor) if self._bare_numbers else None
         if value is not None and abs(value) < _INT_END:
             return int(value)
         try:
             return parse_go_duration(text)
         except DurationError as error:
-            place.refuse(str(error))
+            cursor.refuse(str(error))
             return self.zero
 
     def show(self, value: int) -> Tree:
@@ -312,11 +322,11 @@ class _GoDuration(Kind[int]):
 TEXT: Final = Text()
 TEMPLATE: Final = Text("template")
 HTML_TEMPLATE: Final = Text("HTML template")
-PATH: Final = _File(lambda place: place.walk.working_directory)
+PATH: Final = _File(lambda cursor: cursor.walk.working_directory)
 """A file name that is relative to the working directory of the process, or in ``amfast.yml`` to its folder."""
-FILE: Final = _File(lambda place: place.base)
+FILE: Final = _File(lambda cursor: cursor.base)
 """A file name that is relative to the folder of the configuration file if its block is ``based``."""
-FILE_BESIDE: Final = _File(lambda place: place.walk.directory)
+FILE_BESIDE: Final = _File(lambda cursor: cursor.walk.directory)
 """A file name that is always relative to the folder of the configuration file."""
 SECRET: Final = _Secret()
 SECRET_OR_EMPTY: Final = _Secret(empty_is_unset=False)

@@ -28,16 +28,22 @@ def document(data: bytes, name: str) -> Node:
     if root is not None and is_template(root):
         unfilled = "the file is a template: use what Ansible, Helm or the like make of it"
         raise ConfigError(f"{name}:{root.line}:{root.column}: {unfilled}")
-    return Mapping([], 1, 1) if root is None or is_null(root) else root
+    if root is None or is_null(root):
+        return Mapping([], 1, 1)
+    return root
 
 
-def lines_of(name: str, found: list[tuple[Node, str]]) -> list[str]:
+def lines_of(name: str, problems: list[tuple[Node, str]]) -> list[str]:
     """One line for each error, in the order of the file, without repetitions."""
-    found = sorted(found, key=lambda one: (one[0].line, one[0].column))
-    lines = list(dict.fromkeys(f"{name}:{_placed(node, text)}" for node, text in found))
+    problems = sorted(problems, key=lambda problem: (problem[0].line, problem[0].column))
+    lines = list(dict.fromkeys(f"{name}:{_with_position(node, text)}" for node, text in problems))
     if len(lines) > _PROBLEMS_MAX:
         lines[_PROBLEMS_MAX:] = [f"{name}: and {len(lines) - _PROBLEMS_MAX} more"]
-    return ["".join(char if char.isprintable() else " " for char in line[:_LINE_MAX]) for line in lines]
+    return [_printable(line[:_LINE_MAX]) for line in lines]
+
+
+def _printable(line: str) -> str:
+    return "".join(char if char.isprintable() else " " for char in line)
 
 
 def _without_secret(node: Node, text: str) -> str:
@@ -49,7 +55,7 @@ def _without_secret(node: Node, text: str) -> str:
     return text
 
 
-def _placed(node: Node, text: str) -> str:
+def _with_position(node: Node, text: str) -> str:
     """Line, column and text of an error.
 
     If the value contains a character that only looks like a space, that character is reported instead.
@@ -57,5 +63,5 @@ def _placed(node: Node, text: str) -> str:
     slip = syntax_errors.stray(node.text) if isinstance(node, Scalar) else None
     if slip is None:
         return f"{node.line}:{node.column}: {_without_secret(node, text)}"
-    at, message = slip
-    return f"{node.line}:{node.column + at}: {message}"
+    offset, message = slip
+    return f"{node.line}:{node.column + offset}: {message}"

@@ -109,7 +109,9 @@ def loads(
             raise
         config = joined(config, read_extra(extra_data, extra_name, extra_walk, config))
     unsupported = file.unsupported_without_route
-    now_needed = [one for used in config.notified_without_route for one in unsupported.get(used, ())]
+    now_needed = [
+        setting for receiver in config.notified_without_route for setting in unsupported.get(receiver, ())
+    ]
     return replace(
         config,
         hash_of_both=_hash(b"%d\n%b" % (config.hash, extra_data)) if extra_data else config.hash,
@@ -133,21 +135,21 @@ def _hash(data: bytes) -> int:
 def _collector_paused() -> Iterator[None]:
     """Pause Python's garbage collector.
 
-    A large file becomes very many objects that stay, so it would double the time.
+    A large file becomes very many objects that stay alive. Scanning them would double the time of loading.
     """
-    paused = gc.isenabled()
+    was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
-        if paused:
+        if was_enabled:
             gc.enable()
 
 
 def _loads(data: bytes, name: str, walk: ConfigWalk) -> tuple[Config, File]:
     root = document(data, name)
     file = read_file(YamlCursor(walk, root))
-    walk.found.clear()  # breaks a circle of references around the whole tree
+    walk.notes.clear()  # breaks a circle of references around the whole tree
     if walk.problems or file.route is None:
         raise ConfigError("\n".join(lines_of(name, walk.problems)))
     hashed = _hash(data)
@@ -165,6 +167,6 @@ def _loads(data: bytes, name: str, walk: ConfigWalk) -> tuple[Config, File]:
         tracing=file.tracing,
         event_recorder=file.event_recorder,
         unsupported=tuple(lines_of(name, walk.unsupported)),
-        placed_templates=tuple(one.in_file(name) for one in walk.templates),
+        located_templates=tuple(template.in_file(name) for template in walk.templates),
     )
     return config, file

@@ -44,31 +44,33 @@ class Mailbox(NamedTuple):
 @lru_cache(_LISTS_CACHED)
 def mailboxes(text: str) -> tuple[Sequence[Mailbox], Sequence[str]]:
     """Return the mailboxes of a list, including those in groups, and an error text for each malformed entry."""
-    found: list[Mailbox] = []
+    boxes: list[Mailbox] = []
     problems: list[str] = []
-    at = _skip(_SEPARATORS, text, _skip(_BLANKS, text, 0))
-    while at < len(text):
-        if group := _GROUP.match(text, at):
-            at = _skip(_SEPARATORS, text, group.end())
+    position = _skip(_SEPARATORS, text, _skip(_BLANKS, text, 0))
+    while position < len(text):
+        if group := _GROUP.match(text, position):
+            position = _skip(_SEPARATORS, text, group.end())
             continue
-        box = _BOX.match(text, at)
+        box = _BOX.match(text, position)
         if box is None:
-            problems.append(f"no address at {_excerpt(text, at)}")
-            at = _skip(_ENTRY, text, at)
+            problems.append(f"no address at {_excerpt(text, position)}")
+            position = _skip(_ENTRY, text, position)
         else:
             local, _, domain = (box["bare"] or box["angled"]).rpartition("@")
-            found.append(Mailbox(_display_name(box["name"] or ""), f"{local}@{domain.strip()}"))
-            at = box.end()
-            if not _SEPARATOR.match(text, at) and at < len(text):
-                problems.append(f"a comma is missing before {_excerpt(text, at)}")
-        at = _skip(_SEPARATORS, text, at)
-    return found, problems
+            boxes.append(Mailbox(_display_name(box["name"] or ""), f"{local}@{domain.strip()}"))
+            position = box.end()
+            if not _SEPARATOR.match(text, position) and position < len(text):
+                problems.append(f"a comma is missing before {_excerpt(text, position)}")
+        position = _skip(_SEPARATORS, text, position)
+    return boxes, problems
 
 
 def sender_problem(text: str) -> str:
     """Return why a text is not exactly one mailbox, or "" if it is."""
     boxes, problems = mailboxes(text)
-    return problems[0] if problems else "" if len(boxes) == 1 else f"it has {len(boxes)}"
+    if problems:
+        return problems[0]
+    return "" if len(boxes) == 1 else f"it has {len(boxes)}"
 
 
 def ascii_address(address: str) -> str:
@@ -79,17 +81,24 @@ def ascii_address(address: str) -> str:
     return f"{local.encode('ascii').decode()}@{ascii_host(domain)}"
 
 
-def _skip(pattern: re.Pattern[str], text: str, at: int) -> int:
-    found = pattern.match(text, at)
-    return at if found is None else found.end()
+def _skip(pattern: re.Pattern[str], text: str, position: int) -> int:
+    match = pattern.match(text, position)
+    return position if match is None else match.end()
 
 
-def _excerpt(text: str, at: int) -> str:
-    rest = text[at : at + _EXCERPT_CHARS]
-    return repr(f"{rest}…" if at + _EXCERPT_CHARS < len(text) else rest)
+def _excerpt(text: str, position: int) -> str:
+    rest = text[position : position + _EXCERPT_CHARS]
+    if position + _EXCERPT_CHARS < len(text):
+        rest += "…"
+    return repr(rest)
 
 
 def _display_name(name: str) -> str:
     """Return a display name without its quotes and comments."""
-    words = (quoted or word for quoted, word in _PARTS_OF_NAME.findall(name))
-    return " ".join(re.sub(r"\\(.)", r"\1", word[1:-1]) if word[0] == '"' else word for word in words if word)
+    words = []
+    for quoted, word in _PARTS_OF_NAME.findall(name):
+        if quoted:
+            words.append(re.sub(r"\\(.)", r"\1", quoted[1:-1]))
+        elif word:
+            words.append(word)
+    return " ".join(words)

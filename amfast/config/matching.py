@@ -11,14 +11,14 @@ from amfast.matching.matcher import Matcher, MatchType, matcher_order
 _CLASSIC_NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 
 
-def check_match(place: YamlCursor, side: str, match: Pairs, match_re: Pairs) -> None:
+def check_match(cursor: YamlCursor, side: str, match: Pairs, match_re: Pairs) -> None:
     """Check the names in ``match`` and ``match_re``, whose keys begin with ``side``.
 
     The classic rules hold in every mode.
     """
     for name, _ in (*match, *match_re):
         if not _CLASSIC_NAME.fullmatch(name):
-            place.refuse(f"invalid label name {name!r} in {side}match or {side}match_re")
+            cursor.refuse(f"invalid label name {name!r} in {side}match or {side}match_re")
 
 
 def united(match: Pairs, match_re: Pairs, matchers: tuple[Matcher, ...]) -> tuple[Matcher, ...]:

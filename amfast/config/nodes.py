@@ -14,7 +14,7 @@ class Scalar:
     line: int
     column: int
     may_be_secret: bool = False
-    """Whether a secret may have slipped into this place, whatever belongs here. Errors do not quote the text."""
+    """Whether a secret may have slipped into this scalar, whatever belongs here. Errors do not quote the text."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)

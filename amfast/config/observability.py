@@ -41,10 +41,10 @@ class Tracing(Block):
 class _OutputName(Text):
     is_text = False
 
-    def read(self, place: YamlCursor) -> str:
-        name = super().read(place)
+    def read(self, cursor: YamlCursor) -> str:
+        name = super().read(cursor)
         if not re.fullmatch(r"[A-Za-z0-9_.-]{0,128}", name):
-            place.refuse("expected at most 128 letters, digits, hyphens, underscores and periods")
+            cursor.refuse("expected at most 128 letters, digits, hyphens, underscores and periods")
         return name
 
 
@@ -94,18 +94,18 @@ class WebhookOutput(Output):
         DURATION, 0, "How long to wait for more events; if unset, 100ms.", name="batch_flush_interval"
     )
 
-    def checked(self, place: YamlCursor) -> WebhookOutput:
+    def checked(self, cursor: YamlCursor) -> WebhookOutput:
         if self.url is not None and self.url.reveal() == SECRET_TEXT:
-            place.refuse("is the mask of a URL, not the URL", "url")
+            cursor.refuse("is the mask of a URL, not the URL", "url")
         for name, value in zip(
             self.BATCH,
             (self.batch_max_events, self.batch_max_bytes, self.batch_flush_interval_ns),
             strict=True,
         ):
             if value < 0:
-                place.refuse("must not be negative", name)
+                cursor.refuse("must not be negative", name)
             elif value and not self.batch:
-                place.refuse("needs batch: true", name)
+                cursor.refuse("needs batch: true", name)
         return self
 
 
@@ -124,9 +124,9 @@ class KafkaOutput(Output):
         BlockOf(lambda: TlsConfig, based=True), None, "TLS towards the brokers."
     )
 
-    def checked(self, place: YamlCursor) -> KafkaOutput:
+    def checked(self, cursor: YamlCursor) -> KafkaOutput:
         if "" in self.brokers:
-            place.refuse("a broker must not be empty", "brokers")
+            cursor.refuse("a broker must not be empty", "brokers")
         return self
 
 
@@ -141,9 +141,9 @@ class EventRecorder(Block):
         ListOf(BlockOf(lambda: StdoutOutput)), (), "Standard output."
     )
 
-    def checked(self, place: YamlCursor) -> EventRecorder:
+    def checked(self, cursor: YamlCursor) -> EventRecorder:
         for row in rows_of(EventRecorder):
-            for name, count in Counter(one.name for one in getattr(self, row.field)).items():
+            for name, count in Counter(output.name for output in getattr(self, row.field)).items():
                 if name and count > 1:
-                    place.refuse(f"the name {name!r} is there twice", row.name)
+                    cursor.refuse(f"the name {name!r} is there twice", row.name)
         return self

@@ -26,8 +26,8 @@ class _PaceKind(Kind[Pace | None]):
 
     title = "`off`, or a rate such as `300/5m`"
 
-    def read(self, place: YamlCursor) -> Pace | None:
-        text = text_of(place)
+    def read(self, cursor: YamlCursor) -> Pace | None:
+        text = text_of(cursor)
         if text is None:
             return None
         text = text.strip().lower()
@@ -35,9 +35,9 @@ class _PaceKind(Kind[Pace | None]):
             return UNPACED
         messages, period_ns = _messages_and_period_ns(text)
         if not (messages and period_ns):
-            place.refuse(_EXPECTED)
+            cursor.refuse(_EXPECTED)
         elif messages > MESSAGES_MAX or period_ns > PERIOD_MAX_NS:
-            place.refuse(f"at most {MESSAGES_MAX} messages and a duration of 1d are possible")
+            cursor.refuse(f"at most {MESSAGES_MAX} messages and a duration of 1d are possible")
         else:
             return Pace((Rate(messages, period_ns / NS),))
         return None

@@ -23,9 +23,9 @@ from amfast.config.types import RouteConfig
 from amfast.matching.matcher import Matcher, valid_label_name
 
 USES: Final = "uses of receivers"
-"""The key in ``Walk.found`` of the receivers that routes name, each with the place of its route."""
+"""The key in ``ConfigWalk.notes`` of the receivers that routes name, each with the cursor of its route."""
 INTERVAL_USES: Final = "uses of time intervals"
-"""The key in ``Walk.found`` of the time intervals that routes name, each with the place of its route."""
+"""The key in ``ConfigWalk.notes`` of the time intervals that routes name, each with the cursor of its route."""
 
 _ALL: Final = "..."
 
@@ -78,43 +78,43 @@ class RouteBlock(Block):
     )
     labels: Pairs = key(MapOf(TEMPLATE), (), "Labels of the route, for templates; added to those inherited.")
 
-    def checked(self, place: YamlCursor) -> RouteBlock:
+    def checked(self, cursor: YamlCursor) -> RouteBlock:
         if self.group_by:
-            self._check_group_by(place, self.group_by)
-        check_match(place, "", self.match, self.match_re)
+            self._check_group_by(cursor, self.group_by)
+        check_match(cursor, "", self.match, self.match_re)
         for name, _ in self.labels:
-            if not valid_label_name(name, place.walk.mode):
-                place.refuse(f"invalid label name {name!r}", "labels")
+            if not valid_label_name(name, cursor.walk.mode):
+                cursor.refuse(f"invalid label name {name!r}", "labels")
         if self.group_interval_ns == 0:
-            place.refuse("must not be zero", "group_interval")
+            cursor.refuse("must not be zero", "group_interval")
         if self.repeat_interval_ns == 0:
-            place.refuse("must not be zero", "repeat_interval")
+            cursor.refuse("must not be zero", "repeat_interval")
         if self.receiver:
-            place.walk.found.setdefault(USES, []).append((self.receiver, place))
+            cursor.walk.notes.setdefault(USES, []).append((self.receiver, cursor))
         if self.mute_time_intervals or self.active_time_intervals:
-            place.walk.found.setdefault(INTERVAL_USES, []).append((self, place))
+            cursor.walk.notes.setdefault(INTERVAL_USES, []).append((self, cursor))
         return self
 
-    def _check_group_by(self, place: YamlCursor, group_by: tuple[str, ...]) -> None:
+    def _check_group_by(self, cursor: YamlCursor, group_by: tuple[str, ...]) -> None:
         names = [name for name in group_by if name != _ALL]
         if names and _ALL in group_by:
-            place.refuse(f"{_ALL} groups by all labels: name no others beside it", "group_by")
+            cursor.refuse(f"{_ALL} groups by all labels: name no others beside it", "group_by")
         for index, name in enumerate(names):
-            if not valid_label_name(name, place.walk.mode):
-                place.refuse(f"invalid label name {name!r}", "group_by")
+            if not valid_label_name(name, cursor.walk.mode):
+                cursor.refuse(f"invalid label name {name!r}", "group_by")
             if name in names[:index]:
-                place.refuse(f"label {name!r} is there twice", "group_by")
+                cursor.refuse(f"label {name!r} is there twice", "group_by")
 
-    def check_root(self, place: YamlCursor) -> None:
+    def check_root(self, cursor: YamlCursor) -> None:
         """Report what the root lacks, and what only its children may have."""
         if not self.receiver:
-            place.refuse("the root route must name a receiver")
+            cursor.refuse("the root route must name a receiver")
         if self.match or self.match_re or self.matchers:
-            place.refuse("the root route takes every alert: it must not have matchers")
+            cursor.refuse("the root route takes every alert: it must not have matchers")
         if self.continue_:
-            place.refuse("the root route has no siblings: it must not have continue")
+            cursor.refuse("the root route has no siblings: it must not have continue")
         if self.mute_time_intervals or self.active_time_intervals:
-            place.refuse("the root route is the last resort: it must not have time intervals")
+            cursor.refuse("the root route is the last resort: it must not have time intervals")
 
     def route(self) -> RouteConfig:
         """The route as the rest of the program uses it."""

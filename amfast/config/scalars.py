@@ -52,23 +52,23 @@ def reads_as_text(text: str) -> bool:
 
 
 def _integer(text: str) -> int | None:
-    found = _INTEGER.fullmatch(text)
-    if found is None:
+    match = _INTEGER.fullmatch(text)
+    if match is None:
         return None
     digits, base = next(
-        (digits, base) for digits, base in zip(found.groups()[1:], _BASES, strict=True) if digits
+        (digits, base) for digits, base in zip(match.groups()[1:], _BASES, strict=True) if digits
     )
-    value = int(found[1] + digits, base)
-    top = 1 << 63 if found[1] else 1 << 64
+    value = int(match[1] + digits, base)
+    top = 1 << 63 if match[1] else 1 << 64
     return value if -(1 << 63) <= value < top else None
 
 
 def _is_timestamp(text: str) -> bool:
-    found = _TIMESTAMP.fullmatch(text)
-    if found is None:
+    match = _TIMESTAMP.fullmatch(text)
+    if match is None:
         return False
     try:
-        dt.date(*map(int, found.groups()))
+        dt.date(*map(int, match.groups()))
     except ValueError:
         return False
     return True

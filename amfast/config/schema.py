@@ -60,8 +60,8 @@ class Kind(Generic[T]):
     def __init__(self, zero: T) -> None:
         self.zero = zero
 
-    def read(self, place: YamlCursor) -> T:
-        """Read the value at a place that is not null. After an error, return ``zero``."""
+    def read(self, cursor: YamlCursor) -> T:
+        """Read the value at a cursor that is not null. After an error, return ``zero``."""
         raise NotImplementedError
 
     def show(self, value: T) -> Tree:
@@ -84,9 +84,9 @@ class Kind(Generic[T]):
         """Whether the value is left out when printed."""
         return not value
 
-    def value(self, place: YamlCursor) -> T:
-        """The value at a place."""
-        return self.zero if is_null(place.node) else self.read(place)
+    def value(self, cursor: YamlCursor) -> T:
+        """The value at a cursor."""
+        return self.zero if is_null(cursor.node) else self.read(cursor)
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,8 +154,8 @@ class Block:
     These values are then zero, and what it reports about their keys is left out.
     """
 
-    def checked(self, place: YamlCursor) -> Self:  # noqa: ARG002 - for those that override it
-        """Check the values together, report errors at ``place``, and give the block that is used."""
+    def checked(self, cursor: YamlCursor) -> Self:  # noqa: ARG002 - for those that override it
+        """Check the values together, report errors at ``cursor``, and give the block that is used."""
         return self
 
 
@@ -178,12 +178,12 @@ class Rows(tuple[KeyRow, ...]):  # noqa: SLOT001 - a tuple with attributes canno
     rules: tuple[KeyRow, ...]
     """The keys that are required, or that exclude others."""
 
-    def __new__(cls, found: Iterable[KeyRow]) -> Self:
-        made = super().__new__(cls, found)
-        made.by_name = {row.name: row for row in made}
-        made.built = frozenset(row.name for row in made if row.built)
-        made.rules = tuple(row for row in made if row.required or row.excludes)
-        return made
+    def __new__(cls, rows: Iterable[KeyRow]) -> Self:
+        self = super().__new__(cls, rows)
+        self.by_name = {row.name: row for row in self}
+        self.built = frozenset(row.name for row in self if row.built)
+        self.rules = tuple(row for row in self if row.required or row.excludes)
+        return self
 
 
 _ROWS: Final[dict[type[Block], Rows]] = {}
@@ -198,10 +198,10 @@ def rows_of(block: type[Block]) -> Rows:
 
 def _collect_rows(block: type[Block]) -> Rows:
     rows = []
-    for one in fields(block):  # type: ignore[arg-type] # every block is a dataclass
-        if _ROW in one.metadata:
-            row: KeyRow = one.metadata[_ROW]
-            rows.append(replace(row, name=row.name or one.name, field=one.name))
+    for attribute in fields(block):  # type: ignore[arg-type] # every block is a dataclass
+        if _ROW in attribute.metadata:
+            row: KeyRow = attribute.metadata[_ROW]
+            rows.append(replace(row, name=row.name or attribute.name, field=attribute.name))
     return Rows((*rows, *not_built(block.NOT_BUILT)))
 
 
@@ -220,54 +220,60 @@ def not_built(names: tuple[str, ...]) -> tuple[KeyRow, ...]:
     return tuple(KeyRow(name, "", None, built=False) for name in names)
 
 
-def read_rows(place: YamlCursor, rows: Rows, *, in_order: bool = False) -> tuple[dict[str, Any], YamlCursor]:
-    """Read the keys of a mapping. Gives the values by field name, and the place with their nodes.
+def read_rows(cursor: YamlCursor, rows: Rows, *, in_order: bool = False) -> tuple[dict[str, Any], YamlCursor]:
+    """Read the keys of a mapping. Gives the values by field name, and the cursor with their nodes.
 
     With ``in_order``, values are read in the order of the rows, because later ones need earlier ones.
     """
-    nodes = _nodes_by_key(place, rows)
-    by_name, values = rows.by_name, dict[str, Any]()
-    problems, invalid_keys = place.walk.problems, set[str]()
-    for key_name in [row.name for row in rows if row.name in nodes] if in_order else nodes:
+    nodes = _nodes_by_key(cursor, rows)
+    by_name = rows.by_name
+    problems = cursor.walk.problems
+    values: dict[str, Any] = {}
+    invalid_keys: set[str] = set()
+    key_names: Iterable[str] = nodes
+    if in_order:
+        key_names = [row.name for row in rows if row.name in nodes]
+    for key_name in key_names:
         row, node = by_name[key_name], nodes[key_name]
         kind = row.kind
         if kind is None or (kind.null_is_absent and is_null(node)):
             continue
         is_expanded = (
-            kind.is_secret and place.walk.environment is not None and "${" in getattr(node, "text", "")
+            kind.is_secret and cursor.walk.environment is not None and "${" in getattr(node, "text", "")
         )
         if type(node) is Scalar and "$" in node.text and not is_expanded and is_variable(node.text):
-            place.at_key(key_name, node).warn(unreplaced(place.walk, key_name, by_name))
+            cursor.at_key(key_name, node).warn(unreplaced(cursor.walk, key_name, by_name))
         if kind.is_text and type(node) is Scalar:
             values[row.field] = kind.zero if is_null(node) else node.text
             continue
-        known = len(problems)
-        values[row.field] = kind.value(place.at_key(key_name, node))
-        if len(problems) > known:
+        problems_before = len(problems)
+        values[row.field] = kind.value(cursor.at_key(key_name, node))
+        if len(problems) > problems_before:
             invalid_keys.add(key_name)
             if type(node) is Scalar and not is_expanded and has_variable(node.text):
-                del problems[known:]
-                place.at_key(key_name, node).refuse(unreplaced(place.walk, key_name, by_name))
-    return values, place.with_values(nodes, invalid_keys)
+                # The variable that nobody has replaced is the cause, so it is reported instead.
+                del problems[problems_before:]
+                cursor.at_key(key_name, node).refuse(unreplaced(cursor.walk, key_name, by_name))
+    return values, cursor.with_values(nodes, invalid_keys)
 
 
-def _nodes_by_key(place: YamlCursor, rows: Rows) -> dict[str, Node]:
+def _nodes_by_key(cursor: YamlCursor, rows: Rows) -> dict[str, Node]:
     """The nodes of the known keys. All others are reported."""
-    if type(place.node) is Mapping:
-        found = {name.text: node for name, node in place.node.entries if type(name) is Scalar}
-        if len(found) == len(place.node.entries) and found.keys() <= rows.built:
-            return found  # no key is repeated, merged or unknown, as in nearly every mapping
+    if type(cursor.node) is Mapping:
+        by_key = {name.text: node for name, node in cursor.node.entries if type(name) is Scalar}
+        if len(by_key) == len(cursor.node.entries) and by_key.keys() <= rows.built:
+            return by_key  # no key is repeated, merged or unknown, as in nearly every mapping
     by_name = rows.by_name
     nodes: dict[str, Node] = {}
-    for name, node in pairs(place, once_with_merges=False):
+    for name, node in pairs(cursor, once_with_merges=False):
         row = by_name.get(name.text)
         if row is not None and row.built:
             nodes[name.text] = node
         elif row is None:
-            unknown_keys.refuse(place, name, by_name)
+            unknown_keys.refuse(cursor, name, by_name)
         elif not (is_null(node) or (isinstance(node, Sequence) and not node.items)):
-            path = join_path(place.path, row.name)
-            place.walk.problems.append((name, f"{path} is not supported by this version of amfast"))
+            path = join_path(cursor.path, row.name)
+            cursor.walk.problems.append((name, f"{path} is not supported by this version of amfast"))
     return nodes
 
 
@@ -276,20 +282,20 @@ def is_set(value: object) -> bool:
     return value is not None and value not in ("", 0, ())
 
 
-def read_block(block: type[B], place: YamlCursor) -> B:
+def read_block(block_class: type[B], cursor: YamlCursor) -> B:
     """Read a mapping as a block. If a value has an error, errors that may only follow from it are not reported."""
-    before = len(place.walk.problems)
-    values, place = read_rows(place, rows_of(block))
-    made = block(**values)
-    is_wrong = len(place.walk.problems) > before and not block.CHECKED_ALWAYS
-    check_rows(place, rows_of(block), values, block.ONE_OF, is_whole=not is_wrong)
-    if len(place.walk.problems) > before and not block.CHECKED_ALWAYS:
-        return made
-    return made.checked(place)
+    problems_before = len(cursor.walk.problems)
+    values, cursor = read_rows(cursor, rows_of(block_class))
+    block = block_class(**values)
+    is_wrong = len(cursor.walk.problems) > problems_before and not block_class.CHECKED_ALWAYS
+    check_rows(cursor, rows_of(block_class), values, block_class.ONE_OF, is_whole=not is_wrong)
+    if len(cursor.walk.problems) > problems_before and not block_class.CHECKED_ALWAYS:
+        return block
+    return block.checked(cursor)
 
 
 def check_rows(
-    place: YamlCursor,
+    cursor: YamlCursor,
     rows: Rows,
     values: dict[str, Any],
     one_of: tuple[tuple[str, ...], ...] = (),
@@ -299,25 +305,26 @@ def check_rows(
     """Report keys that exclude each other. If nothing else is wrong, also report missing keys."""
     if not (rows.rules or one_of):
         return
-    given = {row.name for row in rows if row.field in values and is_set(values[row.field])}
+    set_keys = {row.name for row in rows if row.field in values and is_set(values[row.field])}
     for row in rows.rules:
-        if is_whole and row.required and row.name not in given:
-            place.refuse("must be set", row.name)
-        if row.name in given:
-            for other in row.excludes:
-                if other in given:
-                    place.refuse(f"cannot be set beside {other}", row.name)
-    for names in one_of if is_whole else ():
-        if given.isdisjoint(names):
-            place.refuse(f"set one of {' and '.join(filter(None, (', '.join(names[:-1]), names[-1])))}")
+        if is_whole and row.required and row.name not in set_keys:
+            cursor.refuse("must be set", row.name)
+        if row.name in set_keys:
+            for excluded in row.excludes:
+                if excluded in set_keys:
+                    cursor.refuse(f"cannot be set beside {excluded}", row.name)
+    for names in one_of:
+        if is_whole and set_keys.isdisjoint(names):
+            choices = " and ".join(filter(None, (", ".join(names[:-1]), names[-1])))
+            cursor.refuse(f"set one of {choices}")
 
 
-def show_rows(rows: Rows, value: Callable[[KeyRow], Any]) -> dict[str, Tree]:
-    """The printed form of a block, with the values that ``value`` gives. Empty values are left out."""
+def show_rows(rows: Rows, value_of: Callable[[KeyRow], Any]) -> dict[str, Tree]:
+    """The printed form of a block, with the values that ``value_of`` gives. Empty values are left out."""
     shown: dict[str, Tree] = {}
     for row in rows:
         if row.kind is not None:
-            one = value(row)
-            if row.shown or not row.kind.empty(one):
-                shown[row.name] = row.kind.show(one)
+            value = value_of(row)
+            if row.shown or not row.kind.empty(value):
+                shown[row.name] = row.kind.show(value)
     return shown

@@ -55,8 +55,8 @@ def secrets_by_file(config: Config) -> dict[str, dict[str, Secret]]:
     """The secrets that notifications may use, by file and path."""
     first = dict(secrets_in(config.global_, "global"))
     for receiver in config.receivers:
-        own = receiver.integrations[: len(receiver.integrations) - len(receiver.extra.robots)]
-        first.update(secrets_in(own, f"receivers.{receiver.name}"))
+        in_first_file = receiver.integrations[: len(receiver.integrations) - len(receiver.extra.robots)]
+        first.update(secrets_in(in_first_file, f"receivers.{receiver.name}"))
     return {FIRST_FILE: first, EXTRA_FILE: dict(secrets_in(config.extra))}
 
 
@@ -89,6 +89,6 @@ def digests(config: Config) -> dict[str, str]:
 
 
 def is_first_file(config: Config, answer: Mapping[str, str]) -> bool:
-    """Whether what the first file does not print is the same as at the node that gave these :func:`digests`."""
+    """Whether the first file has the secrets and empty lists of the node that gave these :func:`digests`."""
     has_secrets = digest(secrets_by_file(config)[FIRST_FILE], answer["salt"]) == answer[FIRST_FILE]
     return has_secrets and " ".join(empty_lists(config)) == answer[EMPTY_LISTS]

@@ -18,7 +18,7 @@ from amfast.model.errors import ConfigError
 
 PEM_BYTES_MAX: Final = 1 << 20
 FILE: Final = "file"
-"""The key in ``Walk.found`` of the path of the file."""
+"""The key in ``ConfigWalk.notes`` of the path of the file."""
 
 ASKED: Final = "asked"
 """A client may send a certificate, which is not verified."""
@@ -64,16 +64,16 @@ class _Pem(Kind["Pem | None"]):
         super().__init__(None)
         self._in_file = in_file
 
-    def read(self, place: YamlCursor) -> Pem | None:
-        text = TEXT.read(place)
+    def read(self, cursor: YamlCursor) -> Pem | None:
+        text = TEXT.read(cursor)
         if not text:
             return None
-        file: Path = place.walk.found[FILE]
-        where = f"{file.name}:{place.node.line}:{place.node.column}: {place.path}"
+        file: Path = cursor.walk.notes[FILE]
+        where = f"{file.name}:{cursor.node.line}:{cursor.node.column}: {cursor.path}"
         if not self._in_file:
             return Pem(where, text=Secret(text))
         if "\0" in text:
-            place.refuse("a file name cannot hold a NUL character")
+            cursor.refuse("a file name cannot hold a NUL character")
         return Pem(where, path=file.parent / text)
 
 
@@ -82,23 +82,23 @@ class _Word(Kind[str]):
 
     null_is_absent = True
 
-    def __init__(self, what: str, words: Mapping[str, str] | Iterable[str]) -> None:
+    def __init__(self, description: str, words: Mapping[str, str] | Iterable[str]) -> None:
         super().__init__("")
-        self._what = what
+        self._description = description
         self._words = words if isinstance(words, Mapping) else {word: word for word in words}
 
-    def read(self, place: YamlCursor) -> str:
-        text = TEXT.read(place)
+    def read(self, cursor: YamlCursor) -> str:
+        text = TEXT.read(cursor)
         if text not in self._words:
-            place.refuse(f"unknown {self._what} {text[:40]!r}, known are {', '.join(self._words)}")
+            cursor.refuse(f"unknown {self._description} {text[:40]!r}, known are {', '.join(self._words)}")
         return self._words.get(text, "")
 
 
 class _ClientAuth(_Word):
     """What clients must send. An empty text counts as a missing key."""
 
-    def read(self, place: YamlCursor) -> str:
-        return super().read(place) if TEXT.read(place) else ""
+    def read(self, cursor: YamlCursor) -> str:
+        return super().read(cursor) if TEXT.read(cursor) else ""
 
 
 PEM_TEXT: Final = _Pem(in_file=False)
@@ -161,22 +161,22 @@ class ServerTls(Block):
     max_version: str = key(VERSION, "")
     prefer_server_cipher_suites: bool = key(BOOL, True)
 
-    def checked(self, place: YamlCursor) -> ServerTls:
+    def checked(self, cursor: YamlCursor) -> ServerTls:
         if not (self.cert or self.cert_file):
-            place.refuse("needs a certificate: cert_file or cert")
+            cursor.refuse("needs a certificate: cert_file or cert")
         if not (self.key_text or self.key_file):
-            place.refuse("needs the key of its certificate: key_file or key")
+            cursor.refuse("needs the key of its certificate: key_file or key")
         if not self.client_auth:
             for name in ("client_ca", "client_ca_file", "client_allowed_sans"):
                 if getattr(self, name) is not None:
-                    place.refuse("has no effect unless client_auth_type asks for certificates", name)
+                    cursor.refuse("has no effect unless client_auth_type asks for certificates", name)
         if self.client_allowed_sans == ():
-            place.refuse(
+            cursor.refuse(
                 "an empty list lets nobody in: leave it out, or name who may connect", "client_allowed_sans"
             )
-        check_versions(self.min_version or "TLS12", self.max_version, place)
+        check_versions(self.min_version or "TLS12", self.max_version, cursor)
         if self.only_tls13_suites and self.max_version and self.max_version != "TLS13":
-            place.refuse(
+            cursor.refuse(
                 f"none of the suites can be used up to max_version {self.max_version}", "cipher_suites"
             )
         return self
@@ -193,7 +193,7 @@ class ServerTls(Block):
 
     @property
     def keeps_strangers_out(self) -> bool:
-        """Whether clients need a certificate that not everybody can get, as one of a public authority."""
+        """Whether clients need more than any certificate of a public authority, which everybody can get."""
         return self.client_auth == REQUIRED and bool(self.authorities or self.client_allowed_sans)
 
     @property
@@ -203,10 +203,12 @@ class ServerTls(Block):
 
 
 def pair_of(cert: Pem | None, private_key: Pem | None) -> Pair | None:
-    return (cert, private_key) if cert and private_key else None
+    if cert and private_key:
+        return cert, private_key
+    return None
 
 
-def check_versions(lowest: str, highest: str, place: YamlCursor) -> None:
+def check_versions(lowest: str, highest: str, cursor: YamlCursor) -> None:
     """Report a highest version that is below the lowest. An empty version means any."""
     if highest and highest < lowest:
-        place.refuse(f"is below min_version, which is {lowest}", "max_version")
+        cursor.refuse(f"is below min_version, which is {lowest}", "max_version")

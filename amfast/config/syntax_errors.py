@@ -56,19 +56,19 @@ def numbered_lines(data: bytes) -> list[str]:
 
 
 def unparsable(data: bytes, reason: str, line: int, column: int) -> Located:
-    """Explain a place at which the parser stopped. The cause may be in the line before."""
+    """Explain why the parser stopped at this position. The cause may be in the line before."""
     lines = numbered_lines(data)
-    here = lines[min(line, len(lines) - 1)]
+    line_text = lines[min(line, len(lines) - 1)]
     above = next((number for number in range(line - 1, 0, -1) if lines[number].strip(" ")), 0)
-    for number, text in ((line, here), (above, lines[above])):
-        if found := _ODD_IN_LINE.match(text):
-            return odd(found[1]), number, found.start(1) + 1
-    if found := _TEMPLATE.match(here):
-        return BRACES, line, found.start(1) + 1
-    before = here[: column - 1].rstrip(" ")
-    if reason.endswith(_MISSED) and (found := _LIST_THEN_TEXT.match(before)):
-        return f"a text that begins with [ {_QUOTED}", line, found.start(1) + 1
-    return _in_words(reason, before, here[column - 1 :]), line, column
+    for number, text in ((line, line_text), (above, lines[above])):
+        if match := _ODD_IN_LINE.match(text):
+            return odd(match[1]), number, match.start(1) + 1
+    if match := _TEMPLATE.match(line_text):
+        return BRACES, line, match.start(1) + 1
+    before = line_text[: column - 1].rstrip(" ")
+    if reason.endswith(_MISSED) and (match := _LIST_THEN_TEXT.match(before)):
+        return f"a text that begins with [ {_QUOTED}", line, match.start(1) + 1
+    return _in_words(reason, before, line_text[column - 1 :]), line, column
 
 
 def _in_words(reason: str, before: str, rest: str) -> str:
@@ -92,15 +92,15 @@ def _in_words(reason: str, before: str, rest: str) -> str:
 
 def stray(text: str) -> tuple[int, str] | None:
     """Find a look-alike character in a key or value. Return its position, and advice on how to correct it."""
-    found = _ODD_IN_TEXT.search(text)
-    return (found.start(), odd(found[0])) if found else None
+    match = _ODD_IN_TEXT.search(text)
+    return (match.start(), odd(match[0])) if match else None
 
 
 def odd(character: str) -> str:
     """Advice for a character that is invisible, or that looks like a space or a quote."""
     name = unicodedata.name(character).lower()
-    what = "quote" if "quotation" in name else "space"
-    return f"U+{ord(character):04X} ({name}) is no {what} for YAML, replace or remove it"
+    lookalike = "quote" if "quotation" in name else "space"
+    return f"U+{ord(character):04X} ({name}) is no {lookalike} for YAML, replace or remove it"
 
 
 def _codec(data: bytes) -> str:

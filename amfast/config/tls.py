@@ -31,11 +31,11 @@ class TlsConfig(Block):
     min_version: str = _key(_VERSION, "", "Oldest version to speak.")
     max_version: str = _key(_VERSION, "", "Newest version to speak.")
 
-    def checked(self, place: YamlCursor) -> TlsConfig:
+    def checked(self, cursor: YamlCursor) -> TlsConfig:
         certificate = self.cert or self.cert_file or self.cert_ref
         private_key = self.key or self.key_file or self.key_ref
         if certificate and not private_key:
-            place.refuse("a certificate needs its key: key_file or key")
+            cursor.refuse("a certificate needs its key: key_file or key")
         elif private_key and not certificate:
-            place.refuse("a key needs its certificate: cert_file or cert")
+            cursor.refuse("a key needs its certificate: cert_file or cert")
         return self

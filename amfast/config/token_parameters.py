@@ -30,7 +30,7 @@ _ABOUT_A_SECRET: Final = re.compile(r"_(type|use|format|method)\Z")
 
 
 def _is_secret(name: str, text: str) -> bool:
-    """This depends on no flag, so that a node and the tool agree, also about what the node has printed."""
+    """Whether a parameter is secret. No flag affects it, so node and tool agree, also on a printed configuration."""
     is_named_so = any(word in name.lower() for word in _SECRET_WORDS) and not _ABOUT_A_SECRET.search(name)
     return is_named_so or text == SECRET_TEXT or bool(names_in(text))
 
@@ -38,13 +38,13 @@ def _is_secret(name: str, text: str) -> bool:
 class _Parameter(Kind["str | Secret"]):
     title = "text"
 
-    def read(self, place: YamlCursor) -> str | Secret:
-        text = TEXT.read(place)
-        if not text or not _is_secret(place.key, text):
+    def read(self, cursor: YamlCursor) -> str | Secret:
+        text = TEXT.read(cursor)
+        if not text or not _is_secret(cursor.key, text):
             return text
-        if is_variable(text) and (place.walk.environment is None or "${" not in text):
-            place.warn(unreplaced(place.walk, place.key, ()))
-        return SECRET.read(place) or ""
+        if is_variable(text) and (cursor.walk.environment is None or "${" not in text):
+            cursor.warn(unreplaced(cursor.walk, cursor.key, ()))
+        return SECRET.read(cursor) or ""
 
     def show(self, value: str | Secret) -> Tree:
         return SECRET_TEXT if isinstance(value, Secret) else value
@@ -61,7 +61,9 @@ class _Parameters(MapOf["str | Secret"]):
 def _shown_name(name: str, text: str | Secret) -> str:
     """Without a blank, YAML reads all of ``{refresh_token:abc}`` as the name."""
     meant = re.split("[:=]", name, maxsplit=1)[0]
-    return f"{meant}:{SECRET_TEXT}" if text == "" and meant != name and _is_secret(meant, "") else name
+    if text == "" and meant != name and _is_secret(meant, ""):
+        return f"{meant}:{SECRET_TEXT}"
+    return name
 
 
 TOKEN_PARAMETERS: Final = _Parameters(_Parameter(""))

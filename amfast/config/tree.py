@@ -65,27 +65,28 @@ class ReceiverKind(Kind[Receiver]):
     def shapes(self) -> Iterable[BlockShape]:
         return (BlockShape("Receiver", self.ABOUT, self.ROWS),)
 
-    def read(self, place: YamlCursor) -> Receiver:
-        known = len(place.walk.unsupported)
-        values, place = read_rows(place, self.ROWS)
+    def read(self, cursor: YamlCursor) -> Receiver:
+        unsupported_before = len(cursor.walk.unsupported)
+        values, cursor = read_rows(cursor, self.ROWS)
         name: str = values.get("name", "")
         if not name:
-            place.refuse("the receiver needs a name", "name")
-        elif name in place.walk.found.setdefault(_DEFINED, {}):
-            place.refuse(f"the receiver name {name!r} is there twice", "name")
+            cursor.refuse("the receiver needs a name", "name")
+        elif name in cursor.walk.notes.setdefault(_DEFINED, {}):
+            cursor.refuse(f"the receiver name {name!r} is there twice", "name")
         else:
-            place.walk.found[_DEFINED][name] = place
+            cursor.walk.notes[_DEFINED][name] = cursor
         labels = dict(values.get("labels", ()))
         if labels.setdefault("name", name) != name:
-            place.refuse(f"the label name must be the receiver's name {name!r}", "labels")
-        kinds = [kind for kind in BUILT if values.get(kind)] if len(values) > 1 else []
-        for kind in () if place.walk.problems else kinds:
-            inspect_integrations(
-                place.at_key(f"{kind}_configs", place.values[f"{kind}_configs"]), values[kind]
-            )
+            cursor.refuse(f"the label name must be the receiver's name {name!r}", "labels")
+        has_only_name = len(values) <= 1
+        kinds = [] if has_only_name else [kind for kind in BUILT if values.get(kind)]
+        if not cursor.walk.problems:
+            for kind in kinds:
+                key = f"{kind}_configs"
+                inspect_integrations(cursor.at_key(key, cursor.values[key]), values[kind])
         # Only the receivers that a route uses must be complete.
-        place.walk.found.setdefault(_UNSUPPORTED, {})[name] = place.walk.unsupported[known:]
-        del place.walk.unsupported[known:]
+        cursor.walk.notes.setdefault(_UNSUPPORTED, {})[name] = cursor.walk.unsupported[unsupported_before:]
+        del cursor.walk.unsupported[unsupported_before:]
         configs = (config for kind in kinds for config in values[kind])
         return Receiver(name, tuple(sorted(labels.items())), tuple(configs))
 
@@ -93,8 +94,8 @@ class ReceiverKind(Kind[Receiver]):
         by_kind: dict[str, list[IntegrationConfig]] = {}
         for config in value.integrations:
             by_kind.setdefault(config.kind, []).append(config)
-        own: dict[str, Any] = {"name": value.name, "labels": value.labels}
-        return show_rows(self.ROWS, lambda row: own.get(row.field) or by_kind.get(row.field, ()))
+        fields: dict[str, Any] = {"name": value.name, "labels": value.labels}
+        return show_rows(self.ROWS, lambda row: fields.get(row.field) or by_kind.get(row.field, ()))
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,77 +157,78 @@ def whole_file() -> BlockShape:
     return BlockShape("File", "The top level of a configuration file.", rows())
 
 
-def read_file(place: YamlCursor) -> File:
+def read_file(cursor: YamlCursor) -> File:
     """Read the whole document. Global settings come first, because integrations inherit from them."""
     keys = rows()
-    values, place = read_rows(place, keys, in_order=True)
+    values, cursor = read_rows(cursor, keys, in_order=True)
     route: RouteBlock | None = values.get("route")
-    if route is None and isinstance(place.values.get("receivers"), Mapping):
-        place.refuse("a configuration needs a route; if this is amfast.yml, name it with --config.extra")
-    elif route is None and not place.walk.problems:
-        place.refuse("a configuration needs a route")
-    elif route is not None and isinstance(place.values["route"], Mapping):
-        route.check_root(place.at_key("route", place.values["route"]))
-    if "global" in place.values and not place.walk.problems:
-        inspect_global(place.at_key("global", place.values["global"]))
-    _check_receiver_uses(place)
-    _check_interval_uses(place)
-    values["receivers"] = tuple(_filled_in(place, values.get("receivers", ())))
-    values["global"] = as_used(place)
+    if route is None and isinstance(cursor.values.get("receivers"), Mapping):
+        cursor.refuse("a configuration needs a route; if this is amfast.yml, name it with --config.extra")
+    elif route is None and not cursor.walk.problems:
+        cursor.refuse("a configuration needs a route")
+    elif route is not None and isinstance(cursor.values["route"], Mapping):
+        route.check_root(cursor.at_key("route", cursor.values["route"]))
+    if "global" in cursor.values and not cursor.walk.problems:
+        inspect_global(cursor.at_key("global", cursor.values["global"]))
+    _check_receiver_uses(cursor)
+    _check_interval_uses(cursor)
+    values["receivers"] = tuple(_filled_in(cursor, values.get("receivers", ())))
+    values["global"] = as_used(cursor)
     recorder = values.get("recorder")
     if recorder == EventRecorder():
         del values["recorder"]
-    named = () if place.walk.problems else (*values.get("mutes", ()), *values.get("intervals", ()))
+    definitions = () if cursor.walk.problems else (*values.get("mutes", ()), *values.get("intervals", ()))
     return File(
         global_=values["global"],
         route=route,
         receivers=values["receivers"],
         inhibit_rules=values.get("inhibit_rules", ()),
-        intervals=tuple((one.name, tuple(each.interval() for each in one.time_intervals)) for one in named),
+        intervals=tuple(
+            (named.name, tuple(block.interval() for block in named.time_intervals)) for named in definitions
+        ),
         templates=values.get("templates", ()),
         tracing=values.get("tracing"),
         event_recorder=recorder or EventRecorder(),
-        unsupported_without_route=place.walk.found.get(_UNSUPPORTED, {}),
+        unsupported_without_route=cursor.walk.notes.get(_UNSUPPORTED, {}),
         shown=lambda: show_rows(keys, lambda row: values.get(row.field, row.default)),
     )
 
 
-def _check_receiver_uses(place: YamlCursor) -> None:
-    defined = place.walk.found.get(_DEFINED, {})
-    uses: list[tuple[str, YamlCursor]] = place.walk.found.get(USES, [])
-    receivers = place.values.get("receivers")
+def _check_receiver_uses(cursor: YamlCursor) -> None:
+    defined = cursor.walk.notes.get(_DEFINED, {})
+    uses: list[tuple[str, YamlCursor]] = cursor.walk.notes.get(USES, [])
+    receivers = cursor.values.get("receivers")
     if uses and receivers is not None and is_null(receivers):
-        place.refuse("there is nothing below it, but routes need receivers", "receivers")
+        cursor.refuse("there is nothing below it, but routes need receivers", "receivers")
     elif not isinstance(receivers, Mapping | Scalar):  # anything else has been reported already
         for name, route in uses:
             if name not in defined:
-                near = unknown_keys.meant_name(place, name, defined)
-                route.refuse(f"there is no receiver named {name!r}{near}", "receiver")
-    unsupported = place.walk.found.get(_UNSUPPORTED, {})
+                suggestion = unknown_keys.meant_name(cursor, name, defined)
+                route.refuse(f"there is no receiver named {name!r}{suggestion}", "receiver")
+    unsupported = cursor.walk.notes.get(_UNSUPPORTED, {})
     for name in dict.fromkeys(name for name, _ in uses):
-        place.walk.unsupported.extend(unsupported.pop(name, ()))
+        cursor.walk.unsupported.extend(unsupported.pop(name, ()))
 
 
-def _filled_in(place: YamlCursor, receivers: tuple[Receiver, ...]) -> Iterator[Receiver]:
+def _filled_in(cursor: YamlCursor, receivers: tuple[Receiver, ...]) -> Iterator[Receiver]:
     """The receivers with the values that Alertmanager fills in, and prints, for those that a route uses."""
-    used = {name for name, _ in place.walk.found.get(USES, ())}
+    used = {name for name, _ in cursor.walk.notes.get(USES, ())}
     for receiver in receivers:
         integrations = receiver.integrations
         if receiver.name in used:
-            integrations = tuple([one.used() for one in integrations])
-        yield (
-            receiver
-            if integrations == receiver.integrations
-            else replace(receiver, integrations=integrations)
-        )
+            integrations = tuple([config.used() for config in integrations])
+        if integrations == receiver.integrations:
+            yield receiver
+        else:
+            yield replace(receiver, integrations=integrations)
 
 
-def _check_interval_uses(place: YamlCursor) -> None:
-    defined = place.walk.found.get(DEFINED_INTERVALS, ())
-    uses: list[tuple[RouteBlock, YamlCursor]] = place.walk.found.get(INTERVAL_USES, [])
-    for route, at in uses:
+def _check_interval_uses(cursor: YamlCursor) -> None:
+    defined = cursor.walk.notes.get(DEFINED_INTERVALS, ())
+    uses: list[tuple[RouteBlock, YamlCursor]] = cursor.walk.notes.get(INTERVAL_USES, [])
+    for route, route_cursor in uses:
         for key_name in ("mute_time_intervals", "active_time_intervals"):
             for name in getattr(route, key_name):
                 if name not in defined:
-                    near = unknown_keys.meant_name(place, name, defined)
-                    at.refuse(f"there is no time interval named {name!r}{near}", key_name)
+                    suggestion = unknown_keys.meant_name(cursor, name, defined)
+                    route_cursor.refuse(f"there is no time interval named {name!r}{suggestion}", key_name)

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Final, Protocol, Self
 
 from amfast.config.containers import Pairs
-from amfast.config.cursor import PlacedTemplate
+from amfast.config.cursor import LocatedTemplate
 from amfast.config.emit import Printed
 from amfast.config.extra import Extra, ReceiverExtra
 from amfast.config.globals import Global
@@ -115,7 +115,7 @@ class Config:
 
     A node refuses such a configuration, but checking the file succeeds.
     """
-    placed_templates: tuple[PlacedTemplate, ...] = field(default=(), compare=False)
+    located_templates: tuple[LocatedTemplate, ...] = field(default=(), compare=False)
     """The templates that the files give to receivers."""
     extra: Extra = field(default_factory=Extra)
     """What ``amfast.yml`` says."""

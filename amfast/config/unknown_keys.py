@@ -74,35 +74,38 @@ _INSTEAD: Final[dict[str, dict[str, str]]] = {
 _IN_HTTP_CONFIG: Final = ("authorization", "basic_auth", "bearer_token", "oauth2", "proxy_url", "tls_config")
 
 
-def refuse(place: YamlCursor, name: Scalar, known: Collection[str]) -> None:
+def refuse(cursor: YamlCursor, name: Scalar, known_keys: Collection[str]) -> None:
     """Report an unknown key. One that does not look like a key is not quoted, as it may have its value in it."""
-    hint = f" {NO_VALUE}" if name.may_be_secret else meant(place, name.text, known)
+    hint = f" {NO_VALUE}" if name.may_be_secret else meant(cursor, name.text, known_keys)
     shown = name.text if re.fullmatch(r"[\w.-]*", name.text) else UNNAMED
-    place.at_key(shown, name).refuse(f"unknown key{hint}")
+    cursor.at_key(shown, name).refuse(f"unknown key{hint}")
 
 
-def meant(place: YamlCursor, name: str, known: Collection[str]) -> str:
+def meant(cursor: YamlCursor, name: str, known_keys: Collection[str]) -> str:
     """What to add to an error about an unknown key: advice, the key that is probably meant, or nothing."""
-    if len(place.walk.problems) >= _PROBLEMS_MAX:
+    if len(cursor.walk.problems) >= _PROBLEMS_MAX:
         return ""
-    if elsewhere := place.walk.advice.get((place.parent.path if place.parent else None, name)):
+    parent_path = cursor.parent.path if cursor.parent else None
+    if elsewhere := cursor.walk.advice.get((parent_path, name)):
         return f": {elsewhere}"
-    above = place.key or (place.parent.key if place.parent else "")
+    section = cursor.key
+    if not section and cursor.parent:
+        section = cursor.parent.key  # An item of a list has no key of its own.
     advice = next(
-        (message for names, message in _INSTEAD.get(above, {}).items() if name in names.split()), ""
+        (message for names, message in _INSTEAD.get(section, {}).items() if name in names.split()), ""
     )
-    if not advice and name in _IN_HTTP_CONFIG and "http_config" in known:
+    if not advice and name in _IN_HTTP_CONFIG and "http_config" in known_keys:
         advice = "write it in http_config"
-    if advice and advice not in known:
+    if advice and advice not in known_keys:
         return f": {advice}"
-    near = [advice] if advice else get_close_matches(name[:_NAME_MAX], known, n=1)
-    return f', did you mean "{near[0]}"?' if near else ""
+    closest = [advice] if advice else get_close_matches(name[:_NAME_MAX], known_keys, n=1)
+    return f', did you mean "{closest[0]}"?' if closest else ""
 
 
-def meant_name(place: YamlCursor, name: str, known: Iterable[str]) -> str:
+def meant_name(cursor: YamlCursor, name: str, known_names: Iterable[str]) -> str:
     """What to add to an error about an unknown name: the one that is probably meant, or nothing."""
-    if len(place.walk.problems) >= _PROBLEMS_MAX:
+    if len(cursor.walk.problems) >= _PROBLEMS_MAX:
         return ""
-    names = {one[:_NAME_MAX].casefold(): one for one in known}
-    near = get_close_matches(name[:_NAME_MAX].casefold(), names, n=1)
-    return f", did you mean {names[near[0]][:_NAME_MAX]!r}?" if near else ""
+    names = {candidate[:_NAME_MAX].casefold(): candidate for candidate in known_names}
+    closest = get_close_matches(name[:_NAME_MAX].casefold(), names, n=1)
+    return f", did you mean {names[closest[0]][:_NAME_MAX]!r}?" if closest else ""

@@ -65,8 +65,10 @@ class Url:
     def with_slash(self) -> Url:
         """The URL with a slash at the end of its path."""
         end = re.search(r"[?#]|$", self._text)
-        at = end.start() if end else len(self._text)
-        return self if self._text[:at].endswith("/") else Url(f"{self._text[:at]}/{self._text[at:]}")
+        path_end = end.start() if end else len(self._text)
+        if self._text[:path_end].endswith("/"):
+            return self
+        return Url(f"{self._text[:path_end]}/{self._text[path_end:]}")
 
 
 def url_problem(text: str) -> str | None:
@@ -89,10 +91,10 @@ def proxy_problem(text: str) -> str | None:
     """Why a text cannot be the URL of a proxy. Every scheme is allowed."""
     if any(char < " " or char == "\x7f" for char in text):
         return "the URL holds a control character"
-    found = _SCHEME.match(text)
-    if found is None and ":" in text.partition("/")[0]:
+    scheme = _SCHEME.match(text)
+    if scheme is None and ":" in text.partition("/")[0]:
         return "the URL needs a scheme, such as http:// or socks5://"
-    rest = text[found.end() :] if found else text
+    rest = text[scheme.end() :] if scheme else text
     if rest.startswith("//") and re.split(r"[/?#]", rest[2:], maxsplit=1)[0]:
         return _authority_problem(rest) or _escape_problem(rest)
     return _escape_problem(rest)
@@ -137,8 +139,8 @@ def normal_url(text: str) -> Url:
     if rest.startswith("//"):
         authority, slash, path = rest[2:].partition("/")
         rest = slash + path
-        user, at, host = authority.rpartition("@")
-        authority = f"//{_user(user)}{at}{quote(host, safe=_HOST_SAFE)}"
+        user, at_sign, host = authority.rpartition("@")
+        authority = f"//{_user(user)}{at_sign}{quote(host, safe=_HOST_SAFE)}"
     path = rest if re.fullmatch(_PATH_AS_GIVEN, rest) else quote(unquote_to_bytes(rest), safe=_PATH)
     if not re.fullmatch(_FRAGMENT_AS_GIVEN, fragment):
         fragment = quote(unquote_to_bytes(fragment), safe=_PATH + "?!()*")
@@ -147,9 +149,5 @@ def normal_url(text: str) -> Url:
 
 
 def _user(text: str) -> str:
-    name, colon, password = text.partition(":")
-    return (
-        colon.join(quote(unquote_to_bytes(part), safe=_PLAIN + "$&+,;=") for part in (name, password))
-        if (colon)
-        else quote(unquote_to_bytes(name), safe=_PLAIN + "$&+,;=")
-    )
+    """Escape the name and, behind the first colon, the password."""
+    return ":".join(quote(unquote_to_bytes(part), safe=_PLAIN + "$&+,;=") for part in text.split(":", 1))

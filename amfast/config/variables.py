@@ -40,9 +40,9 @@ def names_in(text: str) -> list[str]:
     return [name for name in re.findall(_REFERENCE, text) if name]
 
 
-def unreplaced(walk: ConfigWalk, key: str, known: Container[str]) -> str:
+def unreplaced(walk: ConfigWalk, key: str, known_keys: Container[str]) -> str:
     """The warning about a variable that is the value of a key."""
-    or_file = f", or use {key}_file" if f"{key}_file" in known else ""
+    or_file = f", or use {key}_file" if f"{key}_file" in known_keys else ""
     advice = THE_FLAG if walk.environment is None else "only ${NAME} in a secret stands for a variable"
     return f"variables are not replaced: write the value itself{or_file}; {advice}"
 
@@ -52,21 +52,21 @@ def with_example_values(url: str) -> str:
     return "https://example.org" if url.startswith("${") else re.sub(rf"\$\{{{_NAME}\}}", "1", url)
 
 
-def expanded(place: YamlCursor, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]] | None:
+def expanded(cursor: YamlCursor, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]] | None:
     """A secret with its references replaced, and the values that were put in; None after an error.
 
     A value never becomes a part of a template, because errors of templates quote their text.
     """
-    if place.walk.environment is None or "${" not in text:
+    if cursor.walk.environment is None or "${" not in text:
         return text, ()
     try:
-        return _expanded(place.walk, text, may_be_template=may_be_template)
+        return _expanded(cursor.walk, text, may_be_template=may_be_template)
     except _ExpansionError as error:
         # If no environment is read, the file may be meant for a node that takes the text as it is.
-        if place.walk.keeps_variables and not place.walk.environment:
-            place.warn(f"a node that replaces variables would refuse this: {error}")
+        if cursor.walk.keeps_variables and not cursor.walk.environment:
+            cursor.warn(f"a node that replaces variables would refuse this: {error}")
             return text, ()
-        place.refuse(str(error))
+        cursor.refuse(str(error))
         return None
 
 
@@ -79,10 +79,10 @@ def _expanded(walk: ConfigWalk, text: str, *, may_be_template: bool) -> tuple[st
             "${NAME} is not replaced in a template: put the whole template into the file of this key"
         )
 
-    def replacement(found: re.Match[str]) -> str:
-        if found[0] == "$${":
+    def replacement(reference: re.Match[str]) -> str:
+        if reference[0] == "$${":
             return "${"
-        values.append(_value(walk, found[1]))
+        values.append(_value(walk, reference[1]))
         return values[-1]
 
     text = re.sub(_REFERENCE, replacement, text)
@@ -104,9 +104,8 @@ def _value(walk: ConfigWalk, name: str | None) -> str:
     if not value and walk.keeps_variables:
         return f"${{{name}}}"
     if not value:
-        raise _ExpansionError(
-            f"the environment variable {name} is {'empty' if name in environment else 'not set'}"
-        )
+        state = "empty" if name in environment else "not set"
+        raise _ExpansionError(f"the environment variable {name} is {state}")
     if re.search(r"[\ud800-\udfff]", value):
         raise _ExpansionError(f"the environment variable {name} is not UTF-8")
     return value

@@ -34,11 +34,11 @@ _HASH_LENGTH_MIN: Final = 59
 class WebTls(ServerTls):
     """TLS settings of the web server. Without a certificate it serves plain HTTP."""
 
-    def checked(self, place: YamlCursor) -> WebTls:
+    def checked(self, cursor: YamlCursor) -> WebTls:
         names = ("cert", "cert_file", "key", "key_file", "client_ca", "client_ca_file", "client_auth_type")
-        given = (place.values.get(name) for name in names)
-        if any(node is not None and not is_null(node) and getattr(node, "text", "") for node in given):
-            ServerTls.checked(self, place)
+        nodes = (cursor.values.get(name) for name in names)
+        if any(node is not None and not is_null(node) and getattr(node, "text", "") for node in nodes):
+            ServerTls.checked(self, cursor)
         return self
 
 
@@ -48,20 +48,20 @@ class _Hash(Kind[Secret]):
     def __init__(self) -> None:
         super().__init__(Secret(""))
 
-    def value(self, place: YamlCursor) -> Secret:
-        text = "" if is_null(place.node) else TEXT.read(place)
+    def value(self, cursor: YamlCursor) -> Secret:
+        text = "" if is_null(cursor.node) else TEXT.read(cursor)
         if not _has_cost(text):
-            place.refuse("expected the hash of a password by bcrypt, such as `htpasswd -nB` makes")
+            cursor.refuse("expected the hash of a password by bcrypt, such as `htpasswd -nB` makes")
         elif not HASH.fullmatch(text.rstrip()):  # A block of YAML ends with a line break, which Go ignores.
-            place.warn("nobody can log in with this, because the hash is damaged")
+            cursor.warn("nobody can log in with this, because the hash is damaged")
         return Secret(text.rstrip())
 
 
 def _has_cost(text: str) -> bool:
     """Whether Go would take this for a hash. It looks at the beginning only."""
     cost = text[3:5] if text[2:3] == "$" else text[4:6]
-    is_one = text[:1] == "$" and text[1:2] <= "2" and len(text.encode()) >= _HASH_LENGTH_MIN
-    return is_one and cost.isascii() and cost.isdigit() and int(cost) in _COSTS
+    looks_like_hash = text[:1] == "$" and text[1:2] <= "2" and len(text.encode()) >= _HASH_LENGTH_MIN
+    return looks_like_hash and cost.isascii() and cost.isdigit() and int(cost) in _COSTS
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,12 +71,12 @@ class HttpServer(Block):
     http2: bool | None = key(BOOL_OR_UNSET, None)
     headers: Pairs = key(TEXT_MAP, ())
 
-    def checked(self, place: YamlCursor) -> HttpServer:
+    def checked(self, cursor: YamlCursor) -> HttpServer:
         for name, value in self.headers:
             if name not in HEADERS:
-                place.refuse(f"{name} cannot be set, possible are {', '.join(HEADERS)}", "headers")
+                cursor.refuse(f"{name} cannot be set, possible are {', '.join(HEADERS)}", "headers")
             elif HEADERS[name] and value not in HEADERS[name]:
-                place.refuse(f"{name} can be {' or '.join(HEADERS[name])}", "headers")
+                cursor.refuse(f"{name} can be {' or '.join(HEADERS[name])}", "headers")
         return self
 
 
@@ -98,10 +98,10 @@ class WebConfig(Block):
     users: tuple[tuple[str, Secret], ...] = key(MapOf(_Hash()), (), name="basic_auth_users")
     """Names, and the bcrypt hashes of their passwords."""
 
-    def checked(self, place: YamlCursor) -> WebConfig:
+    def checked(self, cursor: YamlCursor) -> WebConfig:
         if self.tls.pair and self.http.http2:
-            at = place.at_key("http_server_config", place.values["http_server_config"])
-            at.at_key("http2", at.node).warn("this server speaks HTTP/1.1 only")
+            section = cursor.at_key("http_server_config", cursor.values["http_server_config"])
+            section.at_key("http2", section.node).warn("this server speaks HTTP/1.1 only")
         return self
 
     @property
@@ -113,9 +113,9 @@ class WebConfig(Block):
 def parse_web_config(data: bytes, path: Path) -> tuple[WebConfig, list[str]]:
     """The contents of the file, and warnings. Raises ConfigError with one line for each problem."""
     walk = ConfigWalk(MatcherMode.FALLBACK)
-    walk.found[FILE] = path
+    walk.notes[FILE] = path
     config = read_block(WebConfig, YamlCursor(walk, document(data, str(path))))
-    walk.found.clear()
+    walk.notes.clear()
     if walk.problems:
         raise ConfigError("\n".join(lines_of(str(path), walk.problems)))
     return config, lines_of(str(path), walk.warnings)

@@ -1,4 +1,4 @@
-"""The configurations of all integrations, in one module each."""
+"""The configurations of all integrations, in one module each. Begin with ``common.py``, then ``webhook.py``."""
 
 from __future__ import annotations
 

@@ -35,10 +35,10 @@ class IntegrationBlock(Block):
     def destination_keys(self) -> tuple[str, ...]:
         """The keys whose values name the destination. Unless a kind says otherwise, these are addresses and secrets."""
         return tuple(
-            one.name
-            for one in fields(self)
-            if one.name.endswith(("_file", "http_config"))
-            or isinstance(getattr(self, one.name), Secret | Url)
+            field.name
+            for field in fields(self)
+            if field.name.endswith(("_file", "http_config"))
+            or isinstance(getattr(self, field.name), Secret | Url)
         )
 
     def pace(self) -> Pace:
@@ -53,18 +53,19 @@ class HttpIntegration(IntegrationBlock):
     http_config: HttpConfig | None = key(HTTP_CONFIG, None, OWN_HTTP)
     """The HTTP settings, which are None until the global ones are filled in."""
 
-    def checked(self, place: YamlCursor) -> Self:
-        return with_http(self, place)
+    def checked(self, cursor: YamlCursor) -> Self:
+        return with_http(self, cursor)
 
 
 H = TypeVar("H", bound=HttpIntegration)
 
 
-def with_http(config: H, place: YamlCursor) -> H:
+def with_http(config: H, cursor: YamlCursor) -> H:
     """The configuration, with the global ``http_config`` if it has none of its own."""
-    http_config = config.http_config or global_of(place).http_config
-    for name in http_config.references() if http_config is not None else ():
-        place.cannot(f"{name} names something in a secret manager, and there is none", "http_config")
+    http_config = config.http_config or global_of(cursor).http_config
+    if http_config is not None:
+        for name in http_config.references():
+            cursor.cannot(f"{name} names something in a secret manager, and there is none", "http_config")
     return replace(config, http_config=http_config)
 
 
@@ -73,29 +74,30 @@ def default(name: str) -> str:
     return f'{{{{ template "{name}" . }}}}'
 
 
-def inherited(place: YamlCursor, own: T | None, name: str) -> T | None:
+def inherited(cursor: YamlCursor, own_value: T | None, name: str) -> T | None:
     """The value of the receiver itself, or the global one of this name."""
-    found: T | None = own or getattr(global_of(place), name)
-    return found
+    effective: T | None = own_value or getattr(global_of(cursor), name)
+    return effective
 
 
-def with_secret(config: H, place: YamlCursor, name: str) -> H:
+def with_secret(config: H, cursor: YamlCursor, name: str) -> H:
     """The configuration, with the global secret and its file if it has neither ``name`` nor ``name_file``.
 
     Reports an error if there is none of them.
     """
-    file, common = f"{name}_file", global_of(place)
+    file = f"{name}_file"
+    global_ = global_of(cursor)
     if getattr(config, name) or getattr(config, file):
         return config
-    found = {key: getattr(common, f"{config.kind}_{key}") for key in (name, file)}
-    if not any(found.values()):
-        place.refuse(f"needs {name} or {file}, here or in global as {config.kind}_{name}")
-    return replace(config, **found)
+    secrets = {key: getattr(global_, f"{config.kind}_{key}") for key in (name, file)}
+    if not any(secrets.values()):
+        cursor.refuse(f"needs {name} or {file}, here or in global as {config.kind}_{name}")
+    return replace(config, **secrets)
 
 
-def needed(place: YamlCursor, own: T | None, name: str, key: str) -> T | None:
-    """Look up a value as :func:`inherited` does, and report an error if neither place has one."""
-    found = inherited(place, own, name)
-    if not found:
-        place.refuse(f"must be set here or as global.{name}", key)
-    return found
+def needed(cursor: YamlCursor, own_value: T | None, name: str, key: str) -> T | None:
+    """Look up a value as :func:`inherited` does, and report an error if there is none."""
+    effective = inherited(cursor, own_value, name)
+    if not effective:
+        cursor.refuse(f"must be set here or as global.{name}", key)
+    return effective

@@ -90,57 +90,65 @@ class EmailConfig(IntegrationBlock):
     def _is_microsoft(self) -> bool:
         return self.smarthost is not None and self.smarthost.host.lower() in _MICROSOFT_SERVERS
 
-    def checked(self, place: YamlCursor) -> EmailConfig:
-        common, config = global_of(place), self
+    def checked(self, cursor: YamlCursor) -> EmailConfig:
+        global_ = global_of(cursor)
+        config = self
         if not (self.auth_password or self.auth_password_file):
             config = replace(
                 config,
-                auth_password=common.smtp_auth_password,
-                auth_password_file=common.smtp_auth_password_file,
+                auth_password=global_.smtp_auth_password,
+                auth_password_file=global_.smtp_auth_password_file,
             )
         if not (self.auth_secret or self.auth_secret_file):
             config = replace(
-                config, auth_secret=common.smtp_auth_secret, auth_secret_file=common.smtp_auth_secret_file
+                config, auth_secret=global_.smtp_auth_secret, auth_secret_file=global_.smtp_auth_secret_file
             )
+        require_tls = global_.smtp_require_tls if self.require_tls is None else self.require_tls
+        force_implicit_tls = self.force_implicit_tls
+        if force_implicit_tls is None:
+            force_implicit_tls = global_.smtp_force_implicit_tls
         return replace(
             config,
-            sender=needed(place, self.sender, "smtp_from", "from") or "",
-            hello=inherited(place, self.hello, "smtp_hello") or "",
-            smarthost=needed(place, self.smarthost, "smtp_smarthost", "smarthost"),
-            auth_username=inherited(place, self.auth_username, "smtp_auth_username") or "",
-            auth_identity=inherited(place, self.auth_identity, "smtp_auth_identity") or "",
-            headers=self._checked_headers(place),
-            require_tls=common.smtp_require_tls if self.require_tls is None else self.require_tls,
-            tls_config=self.tls_config or common.smtp_tls_config,
-            force_implicit_tls=(
-                common.smtp_force_implicit_tls if self.force_implicit_tls is None else self.force_implicit_tls
-            ),
+            sender=needed(cursor, self.sender, "smtp_from", "from") or "",
+            hello=inherited(cursor, self.hello, "smtp_hello") or "",
+            smarthost=needed(cursor, self.smarthost, "smtp_smarthost", "smarthost"),
+            auth_username=inherited(cursor, self.auth_username, "smtp_auth_username") or "",
+            auth_identity=inherited(cursor, self.auth_identity, "smtp_auth_identity") or "",
+            headers=self._checked_headers(cursor),
+            require_tls=require_tls,
+            tls_config=self.tls_config or global_.smtp_tls_config,
+            force_implicit_tls=force_implicit_tls,
         )
 
     def used(self) -> EmailConfig:
         """Fill in the default headers."""
-        common = {"Subject": default("email.default.subject"), "To": self.to, "From": self.sender}
-        return replace(self, headers=tuple({**common, **dict(self.headers)}.items()))
+        defaults = {"Subject": default("email.default.subject"), "To": self.to, "From": self.sender}
+        return replace(self, headers=tuple({**defaults, **dict(self.headers)}.items()))
 
-    def _checked_headers(self, place: YamlCursor) -> Pairs:
+    def _checked_headers(self, cursor: YamlCursor) -> Pairs:
         headers: dict[str, str] = {}
         for name, text in self.headers:
             if canonical(name) in headers:
-                place.refuse(f"the header {canonical(name)} is there twice", "headers")
+                cursor.refuse(f"the header {canonical(name)} is there twice", "headers")
             headers[canonical(name)] = text
         if self.threading.enabled:
             for name in ("References", "In-Reply-To"):
                 if name in headers:
-                    place.refuse(f"threading sets the header {name} itself", "headers")
+                    cursor.refuse(f"threading sets the header {name} itself", "headers")
             if self.threading.thread_by_date not in _THREADED:
-                place.refuse("needs thread_by_date, none or daily", "threading")
+                cursor.refuse("needs thread_by_date, none or daily", "threading")
         return tuple(headers.items())
 
 
 def with_oauth2(integrations: tuple[T, ...], oauth2: OAuth2) -> tuple[T, ...]:
     """Give the token to the mails that go to the first mail server. Any other server could misuse it."""
-    first = next((one.smarthost for one in integrations if isinstance(one, EmailConfig)), None)
-    return tuple(
-        replace(one, oauth2=oauth2) if isinstance(one, EmailConfig) and one.smarthost == first else one
-        for one in integrations
+    first_server = next(
+        (config.smarthost for config in integrations if isinstance(config, EmailConfig)), None
     )
+
+    def with_token(config: T) -> T:
+        if isinstance(config, EmailConfig) and config.smarthost == first_server:
+            return replace(config, oauth2=oauth2)
+        return config
+
+    return tuple(map(with_token, integrations))

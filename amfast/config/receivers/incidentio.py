@@ -38,11 +38,13 @@ class IncidentioConfig(HttpIntegration):
     )
     metadata: Pairs = key(MapOf(TEMPLATE), (), "More facts, sent beside the alerts.")
 
-    def checked(self, place: YamlCursor) -> IncidentioConfig:
+    def checked(self, cursor: YamlCursor) -> IncidentioConfig:
         token = self.alert_source_token or self.alert_source_token_file
         if self.http_config is not None:
             if self.http_config.authorization is not None and token:
-                place.refuse("authorization cannot be set beside alert_source_token", "http_config")
+                cursor.refuse("authorization cannot be set beside alert_source_token", "http_config")
             elif self.http_config.authorization is None and not token:
-                place.refuse("needs alert_source_token, alert_source_token_file or http_config.authorization")
-        return with_http(self, place)
+                cursor.refuse(
+                    "needs alert_source_token, alert_source_token_file or http_config.authorization"
+                )
+        return with_http(self, cursor)

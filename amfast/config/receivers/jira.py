@@ -38,11 +38,11 @@ class _JiraField(Kind[JiraField]):
         self.default = JiraField(text)
         self._block = BlockOf(lambda: JiraField)
 
-    def read(self, place: YamlCursor) -> JiraField:
-        if isinstance(place.node, Scalar):
-            return JiraField(place.node.text)
-        found = self._block.read(place)
-        return found if found.template else replace(found, template=self.default.template)
+    def read(self, cursor: YamlCursor) -> JiraField:
+        if isinstance(cursor.node, Scalar):
+            return JiraField(cursor.node.text)
+        field = self._block.read(cursor)
+        return field if field.template else replace(field, template=self.default.template)
 
     def show(self, value: JiraField) -> Tree:
         return self._block.show(value)
@@ -86,8 +86,8 @@ class JiraConfig(HttpIntegration):
     )
     fields: Mapping[str, Any] | None = key(FREE_MAP, None, "More fields, templates in their texts.")
 
-    def checked(self, place: YamlCursor) -> JiraConfig:
+    def checked(self, cursor: YamlCursor) -> JiraConfig:
         if not self.api_type:  # an explicit null
-            place.refuse(f"expected one of {', '.join(_TYPE.words)}, found nothing", "api_type")
-        url = needed(place, self.api_url, "jira_api_url", "api_url")
-        return with_http(replace(self, api_url=url), place)
+            cursor.refuse(f"expected one of {', '.join(_TYPE.words)}, found nothing", "api_type")
+        url = needed(cursor, self.api_url, "jira_api_url", "api_url")
+        return with_http(replace(self, api_url=url), cursor)

@@ -96,14 +96,17 @@ class MattermostConfig(HttpIntegration):
     props: MattermostProps | None = key(BlockOf(lambda: MattermostProps), None, "For some clients.")
     priority: MattermostPriority | None = key(BlockOf(lambda: MattermostPriority), None, "How urgent it is.")
 
-    def checked(self, place: YamlCursor) -> MattermostConfig:
-        common, config = global_of(place), self
+    def checked(self, cursor: YamlCursor) -> MattermostConfig:
+        global_ = global_of(cursor)
+        config = self
         if not (self.webhook_url or self.webhook_url_file):
             config = replace(
                 config,
-                webhook_url=common.mattermost_webhook_url,
-                webhook_url_file=common.mattermost_webhook_url_file,
+                webhook_url=global_.mattermost_webhook_url,
+                webhook_url_file=global_.mattermost_webhook_url_file,
             )
         if not (config.webhook_url or config.webhook_url_file):
-            place.refuse("needs webhook_url or webhook_url_file, here or in global as mattermost_webhook_url")
-        return with_http(config, place)
+            cursor.refuse(
+                "needs webhook_url or webhook_url_file, here or in global as mattermost_webhook_url"
+            )
+        return with_http(config, cursor)

@@ -31,8 +31,8 @@ class Msteamsv2Config(HttpIntegration):
         """This is the Flow bot's rate. A workflow answers 202 beyond it too, and may then fail unseen."""
         return Pace((Rate(25, 300),))
 
-    def checked(self, place: YamlCursor) -> Msteamsv2Config:
-        own = self.http_config
-        if own is None or own.proxy_url is not None:
-            return with_http(self, place)
-        return replace(self, http_config=replace(own, proxy_url=global_of(place).http_config.proxy_url))
+    def checked(self, cursor: YamlCursor) -> Msteamsv2Config:
+        own_http = self.http_config
+        if own_http is None or own_http.proxy_url is not None:
+            return with_http(self, cursor)
+        return replace(self, http_config=replace(own_http, proxy_url=global_of(cursor).http_config.proxy_url))

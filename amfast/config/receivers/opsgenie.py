@@ -28,12 +28,12 @@ class OpsgenieResponder(Block):
     username: str = key(TEMPLATE, "", "User name at Opsgenie.")
     type: str = key(TEMPLATE, "", f"One of {', '.join(_TYPES)}, or a template.")
 
-    def checked(self, place: YamlCursor) -> OpsgenieResponder:
+    def checked(self, cursor: YamlCursor) -> OpsgenieResponder:
         if TEMPLATE_MARK in self.type:
-            if problem := place.walk.template_problem(self.type):
-                place.refuse(problem, "type")
+            if problem := cursor.walk.template_problem(self.type):
+                cursor.refuse(problem, "type")
         elif self.type.lower() not in _TYPES:
-            place.refuse(f"expected one of {', '.join(_TYPES)}", "type")
+            cursor.refuse(f"expected one of {', '.join(_TYPES)}", "type")
         return self
 
 
@@ -65,6 +65,6 @@ class OpsgenieConfig(HttpIntegration):
     priority: str = key(TEMPLATE, "", "`P1` to `P5`.")
     update_alerts: bool = key(BOOL, False, "Whether texts of an open alert are brought up to date.")
 
-    def checked(self, place: YamlCursor) -> OpsgenieConfig:
-        config = replace(self, api_url=slashed(place, self.api_url, "opsgenie_api_url"))
-        return with_http(with_secret(config, place, "api_key"), place)
+    def checked(self, cursor: YamlCursor) -> OpsgenieConfig:
+        config = replace(self, api_url=slashed(cursor, self.api_url, "opsgenie_api_url"))
+        return with_http(with_secret(config, cursor, "api_key"), cursor)

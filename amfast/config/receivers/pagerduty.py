@@ -72,13 +72,13 @@ class PagerdutyConfig(HttpIntegration):
         shown=True,
     )
 
-    def checked(self, place: YamlCursor) -> PagerdutyConfig:
+    def checked(self, cursor: YamlCursor) -> PagerdutyConfig:
         return with_http(
             replace(
                 self,
-                url=needed(place, self.url, "pagerduty_url", "url"),
+                url=needed(cursor, self.url, "pagerduty_url", "url"),
                 details=MappingProxyType({**_DETAILS, **(self.details or {})}),
                 source=self.source or self.client,
             ),
-            place,
+            cursor,
         )

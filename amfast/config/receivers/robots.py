@@ -92,12 +92,12 @@ class WecomConfig(RobotConfig):
     def pace(self) -> Pace:
         return Pace((Rate(20, 60),))
 
-    def checked(self, place: YamlCursor) -> WecomConfig:
+    def checked(self, cursor: YamlCursor) -> WecomConfig:
         if self.message_type == "text":
-            message = self.message if "message" in place.values else TEXT_MESSAGE
-            return with_http(replace(self, message=message), place)
+            message = self.message if "message" in cursor.values else TEXT_MESSAGE
+            return with_http(replace(self, message=message), cursor)
         if self.mention_mobiles:
-            place.refuse("WeCom takes mobile numbers only with message_type: text", "mention_mobiles")
+            cursor.refuse("WeCom takes mobile numbers only with message_type: text", "mention_mobiles")
         if EVERYBODY in self.mentions:
-            place.refuse("WeCom mentions all only with message_type: text", "mentions")
-        return with_http(self, place)
+            cursor.refuse("WeCom mentions all only with message_type: text", "mentions")
+        return with_http(self, cursor)

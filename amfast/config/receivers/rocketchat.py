@@ -78,6 +78,6 @@ class RocketchatConfig(HttpIntegration):
         """The rate is a setting of the server, and some roles have none. A refusal lasts up to a minute."""
         return Pace(is_announced=True)
 
-    def checked(self, place: YamlCursor) -> RocketchatConfig:
-        config = replace(self, api_url=self.api_url or global_of(place).rocketchat_api_url)
-        return with_http(with_secret(with_secret(config, place, "token"), place, "token_id"), place)
+    def checked(self, cursor: YamlCursor) -> RocketchatConfig:
+        config = replace(self, api_url=self.api_url or global_of(cursor).rocketchat_api_url)
+        return with_http(with_secret(with_secret(config, cursor, "token"), cursor, "token_id"), cursor)

@@ -52,7 +52,7 @@ class SlackAction(Block):
     value: str = key(TEMPLATE, "", "Value of the action.")
     confirm: SlackConfirm | None = key(BlockOf(lambda: SlackConfirm), None, "Question before the action.")
 
-    def checked(self, place: YamlCursor) -> SlackAction:  # noqa: ARG002 - nothing more to report
+    def checked(self, cursor: YamlCursor) -> SlackAction:  # noqa: ARG002 - nothing more to report
         return replace(self, name="", value="", confirm=None) if self.url else self
 
 
@@ -126,45 +126,51 @@ class SlackConfig(HttpIntegration):
     def destination_keys(self) -> tuple[str, ...]:
         """Slack counts for each channel. One URL may serve many, as older webhooks follow ``channel``."""
         is_app = self.http_config is not None and self.http_config.authorization is not None
-        return ("api_url", "api_url_file", "channel", *(("http_config",) if is_app else ()))
+        keys = "api_url", "api_url_file", "channel"
+        return (*keys, "http_config") if is_app else keys
 
     def pace(self) -> Pace:
         return Pace(after_refusal=Rate(1, 1))
 
-    def checked(self, place: YamlCursor) -> SlackConfig:
+    def checked(self, cursor: YamlCursor) -> SlackConfig:
         for name in ("update_message", "post_updates_to_thread"):
-            if getattr(self, name) and not may_equal(place, self.api_url, _UPDATES_AT):
-                place.refuse(f"needs {_UPDATES_AT} as api_url", name)
-        config = replace(self, app_url=self.app_url or global_of(place).slack_app_url)
+            if getattr(self, name) and not may_equal(cursor, self.api_url, _UPDATES_AT):
+                cursor.refuse(f"needs {_UPDATES_AT} as api_url", name)
+        config = replace(self, app_url=self.app_url or global_of(cursor).slack_app_url)
         if config.app_url is None:
-            place.refuse("must be set here or as global.slack_app_url", "app_url")
-        config = _inherit(config, place)
+            cursor.refuse("must be set here or as global.slack_app_url", "app_url")
+        config = _inherit(config, cursor)
         if not (config.api_url or config.api_url_file or config.app_token or config.app_token_file):
-            place.refuse(
+            cursor.refuse(
                 "needs api_url or app_token, or a file with one, here or in global as slack_api_url or slack_app_token"
             )
-        return _as_app(config, place)
+        return _as_app(config, cursor)
 
 
-def _inherit(own: SlackConfig, place: YamlCursor) -> SlackConfig:
-    common, config = global_of(place), own
-    authorized = own.http_config is not None and own.http_config.authorization is not None
-    if not (own.app_token or own.app_token_file or authorized or own.api_url):
-        config = replace(config, app_token=common.slack_app_token, app_token_file=common.slack_app_token_file)
-    if not (own.api_url or own.api_url_file):
-        config = replace(config, api_url=common.slack_api_url, api_url_file=common.slack_api_url_file)
-    return with_http(config, place)
+def _inherit(written: SlackConfig, cursor: YamlCursor) -> SlackConfig:
+    global_ = global_of(cursor)
+    config = written
+    authorized = written.http_config is not None and written.http_config.authorization is not None
+    if not (written.app_token or written.app_token_file or authorized or written.api_url):
+        config = replace(
+            config, app_token=global_.slack_app_token, app_token_file=global_.slack_app_token_file
+        )
+    if not (written.api_url or written.api_url_file):
+        config = replace(config, api_url=global_.slack_api_url, api_url_file=global_.slack_api_url_file)
+    return with_http(config, cursor)
 
 
-def _as_app(own: SlackConfig, place: YamlCursor) -> SlackConfig:
+def _as_app(config: SlackConfig, cursor: YamlCursor) -> SlackConfig:
     """If the receiver has the token of an app, use that, and send messages to ``app_url``."""
-    http = own.http_config
-    if http is None or own.app_url is None or not (own.app_token or own.app_token_file):
-        return own
+    http = config.http_config
+    if http is None or config.app_url is None or not (config.app_token or config.app_token_file):
+        return config
     if http.authorization is not None:
-        place.refuse("authorization cannot be set beside the token of an app", "http_config")
+        cursor.refuse("authorization cannot be set beside the token of an app", "http_config")
     bearer = Authorization(
-        credentials=own.app_token,
-        credentials_file=join(place.walk.directory, own.app_token_file),
+        credentials=config.app_token,
+        credentials_file=join(cursor.walk.directory, config.app_token_file),
     )
-    return replace(own, http_config=replace(http, authorization=bearer), api_url=Secret(own.app_url.reveal()))
+    return replace(
+        config, http_config=replace(http, authorization=bearer), api_url=Secret(config.app_url.reveal())
+    )

@@ -26,13 +26,13 @@ class Sigv4(Block):
     use_fips_sts_endpoint: bool = key(BOOL, False, "Has no effect with SNS.")
     service_name: str = key(TEXT, "", "Has no effect with SNS.")
 
-    def checked(self, place: YamlCursor) -> Sigv4:
+    def checked(self, cursor: YamlCursor) -> Sigv4:
         if self.access_key and not self.secret_key:
-            place.refuse("needs secret_key", "access_key")
+            cursor.refuse("needs secret_key", "access_key")
         if self.secret_key and not self.access_key:
-            place.refuse("needs access_key", "secret_key")
+            cursor.refuse("needs access_key", "secret_key")
         if self.external_id and not self.role_arn:
-            place.refuse("needs role_arn", "external_id")
+            cursor.refuse("needs role_arn", "external_id")
         return self
 
 
@@ -55,8 +55,8 @@ class SnsConfig(HttpIntegration):
     def destination_keys(self) -> tuple[str, ...]:
         return ("api_url", *_TARGETS)
 
-    def checked(self, place: YamlCursor) -> SnsConfig:
+    def checked(self, cursor: YamlCursor) -> SnsConfig:
         # Alertmanager accepts any odd number of targets, so also all three.
         if sum(bool(getattr(self, name)) for name in _TARGETS) % 2 == 0:
-            place.refuse(f"set exactly one of {', '.join(_TARGETS)}")
-        return with_http(self, place)
+            cursor.refuse(f"set exactly one of {', '.join(_TARGETS)}")
+        return with_http(self, cursor)

@@ -45,8 +45,9 @@ class TelegramConfig(HttpIntegration):
 
     def pace(self) -> Pace:
         """Groups and channels, whose numbers are negative, have a limit for each minute too."""
-        return Pace(() if self.chat_id > 0 else (Rate(20, 60),), after_refusal=Rate(1, 1))
+        rates = () if self.chat_id > 0 else (Rate(20, 60),)
+        return Pace(rates, after_refusal=Rate(1, 1))
 
-    def checked(self, place: YamlCursor) -> TelegramConfig:
-        config = replace(self, api_url=inherited(place, self.api_url, "telegram_api_url"))
-        return with_http(with_secret(config, place, "bot_token"), place)
+    def checked(self, cursor: YamlCursor) -> TelegramConfig:
+        config = replace(self, api_url=inherited(cursor, self.api_url, "telegram_api_url"))
+        return with_http(with_secret(config, cursor, "bot_token"), cursor)

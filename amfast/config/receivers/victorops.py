@@ -45,9 +45,9 @@ class VictoropsConfig(HttpIntegration):
     )
     custom_fields: Pairs = key(MapOf(TEMPLATE), (), "More fields.")
 
-    def checked(self, place: YamlCursor) -> VictoropsConfig:
+    def checked(self, cursor: YamlCursor) -> VictoropsConfig:
         for name, _ in self.custom_fields:
             if name in _FIXED:
-                place.refuse(f"{name} is a field of its own", "custom_fields")
-        config = replace(self, api_url=slashed(place, self.api_url, "victorops_api_url"))
-        return with_http(with_secret(config, place, "api_key"), place)
+                cursor.refuse(f"{name} is a field of its own", "custom_fields")
+        config = replace(self, api_url=slashed(cursor, self.api_url, "victorops_api_url"))
+        return with_http(with_secret(config, cursor, "api_key"), cursor)

@@ -22,8 +22,8 @@ class WebexConfig(HttpIntegration):
     message: str = key(TEMPLATE, default("webex.default.message"), "Text.")
     room_id: str = key(TEMPLATE, "", "Room to post to.", required=True, shown=True)
 
-    def checked(self, place: YamlCursor) -> WebexConfig:
+    def checked(self, cursor: YamlCursor) -> WebexConfig:
         if self.http_config is None or self.http_config.authorization is None:
-            place.refuse("needs authorization of its own", "http_config")
-        url = needed(place, self.api_url, "webex_api_url", "api_url")
-        return with_http(replace(self, api_url=url), place)
+            cursor.refuse("needs authorization of its own", "http_config")
+        url = needed(cursor, self.api_url, "webex_api_url", "api_url")
+        return with_http(replace(self, api_url=url), cursor)

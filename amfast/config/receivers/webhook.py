@@ -31,5 +31,5 @@ class WebhookConfig(HttpIntegration):
     )
     payload: Any = key(ANYTHING, None, "JSON to post instead, with templates in its texts.")
 
-    def checked(self, place: YamlCursor) -> WebhookConfig:
-        return with_http(self, place)
+    def checked(self, cursor: YamlCursor) -> WebhookConfig:
+        return with_http(self, cursor)

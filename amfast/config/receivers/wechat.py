@@ -40,27 +40,28 @@ class WechatConfig(HttpIntegration):
     message_type: str = key(_TYPE, "text", "Form of the text.")
 
     def destination_keys(self) -> tuple[str, ...]:
-        """The rate is that of a member, who may be in any list of recipients. So the whole application keeps it."""
+        """The limit is for each person, who may be in any list of recipients. So the whole application keeps it."""
         return "api_url", "corp_id", "agent_id"
 
     def pace(self) -> Pace:
         """WeChat drops further messages without an error."""
         return Pace((Rate(30, 60), Rate(1000, 3600)))
 
-    def checked(self, place: YamlCursor) -> WechatConfig:
-        common, config = global_of(place), self
+    def checked(self, cursor: YamlCursor) -> WechatConfig:
+        global_ = global_of(cursor)
+        config = self
         if not (self.api_secret or self.api_secret_file):
             config = replace(
-                config, api_secret=common.wechat_api_secret, api_secret_file=common.wechat_api_secret_file
+                config, api_secret=global_.wechat_api_secret, api_secret_file=global_.wechat_api_secret_file
             )
         if not (config.api_secret or config.api_secret_file):
-            place.refuse("needs api_secret or api_secret_file, here or in global as wechat_api_secret")
+            cursor.refuse("needs api_secret or api_secret_file, here or in global as wechat_api_secret")
         return with_http(
             replace(
                 config,
-                api_url=slashed(place, self.api_url, "wechat_api_url"),
-                corp_id=needed(place, self.corp_id, "wechat_api_corp_id", "corp_id") or "",
+                api_url=slashed(cursor, self.api_url, "wechat_api_url"),
+                corp_id=needed(cursor, self.corp_id, "wechat_api_corp_id", "corp_id") or "",
                 message_type=self.message_type or "text",
             ),
-            place,
+            cursor,
         )
