@@ -50,7 +50,7 @@ PARSERS: dict[str, Callable[[str], Any]] = {
     "level": values.parse_log_level,
     "format": values.parse_log_format,
     "file": values.parse_file,
-    **{kind: partial(values.parse_choice, known) for kind, known in CHOICES.items()},
+    **{kind: partial(values.parse_choice, choices) for kind, choices in CHOICES.items()},
 }
 """The parser of each kind. It raises AmfastError. Switches have none."""
 
@@ -76,8 +76,8 @@ def flag(
         value = ""
     else:
         value = PARSERS[kind](default or "")
-    one = Flag(name, kind, default, help_text, effect, required, short, hidden)
-    return field(default=value, metadata={"flag": one})
+    declared = Flag(name, kind, default, help_text, effect, required, short, hidden)
+    return field(default=value, metadata={"flag": declared})
 
 
 def words(name: str, help_text: str, *, most: int = 0) -> Any:  # noqa: ANN401 - it stands for the field's own type
@@ -96,7 +96,11 @@ def words_of(options: type) -> dict[str, Flag]:
 
 
 def _declared(options: type) -> dict[str, Flag]:
-    return {item.name: item.metadata["flag"] for item in fields(options) if "flag" in item.metadata}
+    return {
+        attribute.name: attribute.metadata["flag"]
+        for attribute in fields(options)
+        if "flag" in attribute.metadata
+    }
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,13 @@ _HEAD: Final = """# Flags
 
 `python -m amfast.cli.documents` makes this page from `amfast/cli/flags.py`: change it there.
 
-`amfast --help` prints the same. Flags are those of Alertmanager 0.35 and a few more, which say so. A switch is turned
+This starts a node without a cluster, which only this machine can reach:
+
+```sh
+amfast --config.file=alertmanager.yml --web.listen-address=127.0.0.1:9093 --cluster.listen-address=
+```
+
+`amfast --help` lists all flags. Flags are those of Alertmanager 0.35 and a few more, which say so. A switch is turned
 on by its name and off by `--no-` before it, as in `--no-storage.alerts`. Durations are written as `30s`, `15m` or
 `1h30m`. A flag without effect is accepted, and the node names it in a warning at the start.
 """
@@ -35,11 +41,11 @@ def markdown() -> str:
 
 
 def _tables() -> Iterator[str]:
-    left = list(FLAGS.values())
+    remaining = list(FLAGS.values())
     for title, beginnings in _SECTIONS:
         yield f"## {title}\n\n| flag | default | |\n|---|---|---|"
-        for flag in [flag for flag in left if flag.name.startswith(beginnings)]:
-            left.remove(flag)
+        for flag in [flag for flag in remaining if flag.name.startswith(beginnings)]:
+            remaining.remove(flag)
             yield f"| `--{flag.name}` | {_default(flag)} | {_about(flag)} |".replace("|  |", "| |")
         yield ""
 
@@ -51,14 +57,15 @@ def _default(flag: Flag) -> str:
 
 
 def _about(flag: Flag) -> str:
-    return flag.help + " Without effect." * (flag.effect == "none")
+    return f"{flag.help} Without effect." if flag.effect == "none" else flag.help
 
 
 def _features() -> Iterator[str]:
     yield "## Features\n\n`--enable-feature` takes these names, with commas between them:\n"
     yield "| feature | |\n|---|---|"
     for name, feature in FEATURES.items():
-        yield f"| `{name}` | {feature.about}{' Without effect.' * (not feature.works)} |"
+        remark = "" if feature.works else " Without effect."
+        yield f"| `{name}` | {feature.about}{remark} |"
     yield ""
 
 

@@ -191,7 +191,7 @@ class Options:
         "web.listen-address",
         "strings",
         ":9093",
-        "Address to serve the API and the page on, vsock://:PORT for the host of a virtual machine. May be given "
+        "Address to serve the API and the web UI on, vsock://:PORT for the host of a virtual machine. May be given "
         "several times.",
     )
     web_config_file: str = flag(
@@ -218,7 +218,7 @@ class Options:
         "web.page-title",
         "string",
         None,
-        "Name of this installation on top of the page, such as Production. Without it, the address of the page. "
+        "Name of this installation on top of the web UI, such as Production. Without it, its address. "
         "Alertmanager does not have this flag.",
     )
     web_cors_origin: tuple[str, ...] = flag(
@@ -434,17 +434,17 @@ class Options:
     @property
     def without_effect(self) -> tuple[str, ...]:
         """The flags without effect that were given another value than their default, as they are typed."""
-        known = (name for name in self.features if name in FEATURES)
+        features = (name for name in self.features if name in FEATURES)
         return (
             *self._asked_for("none"),
-            *(f"--enable-feature={name}" for name in known if not FEATURES[name].works),
+            *(f"--enable-feature={name}" for name in features if not FEATURES[name].works),
         )
 
     def _asked_for(self, effect: Effect) -> tuple[str, ...]:
         return tuple(
-            f"--{one.name}"
-            for name, one in FLAGS.items()
-            if one.effect == effect and getattr(self, name) != _DEFAULTS[name]
+            f"--{declared.name}"
+            for name, declared in FLAGS.items()
+            if declared.effect == effect and getattr(self, name) != _DEFAULTS[name]
         )
 
 
@@ -452,7 +452,7 @@ FLAGS: Final[dict[str, Flag]] = flags_of(Options)
 """The flags in the order of the help, by the name of their field in :class:`Options`."""
 DAEMON: Final = Command("amfast", flags=FLAGS)
 
-_DEFAULTS: Final = {item.name: item.default for item in fields(Options)}
+_DEFAULTS: Final = {field.name: field.default for field in fields(Options)}
 
 
 def parse(argv: Sequence[str], program: Command = DAEMON) -> Options:

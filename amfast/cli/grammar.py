@@ -1,8 +1,8 @@
 """Parses a command line. Gives a command with the values of its flags, or the text that was asked for.
 
-The grammar and the errors are Alertmanager's (docs/development/alertmanager/process.md, Command line). As there, arguments are
-first split into commands, flags and values; then the values are read; then it is decided whether text, error or values
-count.
+The grammar and the errors are Alertmanager's (docs/development/alertmanager/process.md, Command line). As there,
+arguments are first split into commands, flags and values; then the values are read; then it is decided whether text,
+error or values count.
 """
 
 from __future__ import annotations
@@ -81,9 +81,9 @@ def read(
     line = _Line(program)
     error = line.read(argv)
     path = line.path
-    values, value_error = _read_values(path, line.given)
-    names = {name for name, _ in line.given}
-    for name, _ in line.given:
+    values, value_error = _read_values(path, line.arguments)
+    names = {name for name, _ in line.arguments}
+    for name, _ in line.arguments:
         if name in _TEXTS:
             raise TextAsked(_text(program, name, width))
     if "completion-bash" in names:
@@ -96,12 +96,14 @@ def read(
     if value_error is not None and "help" not in names:
         raise value_error
     if "help" in names or (program.commands and len(path) == 1):
-        raise TextAsked(texts.help_text(path[: line.named], width or texts.terminal_width()))
+        raise TextAsked(texts.help_text(path[: line.typed_count], width or texts.terminal_width()))
     if path[-1].commands:
         raise UsageError(f"must select a subcommand of '{path[-1].name}'")
     values = {**_read_defaults(path, defaults()), **values}
     missing = [
-        f"'--{flag.name}'" for field, flag in _known(path).items() if flag.required and field not in values
+        f"'--{flag.name}'"
+        for field, flag in _flags_along(path).items()
+        if flag.required and field not in values
     ]
     if missing:
         raise UsageError(f"required flag(s) {', '.join(missing)} not provided")
@@ -110,18 +112,18 @@ def read(
 
 def _completions(program: Command, typed: Sequence[str]) -> str:
     """The words that can stand in place of the last one, one in a line."""
-    *before, word = [one for one in typed if one != "="] or [""]
+    *before, word = [argument for argument in typed if argument != "="] or [""]
     if typed and typed[-1] == "=":  # bash passes ``=`` as a word of its own
         before, word = [*before, word], ""
     line = _Line(program)
     error = line.read(before)
     if isinstance(error, MissingValueError):
-        found = CHOICES.get(error.flag.kind, ())
+        completions = CHOICES.get(error.flag.kind, ())
     elif word.startswith("-"):
-        found = texts.flags_for(line.path, word)
+        completions = texts.flags_for(line.path, word)
     else:
-        found = list(line.path[line.named - 1].commands)
-    return "".join(f"{one}\n" for one in found)
+        completions = list(line.path[line.typed_count - 1].commands)
+    return "".join(f"{completion}\n" for completion in completions)
 
 
 def _text(program: Command, name: str, width: int) -> str:
@@ -134,7 +136,7 @@ def _text(program: Command, name: str, width: int) -> str:
     return texts.completion_script(program, name.rpartition("-")[2])
 
 
-def _known(path: Sequence[Command]) -> dict[str, Flag]:
+def _flags_along(path: Sequence[Command]) -> dict[str, Flag]:
     """The flags of a command and those above it, by field."""
     return {field: flag for command in path for field, flag in command.flags.items()}
 
@@ -157,9 +159,9 @@ class _Line:
     def __init__(self, program: Command) -> None:
         self.path = [program]
         """The commands, from the program down to the chosen one."""
-        self.named = 1
+        self.typed_count = 1
         """How many of the commands were typed. The others are defaults."""
-        self.given: list[tuple[str, str]] = []
+        self.arguments: list[tuple[str, str]] = []
         """The flags and words that were given, with their names."""
         self.doubt = ""
         """A sentence about a word that was taken for an argument, but may be meant as a command."""
@@ -175,8 +177,8 @@ class _Line:
                 if token.kind == "value":
                     self._choose(token.text)
                     continue
-                self.given.append(self._flag_and_value(token, tokens))
-                if self.given[-1][0] == "completion-bash":
+                self.arguments.append(self._flag_and_value(token, tokens))
+                if self.arguments[-1][0] == "completion-bash":
                     return None  # the user is still typing what follows
         except UsageError as error:
             return error
@@ -201,44 +203,54 @@ class _Line:
 
     def _choose(self, name: str) -> None:
         """Choose the command of this name. After ``help``, the next one is shown and not run."""
-        here = self.path[-1]
-        command = here.commands.get(here.aliases.get(name, name))
+        parent = self.path[-1]
+        command = parent.commands.get(parent.aliases.get(name, name))
         if command is not None:
             self.path.append(command)
-            self.named = len(self.path)
+            self.typed_count = len(self.path)
             self._enter(command)
-        elif name == "help" and here.commands and len(self.path) == 1 and ("help", "true") not in self.given:
-            self.given.append(("help", "true"))
-        elif ("help", "true") not in self.given and self._enter_default():
-            if name.islower() and name.isalpha() and (meant := _command_like(name, here)):
-                self.doubt = f"{quote(name)} is no command of {quote(here.name)}{meant}"
+        elif (
+            name == "help"
+            and parent.commands
+            and len(self.path) == 1
+            and ("help", "true") not in self.arguments
+        ):
+            self.arguments.append(("help", "true"))
+        elif ("help", "true") not in self.arguments and self._enter_default():
+            if name.islower() and name.isalpha() and (meant := _command_like(name, parent)):
+                self.doubt = f"{quote(name)} is no command of {quote(parent.name)}{meant}"
             self._choose(name)
-        elif here.commands:
-            raise UsageError(f"expected command but got {quote(name)}{_command_like(name, here)}")
+        elif parent.commands:
+            raise UsageError(f"expected command but got {quote(name)}{_command_like(name, parent)}")
         else:
             self._take_word(name)
 
     def _take_word(self, text: str) -> None:
         for flag in self.path[-1].words.values():
-            if not flag.most or [name for name, _ in self.given].count(flag.name) < flag.most:
-                self.given.append((flag.name, text))
+            if not flag.most or [name for name, _ in self.arguments].count(flag.name) < flag.most:
+                self.arguments.append((flag.name, text))
                 return
         raise UsageError(f"unexpected {text}")
 
     def _flag_and_value(self, token: _Token, tokens: Iterator[_Token]) -> tuple[str, str]:
-        name, value = token.text, "true"
+        name = token.text
+        value = "true"
         if token.kind == "short":
             flag = self._flags.get("-" + name)
         else:
             flag = self._flags.get(name)
             if flag is None and name.startswith("no-"):
-                flag, value = self._flags.get(name[3:]), "false"
-                flag = flag if flag is not None and flag.kind == "switch" else None
+                negated = self._flags.get(name[3:])
+                if negated is not None and negated.kind == "switch":
+                    flag = negated
+                    value = "false"
         if flag is None:
             if self._enter_default():
                 return self._flag_and_value(token, tokens)
             raise UsageError(f"unknown {token.kind} flag {token.shown}{_flag_like(token, self.path)}")
-        return flag.name, value if flag.kind == "switch" else _value(flag, token, tokens)
+        if flag.kind != "switch":
+            value = _value(flag, token, tokens)
+        return flag.name, value
 
     def _tokens(self, argv: Sequence[str]) -> Iterator[_Token]:
         """Split the arguments.
@@ -266,7 +278,7 @@ class _Line:
             elif argument.startswith("-"):
                 yield _Token("short", argument[1:2])
                 if argument[2:]:
-                    # When this goes on, the caller has chosen the command that the flag belongs to.
+                    # By the time this generator resumes, the caller has chosen the command that the flag belongs to.
                     flag = self._flags.get(argument[:2])
                     if flag is not None and flag.kind != "switch":
                         yield _Token("value", argument[2:])
@@ -276,16 +288,16 @@ class _Line:
                 yield _Token("value", argument)
 
 
-def _command_like(name: str, here: Command) -> str:
+def _command_like(name: str, parent: Command) -> str:
     """The end of a sentence that suggests a command; empty if none is near."""
-    words = {one: one for one in here.commands}
-    words |= {word: meant for meant in here.commands for word in _SYNONYMS.get(meant, ())}
+    words = {command: command for command in parent.commands}
+    words |= {word: meant for meant in parent.commands for word in _SYNONYMS.get(meant, ())}
     return "".join(f", did you mean {quote(words[near])}?" for near in near_names(name, words))
 
 
 def _flag_like(token: _Token, path: Sequence[Command]) -> str:
     """The end of a sentence that suggests a flag; empty if none is near."""
-    names = ["help", "version", *(flag.name for flag in _known(path).values() if not flag.hidden)]
+    names = ["help", "version", *(flag.name for flag in _flags_along(path).values() if not flag.hidden)]
     return "".join(f", did you mean '--{near}'?" for near in near_names(token.text, names))
 
 
@@ -322,23 +334,26 @@ def _file_arguments(path: str) -> list[str]:
 
 
 def _read_values(
-    path: Sequence[Command], given: Sequence[tuple[str, str]]
+    path: Sequence[Command], arguments: Sequence[tuple[str, str]]
 ) -> tuple[dict[str, Any], UsageError | None]:
     """The values by field name, up to the first one that is invalid or repeated."""
-    taken = {**_known(path), **path[-1].words}
-    known = {flag.name: (field, flag.kind) for field, flag in taken.items()}
+    accepted = {**_flags_along(path), **path[-1].words}
+    by_name = {flag.name: (field, flag.kind) for field, flag in accepted.items()}
     values: dict[str, Any] = {}
-    for name, text in given:
-        if name not in known:  # a flag such as help, of which the first counts
+    for name, text in arguments:
+        if name not in by_name:  # a flag such as help, of which the first counts
             continue
-        field, kind = known[name]
+        field, kind = by_name[name]
         if kind in ("strings", "words"):
             values[field] = (*values.get(field, ()), text)
             continue
         if field in values:
             return values, UsageError(f"flag '{name}' cannot be repeated")
         try:
-            values[field] = text == "true" if kind == "switch" else PARSERS[kind](text)
+            if kind == "switch":
+                values[field] = text == "true"
+            else:
+                values[field] = PARSERS[kind](text)
         except AmfastError as error:
             return values, UsageError(str(error))
     return values, None

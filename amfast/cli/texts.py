@@ -48,10 +48,10 @@ def _rows(path: Sequence[Command]) -> list[tuple[str, Flag]]:
     """The flags of a command in the form in which they are typed, its own first."""
     program, *commands = path
     flags = [flag for command in reversed(commands) for flag in command.flags.values()]
-    nearer = {flag.name for flag in flags}
+    overridden = {flag.name for flag in flags}
     flags += [
         _HELP_FLAG,
-        *(flag for flag in program.flags.values() if flag.name not in nearer),
+        *(flag for flag in program.flags.values() if flag.name not in overridden),
         _VERSION_FLAG,
     ]
     return [(_short(flag) + _form(flag), flag) for flag in flags if not flag.hidden]
@@ -75,7 +75,8 @@ def _form(flag: Flag) -> str:
     value = flag.name.upper() if flag.default is None else flag.default
     if flag.kind == "string" and flag.default is not None:
         value = f'"{value}"'
-    return f"--{flag.name}={value}" + (" ..." if flag.kind == "strings" else "")
+    repeats = " ..." if flag.kind == "strings" else ""
+    return f"--{flag.name}={value}{repeats}"
 
 
 def _help(flag: Flag) -> str:
@@ -85,7 +86,7 @@ def _help(flag: Flag) -> str:
 def _usage(path: Sequence[Command]) -> str:
     """How a command is typed, with its required flags."""
     command = path[-1]
-    words = [one.name for one in path] + _words(command, nested=len(path) > 1)
+    words = [step.name for step in path] + _words(command, nested=len(path) > 1)
     return " ".join(words)
 
 
@@ -129,7 +130,10 @@ def _paragraphs(text: str, width: int) -> Iterator[str]:
     for number, paragraph in enumerate(text.split("\n\n")):
         if number:
             yield ""
-        yield from paragraph.splitlines() if paragraph.startswith(" ") else textwrap.wrap(paragraph, width)
+        if paragraph.startswith(" "):
+            yield from paragraph.splitlines()
+        else:
+            yield from textwrap.wrap(paragraph, width)
 
 
 def _flag_lines(rows: list[tuple[str, Flag]], width: int, margin: str = "  ") -> Iterator[str]:
@@ -183,9 +187,9 @@ def _man_flags(rows: Iterable[tuple[str, Flag]]) -> Iterator[str]:
         yield from (".TP", "\\fB" + label.strip().replace("-", "\\-") + "\\fR", _help(flag))
 
 
-def _man_commands(commands: Iterable[Command], before: str) -> Iterator[str]:
+def _man_commands(commands: Iterable[Command], prefix: str) -> Iterator[str]:
     for command in commands:
-        name = before + command.name
+        name = prefix + command.name
         yield from (".SS", f"\\fB{name}\\fR {' '.join(_words(command, nested=True))}", command.about)
         yield from _man_flags(_own_rows(command))
         yield from _man_flags((f"<{flag.name}>", flag) for flag in command.words.values())
@@ -209,7 +213,8 @@ def completion_script(program: Command, shell: str) -> str:
     """The script that teaches ``bash``, ``zsh`` or ``fish`` to complete commands and flags."""
     if shell == "fish":
         return _FISH.format(program.name, program.name.replace("-", "_"))
-    return ((_ZSH if shell == "zsh" else "") + _BASH).format(program.name)
+    script = _ZSH + _BASH if shell == "zsh" else _BASH
+    return script.format(program.name)
 
 
 def flags_for(path: Sequence[Command], word: str) -> list[str]:

@@ -38,15 +38,15 @@ def quote(text: str) -> str:
 
     Errors about durations have this form.
     """
-    out = []
+    escaped = []
     for byte in text.encode("utf-8", "surrogateescape"):
         if byte in b'"\\':
-            out.append("\\" + chr(byte))
+            escaped.append("\\" + chr(byte))
         elif 0x20 <= byte < 0x7F:  # noqa: PLR2004 - the printable range of ASCII
-            out.append(chr(byte))
+            escaped.append(chr(byte))
         else:
-            out.append(f"\\x{byte:02x}")
-    return '"' + "".join(out) + '"'
+            escaped.append(f"\\x{byte:02x}")
+    return '"' + "".join(escaped) + '"'
 
 
 def parse_duration_ns(text: str) -> int:
@@ -109,10 +109,10 @@ def parse_int(text: str) -> int:
 
 def parse_size(text: str) -> int:
     """Bytes, as ``100MB``, ``1GB`` or ``0``. Raises AmfastError."""
-    found = _SIZE.fullmatch(text)
-    if found is None or (not found[2] and int(found[1])):
+    size = _SIZE.fullmatch(text)
+    if size is None or (not size[2] and int(size[1])):
         raise AmfastError(f"not a size such as 100MB or 1GB, nor 0: {quote(text)}")
-    return int(found[1]) << _SIZE_SHIFTS[found[2].upper()]
+    return int(size[1]) << _SIZE_SHIFTS[size[2].upper()]
 
 
 def parse_log_level(text: str) -> str:
@@ -129,10 +129,10 @@ def parse_log_format(text: str) -> str:
     return text
 
 
-def parse_choice(known: Sequence[str], text: str) -> str:
+def parse_choice(choices: Sequence[str], text: str) -> str:
     """One of the known values. Raises AmfastError."""
-    if text not in known:
-        raise AmfastError(f"enum value must be one of {','.join(known)}, got '{text}'")
+    if text not in choices:
+        raise AmfastError(f"enum value must be one of {','.join(choices)}, got '{text}'")
     return text
 
 
