@@ -110,4 +110,6 @@ class ClusterHealth:
     @property
     def verdict(self) -> Literal["ok", "unknown", "failing"]:
         """Return ``ok`` only if every member has reported, and nothing is wrong."""
-        return "failing" if self.problems else "unknown" if self.unknown else "ok"
+        if self.problems:
+            return "failing"
+        return "unknown" if self.unknown else "ok"

@@ -1,4 +1,4 @@
-"""States of which times an answer from the history has a record. "Nobody" and "nothing" are true only within them."""
+"""Says which times an answer from the history has a record of. "Nobody" and "nothing" are true only of those times."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ class Gap(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Coverage:
-    """The member ``coverage`` of an answer. It says nothing of times outside the period that was asked for."""
+    """The field ``coverage`` of an answer. It says nothing of times outside the period that was asked for."""
 
     since_ns: int
     """From this time on the asked nodes together have a record."""
     gaps: tuple[Gap, ...] = ()
-    """Of these later times none of them has one. The earliest comes first."""
+    """The later times of which none of these nodes has a record, the earliest first."""
     unasked: tuple[str, ...] = ()
     is_complete: bool = False
     """Whether the whole asked period is covered and every member was asked."""
@@ -36,17 +36,17 @@ class Coverage:
     """The members that have gone with their records, each with that time. Their failed attempts are missing."""
 
     @classmethod
-    def from_json(cls, member: Any) -> Coverage | None:  # noqa: ANN401 - JSON
+    def from_json(cls, fields: Any) -> Coverage | None:  # noqa: ANN401 - JSON
         """Read ``answer.get("coverage")``. None, as from an older node, means "not known". Raises ``NONSENSE``."""
-        if member is None:
+        if fields is None:
             return None
-        gaps = [Gap(_ns(gap["from"]), _ns(gap["to"]), str(gap["reason"])) for gap in member["gaps"]]
-        unasked = tuple(map(str, member["unasked"]))
+        gaps = [Gap(_ns(gap["from"]), _ns(gap["to"]), str(gap["reason"])) for gap in fields["gaps"]]
+        unasked = tuple(map(str, fields["unasked"]))
         newcomers, departed = (
-            tuple((str(node), _ns(time)) for node, time in member.get(name, {}).items())
+            tuple((str(node), _ns(time)) for node, time in fields.get(name, {}).items())
             for name in ("newcomers", "departed")
         )
-        return cls(_ns(member["since"]), tuple(gaps), unasked, bool(member["complete"]), newcomers, departed)
+        return cls(_ns(fields["since"]), tuple(gaps), unasked, bool(fields["complete"]), newcomers, departed)
 
     def as_json(self) -> dict[str, object]:
         gaps = [
@@ -55,12 +55,12 @@ class Coverage:
         ]
         since = format_ms(Time(self.since_ns))
         shown = {"since": since, "gaps": gaps, "unasked": list(self.unasked), "complete": self.is_complete}
-        members = {
+        times_of_members = {
             name: {node: format_ms(Time(at_ns)) for node, at_ns in times}
             for name, times in (("newcomers", self.newcomers), ("departed", self.departed))
             if times
         }
-        return {**shown, **members}
+        return {**shown, **times_of_members}
 
     def gaps_within(self, since_ns: int, until_ns: int) -> list[Gap]:
         """Return the gaps that touch a time."""
@@ -105,8 +105,10 @@ class Coverage:
         if self.gaps:
             gap = self.gaps[-1]
             latest = f"from {_shown(gap.since_ns)} to {_shown(gap.until_ns)} ({gap.reason})"
-            several = f"it has {len(self.gaps)} gaps, the last {latest}"
-            clauses.append(f"it has a gap {latest}" if len(self.gaps) == 1 else several)
+            if len(self.gaps) == 1:
+                clauses.append(f"it has a gap {latest}")
+            else:
+                clauses.append(f"it has {len(self.gaps)} gaps, the last {latest}")
         if self.unasked:
             clauses.append(f"{', '.join(self.unasked)} could not be asked")
         if missing := self.attempts_missing_after(0):

@@ -47,7 +47,7 @@ class DurationError(ValueError):
 
 @lru_cache(_REMEMBERED)
 def parse_duration(text: str) -> int:
-    """Read a Prometheus duration; the result is in nanoseconds (docs/development/alertmanager/configuration.md, Durations).
+    """Read a Prometheus duration as nanoseconds (docs/development/alertmanager/configuration.md, Durations).
 
     Raises DurationError: units out of order or repeated, a sign, a fraction, no text, more than 292 years.
     """
@@ -57,7 +57,8 @@ def parse_duration(text: str) -> int:
     units = iter(_UNITS)
     while position < len(text) <= _DIGITS_MAX:
         part = _PART.match(text, position)
-        if part is None or part[2] not in units:  # the search uses up all units that may not follow any more
+        # ``units`` is an iterator. Finding a unit uses up that one and all larger ones, which may not follow it.
+        if part is None or part[2] not in units:
             break
         total += int(part[1]) * _UNITS[part[2]]
         position = part.end()
@@ -68,13 +69,13 @@ def parse_duration(text: str) -> int:
 
 def format_duration(ns: int) -> str:
     """Print a Prometheus duration in canonical form, whole milliseconds; the rest is cut off."""
-    left = ns // _MS * _MS
-    if left == 0:
+    rest_ns = ns // _MS * _MS
+    if rest_ns == 0:
         return "0s"
     text = ""
     for unit, size in _UNITS.items():
-        if left >= size and (unit not in _WHOLE_ONLY or left % size == 0):
-            count, left = divmod(left, size)
+        if rest_ns >= size and (unit not in _WHOLE_ONLY or rest_ns % size == 0):
+            count, rest_ns = divmod(rest_ns, size)
             text += f"{count}{unit}"
     return text
 
@@ -84,7 +85,8 @@ def parse_go_duration(text: str) -> int:
 
     Raises DurationError when a unit is missing or unknown, or the value leaves 64 bits.
     """
-    sign, rest = (-1 if text[:1] == "-" else 1), text[1:] if text[:1] in ("+", "-") else text
+    sign = -1 if text[:1] == "-" else 1
+    rest = text[1:] if text[:1] in ("+", "-") else text
     if rest == "0":
         return 0
     total = position = 0
@@ -92,7 +94,8 @@ def parse_go_duration(text: str) -> int:
         part = _GO_PART.match(rest, position)
         if part is None or not (part[1] or part[3]) or part[4] not in _GO_UNITS:
             break
-        unit, fraction = _GO_UNITS[part[4]], part[3] or ""
+        unit = _GO_UNITS[part[4]]
+        fraction = part[3] or ""
         total += int(part[1] or 0) * unit + int(fraction or 0) * unit // 10 ** len(fraction)
         position = part.end()
     if not rest or position < len(rest):
@@ -104,11 +107,13 @@ def format_go_duration(ns: int) -> str:
     """Print a duration as Go does: ``0s``, ``1m30s``, ``1h0m0s``, ``1.5s``, ``250ms``."""
     if ns == 0:
         return "0s"
-    sign, left = ("-" if ns < 0 else ""), abs(ns)
-    if left < _SECOND:
-        unit, size = next((u, s) for u, s in (("ms", _MS), ("\u00b5s", _US), ("ns", 1)) if left >= s)
-        return f"{sign}{_decimal(left, size)}{unit}"
-    minutes, seconds = divmod(left, _MINUTE)
+    sign = "-" if ns < 0 else ""
+    rest_ns = abs(ns)
+    if rest_ns < _SECOND:
+        small_units = ("ms", _MS), ("\u00b5s", _US), ("ns", 1)
+        unit, size = next((unit, size) for unit, size in small_units if rest_ns >= size)
+        return f"{sign}{_decimal(rest_ns, size)}{unit}"
+    minutes, seconds = divmod(rest_ns, _MINUTE)
     hours, minutes = divmod(minutes, 60)
     text = f"{_decimal(seconds, _SECOND)}s"
     if hours or minutes:

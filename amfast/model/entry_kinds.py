@@ -1,7 +1,7 @@
 """Declares each kind of entry of the history, with the traits by which it is stored, selected, merged and counted.
 
 A new kind takes a line in ``TRAITS`` and an event that makes it. Its sentence goes into ``tool/history.py`` and the
-page, and its name into ``web/openapi.yml``.
+web UI, and its name into ``web/openapi.yml``.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class Traits(NamedTuple):
     apart_ns: int = 0
     """If several nodes record such an event, each at its own time, these times are at most this far apart."""
     alert_time: str = ""
-    """Each alert of a change has its time in this member."""
+    """Each alert of a change has its time in this field of its JSON."""
 
 
 _NOTICE_NS: Final = 300 * NS

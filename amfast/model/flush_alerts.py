@@ -12,7 +12,10 @@ T = TypeVar("T")
 
 
 class AlertsJson(Protocol):
-    """The JSON of the alerts in a webhook message (docs/development/alertmanager/notify.md, Webhook), written some at a time."""
+    """The JSON of the alerts in a webhook message, which is written in steps.
+
+    See docs/development/alertmanager/notify.md, Webhook.
+    """
 
     def go_on(self, most: int, /) -> bool:
         """Write about ``most`` more bytes; True when all is written."""

@@ -84,26 +84,26 @@ class TimeInterval:
 
     def contains(self, now_ns: int) -> bool:
         """Whether a moment, in nanoseconds since 1970, is in the interval."""
-        there = (self.location or UTC).at(now_ns)
+        local = (self.location or UTC).at(now_ns)
         return (
-            _holds(self.times, there.hour * _MINUTES + there.minute)
-            and _holds(self.weekdays, there.isoweekday() % _WEEK)
-            and _holds(self.months, there.month)
-            and _holds(self.years, there.year)
-            and (self.days_of_month is None or _holds_day(self.days_of_month, there))
+            _holds(self.times, local.hour * _MINUTES + local.minute)
+            and _holds(self.weekdays, local.isoweekday() % _WEEK)
+            and _holds(self.months, local.month)
+            and _holds(self.years, local.year)
+            and (self.days_of_month is None or _holds_day(self.days_of_month, local))
         )
 
 
 def _holds(ranges: Ranges, value: int) -> bool:
-    return ranges is None or any(one.first <= value <= one.last for one in ranges)
+    return ranges is None or any(span.first <= value <= span.last for span in ranges)
 
 
-def _holds_day(ranges: Iterable[Range], there: dt.datetime) -> bool:
+def _holds_day(ranges: Iterable[Range], local: dt.datetime) -> bool:
     """Negative days count from the end of the month; ends beyond it are cut off."""
-    days = calendar.monthrange(there.year, there.month)[1]
-    for one in ranges:
-        first = one.first if one.first > 0 else days + 1 + one.first
-        last = one.last if one.last > 0 else days + 1 + one.last
-        if first <= there.day <= last:
+    days = calendar.monthrange(local.year, local.month)[1]
+    for span in ranges:
+        first = span.first if span.first > 0 else days + 1 + span.first
+        last = span.last if span.last > 0 else days + 1 + span.last
+        if first <= local.day <= last:
             return True
     return False

@@ -15,7 +15,7 @@ _encoder = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), check_cir
 
 
 def encode(value: Any) -> str:  # noqa: ANN401 - any JSON value
-    """JSON text; the two line separators that Go escapes are escaped (no other place can hold them)."""
+    """JSON text, with U+2028 and U+2029 escaped as by Go. They occur only within strings, so replacing is safe."""
     text = _encoder.encode(value)
     if "\u2028" in text or "\u2029" in text:
         text = text.replace("\u2028", "\\u2028").replace("\u2029", "\\u2029")
@@ -27,9 +27,10 @@ def encode_in_parts(value: Any) -> str:  # noqa: ANN401 - any JSON value
     if isinstance(value, str):
         return f'"{"".join([encode(part)[1:-1] for part in parts_of(value)])}"'
     if isinstance(value, dict):
-        return f"{{{','.join([f'{encode(name)}:{encode_in_parts(one)}' for name, one in value.items()])}}}"
+        fields = [f"{encode(name)}:{encode_in_parts(field)}" for name, field in value.items()]
+        return f"{{{','.join(fields)}}}"
     if isinstance(value, list):
-        return f"[{','.join([encode_in_parts(one) for one in value])}]"
+        return f"[{','.join([encode_in_parts(element) for element in value])}]"
     return encode(value)
 
 

@@ -28,7 +28,10 @@ def label_values(labels: Labels, names: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def format_labels(labels: Labels) -> str:
-    """``{a="b", c="d"}`` with Go string quoting: the form inside a group key (docs/development/alertmanager/notify.md, Groups)."""
+    """``{a="b", c="d"}`` with Go string quoting: the form inside a group key.
+
+    See docs/development/alertmanager/notify.md, Groups.
+    """
     return "{" + ", ".join(f"{name}={quote(value)}" for name, value in labels.items()) + "}"
 
 

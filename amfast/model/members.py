@@ -9,13 +9,15 @@ from typing import Final, NamedTuple, Protocol
 NONSENSE: Final = (KeyError, IndexError, TypeError, ValueError, AttributeError, OverflowError, RecursionError)
 """Reading JSON of another shape than expected raises one of these."""
 NOT_UNDERSTOOD: Final = "its answer cannot be read"
-_NOBODYS_NAME: Final = re.compile("[0-9A-Z]{26}")
+_RANDOM_NAME: Final = re.compile("[0-9A-Z]{26}")
 """A node that was given no name makes one like this at each start."""
 
 
 def shown_name(name: str, address: str) -> str:
     """Return the name of a node, or its address if the name means nothing to people and changes with each start."""
-    return address if not name or _NOBODYS_NAME.fullmatch(name) else name
+    if not name or _RANDOM_NAME.fullmatch(name):
+        return address
+    return name
 
 
 class Unasked(NamedTuple):
@@ -31,9 +33,10 @@ class Unasked(NamedTuple):
     """
 
     def as_json(self) -> dict[str, object]:
-        return {"node": self.node, "reason": self.reason, "lost": self.is_lost} | (
-            {"retired": True} if self.is_retired else {}
-        )
+        fields: dict[str, object] = {"node": self.node, "reason": self.reason, "lost": self.is_lost}
+        if self.is_retired:
+            fields["retired"] = True
+        return fields
 
 
 class Members(Protocol):
@@ -55,4 +58,4 @@ class Members(Protocol):
 
 def coverage(name: str, asked: Iterable[str], unasked: Iterable[Unasked]) -> dict[str, object]:
     """Return the JSON that says whose knowledge an answer has, and whose it lacks."""
-    return {"node": name, "asked": sorted(asked), "unasked": [one.as_json() for one in sorted(unasked)]}
+    return {"node": name, "asked": sorted(asked), "unasked": [member.as_json() for member in sorted(unasked)]}

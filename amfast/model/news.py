@@ -10,7 +10,7 @@ acknowledged and ``c`` is not, ``c`` is kept longer, whatever their severities. 
 many templates and servers show only one alert.
 
 News alone can mislead: if 45 of 60 hosts recover and only those are listed, the outage seems to be over. So a message
-of a group that fires keeps a firing alert, unless its only place goes to a missed one. See
+of a group that fires keeps a firing alert, unless it has room for one alert only and that is a missed one. See
 :func:`positions_to_keep`.
 """
 
@@ -42,7 +42,8 @@ class Standing(NamedTuple):
         """Lower is worse. An acknowledgement counts for more than the severity, and an earlier page for less."""
         if self.need is Need.ACKNOWLEDGED:
             # Those that no message has listed yet come first, as the log will have them as notified.
-            return 2 if self.is_news else 3, self.urgency, self.need
+            tier = 2 if self.is_news else 3
+            return tier, self.urgency, self.need
         return int(self.need is Need.RELAPSED), self.urgency, self.need
 
 
@@ -60,11 +61,13 @@ def news_in(notification: Notification) -> set[int]:
     return newly_firing | set(alerts.resolved).difference(notification.known_resolved)
 
 
-def place_in_list(need: Need, *, is_firing: bool) -> Need:
+def order_in_list(need: Need, *, is_firing: bool) -> Need:
     """What the alerts of a message with ``needs`` are sorted by. Plain recoveries go with acknowledged alerts."""
     if need is Need.REMINDED:
         return Need.UNANSWERED  # It is a reason for the message, and must not follow what is known already.
-    return need if is_firing or need is Need.MISSED else Need.ACKNOWLEDGED
+    if is_firing or need is Need.MISSED:
+        return need
+    return Need.ACKNOWLEDGED
 
 
 def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
@@ -87,17 +90,22 @@ def positions_to_keep(standings: Sequence[Standing], most: int) -> list[int]:
     long_over: list[int] = []
     for position in worst_first:
         standing = standings[position]
-        if standing.is_firing:
-            (new if standing.is_reason else still_firing).append(position)
+        if standing.is_firing and standing.is_reason:
+            new.append(position)
+        elif standing.is_firing:
+            still_firing.append(position)
         elif standing.need is Need.MISSED:
             missed.append(position)
+        elif standing.is_news:
+            recovered.append(position)
         else:
-            (recovered if standing.is_news else long_over).append(position)
+            long_over.append(position)
     leading = list(new)
     if missed and (not new or standings[missed[0]].urgency < standings[new[0]].urgency):
         leading.insert(0, missed.pop(0))
     if still_firing and (not new or standings[still_firing[0]].rank < standings[new[0]].rank):
-        leading.insert(1 if len(leading) > most else len(leading), still_firing.pop(0))
+        index = 1 if len(leading) > most else len(leading)
+        leading.insert(index, still_firing.pop(0))
     recovered = missed + recovered
     room = max(0, most - len(leading))
     if len(recovered) > room:
@@ -112,8 +120,8 @@ def uncut(notification: Notification) -> MessageListing:
 
 def only(alerts: Alerts, hashes: Container[int]) -> Alerts:
     """The alerts that have one of the hashes."""
-    others = [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash not in hashes]
-    return alerts.without(others)
+    dropped = [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash not in hashes]
+    return alerts.without(dropped)
 
 
 def news_counted(notification: Notification) -> str:
@@ -124,4 +132,4 @@ def news_counted(notification: Notification) -> str:
     firing = notification.group_alerts.firing
     new = len(news.intersection(firing))
     counts = {"new": new, "resolved": len(news) - new, "still firing": len(firing) - new}
-    return ", ".join(f"{count} {what}" for what, count in counts.items() if count)
+    return ", ".join(f"{count} {words}" for words, count in counts.items() if count)

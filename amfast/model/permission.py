@@ -53,7 +53,9 @@ class Grants:
 
     def author(self, named: str) -> str:
         """The author of a change for which the client has named somebody, or nobody."""
-        return named if Permission.NAME_AUTHOR in self.permissions else self.user or _ANONYMOUS
+        if Permission.NAME_AUTHOR in self.permissions:
+            return named
+        return self.user or _ANONYMOUS
 
     def covers_alert(self, labels: Labels) -> bool:
         return any(scope.items() <= labels.items() for scope in self.scopes)

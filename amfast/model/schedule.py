@@ -189,7 +189,9 @@ def _weekday(text: str) -> int:
 def _zone(name: str) -> dt.tzinfo:
     if name.upper() in ("UTC", "Z", "GMT"):
         return dt.UTC
-    for spelling in (name, name.title()) if "/" in name else ():
+    # Only names such as Europe/Berlin are taken, as an abbreviation may stand for several zones.
+    spellings = (name, name.title()) if "/" in name else ()
+    for spelling in spellings:
         try:
             return zoneinfo.ZoneInfo(spelling)
         except (LookupError, ValueError, OSError):

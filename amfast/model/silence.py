@@ -47,7 +47,7 @@ class MatcherSpec(NamedTuple):
     """A matcher as it is stored and gossiped. Its pattern may have come from a peer and need not compile."""
 
     type: int
-    """0 ``=``, 1 ``=~``, 2 ``!=``, 3 ``!~``: the numbers of the wire (docs/development/alertmanager/storage.md, Messages)."""
+    """0 ``=``, 1 ``=~``, 2 ``!=``, 3 ``!~``, as on the wire (docs/development/alertmanager/storage.md, Messages)."""
     name: str
     pattern: str
 
@@ -125,17 +125,18 @@ class Silence:
         posts an ended acknowledgement again acknowledges the present incidents of its alerts.
         """
         if list(map(set, old.matcher_sets)) != list(map(set, self.matcher_sets)):
-            return self.naming(None)  # Whoever edits the matchers of an acknowledgement means them.
+            # After an edit of its matchers, it holds for all alerts that they match.
+            return self.naming(None)
         if old.named_alerts is None:
             return self
-        kept = {
+        inherited = {
             name: text for name, text in old.annotations.items() if name in (ACKNOWLEDGED, NAMED, RELEASED)
         }
-        edited = replace(self, annotations=dict(sorted({**self.annotations, **kept}.items())))
+        edited = replace(self, annotations=dict(sorted({**self.annotations, **inherited}.items())))
         if old.state(now_ns) != "expired":
             return edited
-        anew = replace(edited, annotations={**edited.annotations, ACKNOWLEDGED: format_ms(Time(now_ns))})
-        return anew.naming(old._fingerprints(NAMED))
+        renewed = replace(edited, annotations={**edited.annotations, ACKNOWLEDGED: format_ms(Time(now_ns))})
+        return renewed.naming(old._fingerprints(NAMED))
 
     def releasing(self, fingerprints: Iterable[int]) -> Silence:
         """The acknowledgement without some of its alerts.
@@ -158,7 +159,9 @@ class Silence:
         Each released alert has made the silence newer by one nanosecond, and this takes those back.
         """
         has_ended = self.ends_at_ns <= self.updated_at_ns
-        return self.updated_at_ns - (0 if has_ended else len(self._fingerprints(RELEASED)))
+        if has_ended:
+            return self.updated_at_ns
+        return self.updated_at_ns - len(self._fingerprints(RELEASED))
 
     def _fingerprints(self, annotation: str) -> frozenset[int]:
         return frozenset(int(text, 16) for text in _FINGERPRINT.findall(self.annotations.get(annotation, "")))
@@ -174,9 +177,11 @@ class Silence:
         A silence that is begun or expired at once gets the time of the update as its start or end. That time
         counts as passed, even if it lies in the future because the clock was ahead and has been corrected.
         """
-        if now_ns < self.starts_at_ns != self.updated_at_ns:
+        if now_ns < self.starts_at_ns and self.starts_at_ns != self.updated_at_ns:
             return "pending"
-        return "active" if now_ns < self.ends_at_ns != self.updated_at_ns else "expired"
+        if now_ns < self.ends_at_ns and self.ends_at_ns != self.updated_at_ns:
+            return "active"
+        return "expired"
 
 
 def _written(fingerprints: Iterable[int]) -> str:

@@ -9,7 +9,7 @@ UNKNOWN_STOP_NS: Final = 1
 
 
 class Span(NamedTuple):
-    """It holds its beginning and not its end, which may lie in the future."""
+    """A stretch of time that includes its beginning and not its end, which may lie in the future."""
 
     since_ns: int
     until_ns: int

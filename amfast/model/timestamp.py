@@ -40,7 +40,8 @@ def days_from_civil(year: int, month: int, day: int) -> int:
     """Days since 1970-01-01 of a date in the proleptic Gregorian calendar, any year."""
     year -= month <= 2  # noqa: PLR2004 - the year is counted from March
     era, year_of_era = divmod(year, 400)
-    day_of_year = (153 * (month - 3 if month > 2 else month + 9) + 2) // 5 + day - 1  # noqa: PLR2004
+    months_since_march = month - 3 if month > 2 else month + 9  # noqa: PLR2004
+    day_of_year = (153 * months_since_march + 2) // 5 + day - 1
     day_of_era = year_of_era * 365 + year_of_era // 4 - year_of_era // 100 + day_of_year
     return era * 146_097 + day_of_era - 719_468
 
@@ -50,10 +51,10 @@ def civil_from_days(days: int) -> tuple[int, int, int]:
     era, day_of_era = divmod(days + 719_468, 146_097)
     year_of_era = (day_of_era - day_of_era // 1_460 + day_of_era // 36_524 - day_of_era // 146_096) // 365
     day_of_year = day_of_era - (365 * year_of_era + year_of_era // 4 - year_of_era // 100)
-    shifted = (5 * day_of_year + 2) // 153
-    month = shifted + 3 if shifted < 10 else shifted - 9  # noqa: PLR2004
+    months_since_march = (5 * day_of_year + 2) // 153
+    month = months_since_march + 3 if months_since_march < 10 else months_since_march - 9  # noqa: PLR2004
     year = era * 400 + year_of_era + (month <= 2)  # noqa: PLR2004
-    return year, month, day_of_year - (153 * shifted + 2) // 5 + 1
+    return year, month, day_of_year - (153 * months_since_march + 2) // 5 + 1
 
 
 def _seconds_text(time: Time) -> tuple[str, int]:
@@ -114,18 +115,20 @@ def parse_rfc3339(text: str) -> Time:
     match = _FORM.fullmatch(text)
     if match is None:
         raise ValueError(f"{text[:64]!r} is not an RFC 3339 time")
-    zone, fraction, second = match["zone"] or "", match["fraction"] or "", match["second"]
+    zone = match["zone"] or ""
+    fraction = match["fraction"] or ""
+    second = match["second"]
     days = _date_days(match["date"])
     clock_s = _clock_s(int(match["hour"] or 0), int(match["minute"] or 0), int(second or 0))
     offset_s = _offset_s(zone)
-    reduced = match["gap"] is not None and second is None
+    lacks_seconds = match["gap"] is not None and second is None
     spaced = match["gap"] == " "
     colonless = zone not in ("", "Z") and ":" not in zone
     if (
         days is None
         or clock_s is None
         or offset_s is None
-        or (reduced and (spaced or zone not in ("", "Z")))
+        or (lacks_seconds and (spaced or zone not in ("", "Z")))
         or (spaced and zone)
         or (colonless and len(fraction) not in _COLONLESS_FRACTIONS)
     ):
