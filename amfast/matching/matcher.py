@@ -115,9 +115,10 @@ class Matcher:
         return hit is not self.negative
 
     def matches_filter(self, labels: Labels, budget: Budget | None = None) -> bool:
-        """As :meth:`matches_labels`, with the exceptions of API filters (docs/development/alertmanager/api.md, Listing alerts).
+        """As :meth:`matches_labels`, with the exceptions of API filters.
 
         With an empty value, a positive matcher takes a missing label, a negative one any label that is there.
+        See docs/development/alertmanager/api.md, Listing alerts.
         """
         if not self.value and (self.name in labels) is self.negative:
             return True
@@ -129,7 +130,7 @@ class Matcher:
 
 
 def written(match_type: MatchType, name: str, value: str) -> str:
-    """The canonical text of a matcher, part of group keys (docs/development/alertmanager/configuration.md, Matchers)."""
+    """A matcher's canonical text, part of group keys (docs/development/alertmanager/configuration.md, Matchers)."""
     if not RESERVED.isdisjoint(name):
         return f"{quote(name)}{_OPERATORS[match_type]}{quote(value)}"
     escaped = value.replace("\\", "\\\\").replace("\n", "\\n").replace('"', '\\"')
@@ -172,8 +173,8 @@ def parse_matcher(text: str, mode: MatcherMode, warn: Callable[[str], object] = 
     """Read exactly one matcher, without braces except in classic mode. Raises MatcherError."""
     if mode is not MatcherMode.CLASSIC and (text.startswith("{") or text.endswith("}")):
         raise MatcherError(f"unexpected open or close brace: {text}")
-    found = _parse(text, mode, warn, lambda one: [parse_classic_one(one)], count=1)
-    return found[0]
+    matchers = _parse(text, mode, warn, lambda whole: [parse_classic_one(whole)], count=1)
+    return matchers[0]
 
 
 def _parse(
@@ -191,38 +192,39 @@ def _parse(
     if mode is MatcherMode.CLASSIC:
         return _build(classic(text))
     try:
-        found = _build(parse_utf8(text))
-        if count not in (None, len(found)):
-            raise MatcherError(f"expected {count} matcher, found {len(found)}")  # noqa: TRY301 - one way out
+        matchers = _build(parse_utf8(text))
+        if count not in (None, len(matchers)):
+            raise MatcherError(f"expected {count} matcher, found {len(matchers)}")  # noqa: TRY301 - one way out
     except MatcherError as error:
         if mode is MatcherMode.UTF8:
             raise
-        found = _build(classic(text))
-        better = ",".join(map(str, found))
+        matchers = _build(classic(text))
+        better = ",".join(map(str, matchers))
         warn(f"matchers {text!r} are read by the classic grammar only ({error}); write them as {better!r}")
-        return found
+        return matchers
     if mode is MatcherMode.UTF8:
-        return found
+        return matchers
     try:
-        old = _build(classic(text))
+        classic_matchers = _build(classic(text))
     except MatcherError:
-        return found
-    if old != found:
+        return matchers
+    if classic_matchers != matchers:
         warn(f"matchers {text!r} mean different things in the two grammars; the classic one is used")
-    return old
+    return classic_matchers
 
 
 @lru_cache(_REMEMBERED)
 def simple_matcher(text: str) -> Matcher | None:
-    """The matcher that a text holds if both grammars read it alike, as nearly always; the same come again and again.
+    """The matcher in a text that both grammars read alike, as nearly all. It is cached, as the same texts recur.
 
     Raises MatcherError: its regular expression does not compile.
     """
-    found = SIMPLE.fullmatch(text)
-    if found is None or not _is_unicode(text):
+    parts = SIMPLE.fullmatch(text)
+    if parts is None or not _is_unicode(text):
         return None
-    name, operator, quoted, bare = found.groups()
-    return Matcher(_TYPES[operator], name, bare if quoted is None else quoted)
+    name, operator, quoted, bare = parts.groups()
+    value = bare if quoted is None else quoted
+    return Matcher(_TYPES[operator], name, value)
 
 
 def _build(parsed: Iterable[Parsed]) -> tuple[Matcher, ...]:

@@ -63,14 +63,14 @@ def parse_utf8(text: str) -> list[Parsed]:
     braced = token.text == "{"
     if braced:
         token = next(tokens)
-    found: list[Parsed] = []
+    matchers: list[Parsed] = []
     while token.kind in _TEXT:
         operator, value = next(tokens), next(tokens)
         if operator.kind != "operator":
             raise _expected(operator, "an operator such as '=', '!=', '=~' or '!~'")
         if value.kind not in _TEXT:
             raise _expected(value, "a label value")
-        found.append((operator.text, _unquote(token), _unquote(value)))
+        matchers.append((operator.text, _unquote(token), _unquote(value)))
         token = next(tokens)
         if token.kind != "comma":
             break
@@ -79,12 +79,13 @@ def parse_utf8(text: str) -> list[Parsed]:
         if token.kind != "end" and token.text != "}":
             raise _expected(token, "a label name")
     if braced != (token.text == "}"):
-        raise _expected(token, "a closing brace" if braced else "a comma or the end (no opening brace)")
+        expected = "a closing brace" if braced else "a comma or the end (no opening brace)"
+        raise _expected(token, expected)
     if braced:
         token = next(tokens)
     if token.kind != "end":
         raise _expected(token, "the end")
-    return found
+    return matchers
 
 
 def _tokens(text: str) -> Iterator[_Token]:
@@ -100,9 +101,9 @@ def _tokens(text: str) -> Iterator[_Token]:
         yield _Token(kind, match[kind], match.start(kind))
 
 
-def _expected(token: _Token, what: str) -> MatcherError:
-    found = "end of input" if token.kind == "end" else token.text[:40]
-    return MatcherError(f"{token.column}: unexpected {found}: expected {what}")
+def _expected(token: _Token, expected: str) -> MatcherError:
+    actual = "end of input" if token.kind == "end" else token.text[:40]
+    return MatcherError(f"{token.column}: unexpected {actual}: expected {expected}")
 
 
 def _unquote(token: _Token) -> str:
@@ -113,7 +114,8 @@ def _unquote(token: _Token) -> str:
     try:
         if "\\" not in text and "\n" not in text:
             return text
-        parts, position = [], 0
+        parts = []
+        position = 0
         for escape in re.finditer(_ESCAPE, text):
             parts.append(text[position : escape.start()].encode())
             parts.append(_unescape(escape))
@@ -129,21 +131,25 @@ def _unescape(escape: re.Match[str]) -> bytes:
         raise ValueError(bad)
     if single:
         return _SINGLE[single].encode()
-    if hexadecimal or octal:
-        return bytes([int(hexadecimal, 16) if hexadecimal else int(octal, 8)])
+    if hexadecimal:
+        return bytes([int(hexadecimal, 16)])
+    if octal:
+        return bytes([int(octal, 8)])
     return chr(int(short or long, 16)).encode()
 
 
 def parse_classic(text: str) -> list[Parsed]:
     """Read a list of matchers in the classic grammar. Raises MatcherError."""
     items = _split_classic(text.removeprefix("{").removesuffix("}"))
-    last = items.pop().strip(GO_SPACE)
-    return [parse_classic_one(item) for item in (*items, *([last] if last else ()))]
+    if last := items.pop().strip(GO_SPACE):
+        items.append(last)
+    return [parse_classic_one(item) for item in items]
 
 
 def _split_classic(text: str) -> list[str]:
     """Split at the commas outside quotes; a comma leaves the meaning of a backslash before it pending."""
-    items, start = [], 0
+    items = []
+    start = 0
     quoted = escaped = False
     for position, char in enumerate(text):
         if char == ",":

@@ -91,12 +91,12 @@ class Selection(Generic[T]):
     """The items that are known to match some labels, and those that take long to decide."""
 
     labels: Labels
-    found: list[T]
+    matched: list[T]
     undecided: list[tuple[T, MatcherSets]]
 
     def finish(self) -> list[T]:
         """Give all items that match. A thread may call this, as it does not touch the index."""
-        return self.found + [item for item, sets in self.undecided if fulfils_any(sets, self.labels)]
+        return self.matched + [item for item, sets in self.undecided if fulfils_any(sets, self.labels)]
 
 
 class _Node(Generic[T]):
@@ -127,25 +127,30 @@ class _Node(Generic[T]):
 
     def rank(self, keys: tuple[Key, ...]) -> tuple[int, int, bool, bool]:
         """Sorts first the need that the fewest items share, and then the one that the fewest alerts may have."""
-        sharing = max([len(one.items if isinstance(one, _Node) else one) for one in map(self.bucket, keys)])
+        sharing = 0
+        for bucket in map(self.bucket, keys):
+            items = bucket.items if isinstance(bucket, _Node) else bucket
+            sharing = max(sharing, len(items))
         name, value = keys[0]
         return sharing, len(keys), isinstance(value, Pattern), name == "alertname"
 
-    def collect(self, found: list[T], labels: Labels, proposed: Mapping[str, Sequence[Pattern]]) -> None:
-        found += self.always
-        for name in self.buckets if len(self.buckets) < len(labels) else labels:
+    def collect(self, candidates: list[T], labels: Labels, proposed: Mapping[str, Sequence[Pattern]]) -> None:
+        candidates += self.always
+        # Only names that both have matter, so the smaller of the two is walked.
+        names = self.buckets if len(self.buckets) < len(labels) else labels
+        for name in names:
             if name in labels and (by_value := self.buckets.get(name)) is not None:
                 keys: list[str | Pattern] = [labels[name], *proposed.get(name, ())]
                 for key in keys:
                     bucket = by_value.get(key)
                     if isinstance(bucket, tuple):
-                        found += bucket
+                        candidates += bucket
                     elif bucket is not None:
-                        bucket.collect(found, labels, proposed)
+                        bucket.collect(candidates, labels, proposed)
 
 
 class MatcherIndex(Generic[T]):
-    """Items with lists of matchers. A look-up costs by the labels and by what nearly matches, not by the items."""
+    """Items with lists of matchers. A look-up's cost grows with the labels and near matches, not with the items."""
 
     def __init__(self, load: Callable[[T], MatcherSets] | None = None) -> None:
         """``load`` gives the matchers of an item that came by :meth:`file`, when they are first needed."""
@@ -181,7 +186,8 @@ class MatcherIndex(Generic[T]):
         if not usable:
             node.always[item] = None
             return
-        for key in usable[0] if len(usable) == 1 else min(usable, key=node.rank):
+        rarest_need = usable[0] if len(usable) == 1 else min(usable, key=node.rank)
+        for key in rarest_need:
             name, value = key
             by_value = node.buckets.setdefault(name, {})
             bucket = by_value.get(value, ())
@@ -195,9 +201,9 @@ class MatcherIndex(Generic[T]):
                 by_value[value] = (*bucket, item)
             else:
                 inner = by_value[value] = _Node((*node.path, key))
-                for one in (*bucket, item):
-                    for its_needs in self._needs[one]:
-                        self._file(inner, one, its_needs)
+                for refiled in (*bucket, item):
+                    for refiled_needs in self._needs[refiled]:
+                        self._file(inner, refiled, refiled_needs)
 
     def remove(self, item: T) -> None:
         """Take out an item with all its lists, if it is there."""
@@ -210,13 +216,14 @@ class MatcherIndex(Generic[T]):
         for key in {key for needs in all_needs for keys in node.usable(needs) for key in keys}:
             name, value = key
             bucket = node.bucket(key)
-            if item not in (bucket.items if isinstance(bucket, _Node) else bucket):
+            items = bucket.items if isinstance(bucket, _Node) else bucket
+            if item not in items:
                 continue
             if isinstance(bucket, _Node):
                 self._remove(bucket, item, all_needs)
                 is_empty = not bucket.items
             else:
-                node.buckets[name][value] = tuple([one for one in bucket if one != item])
+                node.buckets[name][value] = tuple([filed for filed in bucket if filed != item])
                 is_empty = len(bucket) == 1
             if is_empty:
                 del node.buckets[name][value]
@@ -254,9 +261,9 @@ class MatcherIndex(Generic[T]):
             if name in labels:
                 budget = budget or Budget(_UNION_STEPS)
                 proposed[name] = patterns.candidates(labels[name], budget)
-        found: list[T] = []
-        self._root.collect(found, labels, proposed)
-        return found
+        candidates: list[T] = []
+        self._root.collect(candidates, labels, proposed)
+        return candidates
 
     def matching(self, labels: Labels, budget: Budget | None = None) -> list[T]:
         """The :meth:`candidates` that match."""
@@ -264,7 +271,7 @@ class MatcherIndex(Generic[T]):
 
     def select(self, items: Sequence[T], labels: Labels, budget: Budget | None = None) -> list[T]:
         """Those of some items that match."""
-        found = []
+        matched = []
         for item in items:
             sets = self._sets.get(item)
             if sets is None:
@@ -273,8 +280,8 @@ class MatcherIndex(Generic[T]):
                 sets = self._sets_of(item)
             self.tried += 1
             if fulfils_any(sets, labels, budget):
-                found.append(item)
-        return found
+                matched.append(item)
+        return matched
 
     async def select_in_steps(
         self, items: Sequence[T], labels: Labels, pause: Callable[[], Awaitable[None]]
@@ -287,7 +294,7 @@ class MatcherIndex(Generic[T]):
             self.tried += 1
             try:
                 if fulfils_any(sets, labels, Budget(_ITEM_STEPS)):
-                    selection.found.append(item)
+                    selection.matched.append(item)
             except OverBudgetError:
                 selection.undecided.append((item, sets))
         return selection
@@ -311,17 +318,21 @@ class MatcherIndex(Generic[T]):
     def needed_pairs(self) -> frozenset[Pair]:
         """An alert needs one of these pairs, or one for which :meth:`may_match`, unless :attr:`tries_always`."""
         buckets = self._root.buckets
-        return frozenset([(name, one) for name in buckets for one in buckets[name] if isinstance(one, str)])
+        return frozenset(
+            [(name, value) for name in buckets for value in buckets[name] if isinstance(value, str)]
+        )
 
     def may_match(self, name: str, value: str) -> bool:
         """Whether a pair may match a pattern by which an item is filed. In doubt it may."""
-        patterns, by_value = self.patterns.get(name), self._root.buckets.get(name)
+        patterns = self.patterns.get(name)
+        by_value = self._root.buckets.get(name)
         if patterns is None or by_value is None:
             return False
         budget = Budget(_ITEM_STEPS)
         try:
             return len(value) > PAIR_CHARS_MAX or any(
-                one in by_value and one.matches(value, budget) for one in patterns.candidates(value, budget)
+                pattern in by_value and pattern.matches(value, budget)
+                for pattern in patterns.candidates(value, budget)
             )
         except OverBudgetError:
             return True

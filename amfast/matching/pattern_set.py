@@ -34,13 +34,13 @@ class _Shard:
         self.is_compiled = False
 
     def compile(self) -> None:
-        alternatives = "|".join(
-            [f"(?:{one.text})\\z{chr(tag)}" for tag, one in enumerate(self.patterns, _FIRST_TAG) if one]
-        )
+        tagged = enumerate(self.patterns, _FIRST_TAG)
+        alternatives = "|".join([f"(?:{pattern.text})\\z{chr(tag)}" for tag, pattern in tagged if pattern])
         union = None
         with suppress(ValueError):  # A pattern may be nested so deeply that no further group fits around it.
             union = Regex(f"^(?:{alternatives})".encode())
-        self.union, self.is_compiled = union, True
+        self.union = union
+        self.is_compiled = True
 
     def candidates(self, value: str, budget: Budget) -> list[Pattern]:
         if not self.is_compiled:
@@ -50,22 +50,22 @@ class _Shard:
             tags = self.union.expected_after_end(value, budget.left)
             budget.left -= self.union.last_cost
         if tags is None:
-            return [one for one in self.patterns if one]
+            return [pattern for pattern in self.patterns if pattern]
         # A pattern that ends like an alternative of the union can name any character, even twice.
-        places = {tag - _FIRST_TAG for tag in tags if 0 <= tag - _FIRST_TAG < len(self.patterns)}
-        return [one for place in places if (one := self.patterns[place])]
+        slots = {tag - _FIRST_TAG for tag in tags if 0 <= tag - _FIRST_TAG < len(self.patterns)}
+        return [pattern for slot in slots if (pattern := self.patterns[slot])]
 
 
 class PatternSet:
     """Valid patterns, each as often as it was added."""
 
-    __slots__ = ("_always", "_counts", "_places", "_shards", "unions")
+    __slots__ = ("_always", "_counts", "_shards", "_slots", "unions")
 
     def __init__(self) -> None:
         self._counts: dict[Pattern, int] = {}
         self._always: dict[Pattern, None] = {}
         self._shards: list[_Shard] = []
-        self._places: dict[Pattern, tuple[_Shard, int]] = {}
+        self._slots: dict[Pattern, tuple[_Shard, int]] = {}
         self.unions: tuple[Regex, ...] | None = None
         """The compiled unions, if they cover all patterns. A ``Prefilter`` searches them itself."""
 
@@ -89,7 +89,7 @@ class PatternSet:
                 last.compile()  # Otherwise the next search would have to compile any number of unions.
             last = _Shard()
             self._shards.append(last)
-        self._places[pattern] = last, len(last.patterns)
+        self._slots[pattern] = last, len(last.patterns)
         last.patterns.append(pattern)
         last.count += 1
         last.cost += pattern.compile_cost
@@ -105,20 +105,20 @@ class PatternSet:
         if pattern in self._always:
             del self._always[pattern]
             return
-        shard, place = self._places.pop(pattern)
-        shard.patterns[place] = None
+        shard, slot = self._slots.pop(pattern)
+        shard.patterns[slot] = None
         shard.count -= 1
         if 2 * shard.count < len(shard.patterns):
             self._shards.remove(shard)
-            for one in filter(None, shard.patterns):
-                self._append(one)
+            for remaining in filter(None, shard.patterns):
+                self._append(remaining)
 
     def candidates(self, value: str, budget: Budget) -> list[Pattern]:
-        """All patterns that match a value, and perhaps others, in no order. A spent budget only makes them more."""
-        found = list(self._always)
+        """All patterns that match a value, and perhaps others, in no order. A spent budget only adds candidates."""
+        candidates = list(self._always)
         for shard in self._shards:
-            found += shard.candidates(value, budget)
+            candidates += shard.candidates(value, budget)
         if self.unions is None and not self._always:
             unions = tuple([shard.union for shard in self._shards if shard.union is not None])
             self.unions = unions if len(unions) == len(self._shards) else None
-        return found
+        return candidates

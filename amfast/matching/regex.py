@@ -1,7 +1,8 @@
 """Regular expressions of matchers. One engine (``_ext/matching/regex_search.pyx``) searches all, in linear time.
 
 Patterns are anchored by wrapping, ``^(?:…)$``, and searched for, exactly as Alertmanager does it: a pattern
-such as ``a)|(b`` is legal there and means what the wrapped text means (docs/development/alertmanager/configuration.md, Matchers).
+such as ``a)|(b`` is legal there and means what the wrapped text means
+(docs/development/alertmanager/configuration.md, Matchers).
 """
 
 from __future__ import annotations
@@ -63,23 +64,25 @@ class Pattern:
 
     def __new__(cls, text: str) -> Self:
         """Raises PatternError for a text that is invalid or too large."""
-        made = cls.unchecked(text)
-        if not made.effort:
-            made._compile()  # noqa: SLF001 - of the same class
-        return made
+        pattern = cls.unchecked(text)
+        if not pattern.effort:
+            pattern._compile()  # noqa: SLF001 - of the same class
+        return pattern
 
     @classmethod
     def unchecked(cls, text: str) -> Self:
         """The pattern of a text, which is not compiled yet and may be invalid."""
-        known = _known.get(text)
-        made = None if known is None else known()
-        if made is None:
-            made = super().__new__(cls)
-            made.text, made.effort, made._program = text, 0, None
-            _known[text] = ref(made, partial(_forget, text))
+        reference = _patterns_in_use.get(text)
+        pattern = None if reference is None else reference()
+        if pattern is None:
+            pattern = super().__new__(cls)
+            pattern.text = text
+            pattern.effort = 0
+            pattern._program = None
+            _patterns_in_use[text] = ref(pattern, partial(_forget, text))
             if len(text) <= _SHORT_CHARS:
-                _latest.append(made)
-        return cast(Self, made)
+                _latest.append(pattern)
+        return cast(Self, pattern)
 
     def _compile(self) -> Regex:
         program = _read(self.text)
@@ -105,18 +108,18 @@ class Pattern:
         program = self._program or _large.get(self.text)
         if budget is None:
             program = program or self._compile()
-            found = program.matches(value, QUICK_STEPS) if len(value) <= _SHORT_CHARS else None
-            return self._search_to_end(program, value) if found is None else found
+            is_match = program.matches(value, QUICK_STEPS) if len(value) <= _SHORT_CHARS else None
+            return self._search_to_end(program, value) if is_match is None else is_match
         if program is not None and budget.left > 0:
-            found = program.matches(value, budget.left)
+            is_match = program.matches(value, budget.left)
             budget.left -= program.last_cost + _CALL_STEPS
-            if found is not None:
-                return found
+            if is_match is not None:
+                return is_match
         raise OverBudgetError
 
     def _search_to_end(self, program: Regex, value: str) -> bool:
-        found = program.matches(value, STEPS_MAX, is_apart=True)
-        if found is None:
+        is_match = program.matches(value, STEPS_MAX, is_apart=True)
+        if is_match is None:
             attrs = {
                 "expression": self.text[:_LOGGED_CHARS],
                 "value_length": len(value),
@@ -124,23 +127,23 @@ class Pattern:
             }
             message = "A regular expression takes too long to search for, and does not match"
             logging.getLogger("amfast.background").warning(message, extra={"attrs": attrs})
-        return found is True
+        return is_match is True
 
 
-_known: Final[dict[str, ref[Pattern]]] = {}
+_patterns_in_use: Final[dict[str, ref[Pattern]]] = {}
 """A ``WeakValueDictionary`` would take longer than compiling. Two threads may make two patterns of one text."""
 _latest: Final[deque[Pattern]] = deque(maxlen=PATTERNS_REMEMBERED)
 
 
 def literals_of(text: str) -> tuple[str, ...] | None:
     """The only values that an expression matches, if it is a short list of literal alternatives such as ``a|b``."""
-    found = _LITERALS.fullmatch(text) if len(text) <= _LITERALS_CHARS_MAX else None
-    if found is None or found[1].count("(") != found[3].count(")"):
+    parts = _LITERALS.fullmatch(text) if len(text) <= _LITERALS_CHARS_MAX else None
+    if parts is None or parts[1].count("(") != parts[3].count(")"):
         return None
     if "\\" in text:
-        values = [_ESCAPE.sub(r"\1", one) for one in _ALTERNATIVE.findall(f"{found[2]}|")]
+        values = [_ESCAPE.sub(r"\1", alternative) for alternative in _ALTERNATIVE.findall(f"{parts[2]}|")]
     else:
-        values = found[2].split("|")
+        values = parts[2].split("|")
     return tuple(dict.fromkeys(values)) if len(values) <= LITERALS_MAX else None
 
 
@@ -148,12 +151,13 @@ class CompileBudget:
     """What the patterns of one request may still take to compile."""
 
     def __init__(self) -> None:
-        self._left = EFFORT_MAX
+        self._steps_left = EFFORT_MAX
 
     def take(self, pattern: Pattern | None) -> None:
         """Raises PatternError when they take too long in all."""
-        self._left -= 0 if pattern is None else pattern.effort
-        if self._left < 0:
+        if pattern is not None:
+            self._steps_left -= pattern.effort
+        if self._steps_left < 0:
             raise PatternError(
                 f"the regular expressions are too large in all: more than {EFFORT_MAX:,} steps"
             )
@@ -163,33 +167,34 @@ class _LargePrograms:
     """Keeps the large programs that were used last."""
 
     def __init__(self) -> None:
-        self._known: OrderedDict[str, Regex] = OrderedDict()
+        self._programs: OrderedDict[str, Regex] = OrderedDict()
         self._steps = 0
         self._lock = RLock()
         """The cycle collector may have :meth:`drop` called while its thread holds the lock."""
 
     def get(self, text: str) -> Regex | None:
         with self._lock:
-            found = self._known.pop(text, None)
-            if found is not None:
-                self._known[text] = found
-            return found
+            program = self._programs.pop(text, None)
+            if program is not None:
+                self._programs[text] = program
+            return program
 
     def drop(self, text: str) -> None:
         with self._lock:
-            gone = self._known.pop(text, None)
-            self._steps -= 0 if gone is None else gone.size
+            evicted = self._programs.pop(text, None)
+            if evicted is not None:
+                self._steps -= evicted.size
 
     def keep(self, text: str, program: Regex) -> None:
-        gone = []  # They are freed after the lock is released.
+        evicted = []  # They are freed after the lock is released.
         with self._lock:
-            if text in self._known:
+            if text in self._programs:
                 return
-            self._known[text] = program
+            self._programs[text] = program
             self._steps += program.size
-            while self._steps > _LARGE_STEPS_MAX and len(self._known) > 1:
-                gone.append(self._known.popitem(last=False)[1])
-                self._steps -= gone[-1].size
+            while self._steps > _LARGE_STEPS_MAX and len(self._programs) > 1:
+                evicted.append(self._programs.popitem(last=False)[1])
+                self._steps -= evicted[-1].size
 
 
 _large: Final = _LargePrograms()
@@ -197,7 +202,7 @@ _large: Final = _LargePrograms()
 
 def _forget(text: str, _pattern: ref[Pattern]) -> None:
     """Free what was kept for a pattern that is no longer used."""
-    _known.pop(text, None)
+    _patterns_in_use.pop(text, None)
     _large.drop(text)
 
 
@@ -205,12 +210,13 @@ def may_be_large(text: str) -> bool:
     """Whether it may take milliseconds to compile a pattern."""
     if len(text) > _QUICK_COMPILE_STEPS or "{" not in text:
         return len(text) > _QUICK_COMPILE_STEPS
-    steps, groups = len(text), 1
-    for found in _COUNTS.finditer(text):
-        least, most = found.groups()
+    steps = len(text)
+    groups = 1
+    for repetition in _COUNTS.finditer(text):
+        least, most = repetition.groups()
         times = max(int(most or least), 1)
-        if text[found.start() - 1 : found.start()] == ")":
-            groups *= times  # as if each repeated all others
+        if text[repetition.start() - 1 : repetition.start()] == ")":
+            groups *= times  # At worst, each repeated group contains all the rest.
         else:
             steps += times
         if steps * groups > _QUICK_COMPILE_STEPS:

@@ -56,9 +56,10 @@ class Regions:
         self._steps = _steps_for(list(dict.fromkeys(map(_positive, matchers))))
         if len(self._steps) > STEPS_MAX:
             raise TooIntricateError
-        self._places = {step.pattern or step.name: place for place, step in enumerate(self._steps)}
+        self._levels = {step.pattern or step.name: level for level, step in enumerate(self._steps)}
+        """The position of each step, by its expression or else by its label."""
         self._classes = {
-            step.name: {value: 1 << at for at, value in enumerate(step.values)}
+            step.name: {value: 1 << index for index, value in enumerate(step.values)}
             for step in self._steps
             if step.values
         }
@@ -67,7 +68,7 @@ class Regions:
         self._combined: dict[tuple[object, Region, Region], Region] = {}
         self._matched: dict[Matcher, Region] = {}
         self._work = 0
-        self._real: Region | None = None
+        self._with_named_values: Region | None = None
 
     def of(self, matchers: Iterable[Matcher]) -> Region:
         """The alerts that fulfil all of some matchers, which must be among those given at the beginning."""
@@ -75,15 +76,16 @@ class Regions:
         for matcher in matchers:
             if (positive := _positive(matcher)) not in self._matched:
                 self._matched[positive] = self._of_positive(positive)
-            region = (self.without if matcher.negative else self.both)(region, self._matched[positive])
+            combine = self.without if matcher.negative else self.both
+            region = combine(region, self._matched[positive])
         return region
 
     def only(self, labels: Labels) -> Region:
         """The region of an alert that :meth:`example` has given."""
         region = ALL
-        for place, step in reversed(list(enumerate(self._steps))):
+        for level, step in reversed(list(enumerate(self._steps))):
             if step.values:
-                region = self._choice(place, self._classes[step.name][labels.get(step.name, "")], region)
+                region = self._choice(level, self._classes[step.name][labels.get(step.name, "")], region)
         return region
 
     def both(self, first: Region, second: Region) -> Region:
@@ -97,16 +99,17 @@ class Regions:
 
     def by_labels(self, region: Region, names: Collection[str]) -> Region:
         """All alerts that have the same values of these labels as one of the region."""
-        found = {NONE: NONE, ALL: ALL}
+        widened_parts = {NONE: NONE, ALL: ALL}
 
         def widened(part: Region) -> Region:
-            if part not in found:
-                place, branches = self._regions[part]
+            if part not in widened_parts:
+                level, branches = self._regions[part]
                 below = [(classes, widened(rest)) for classes, rest in branches]
-                found[part] = (
-                    self._region(place, below) if self._steps[place].name in names else self._any(below)
-                )
-            return found[part]
+                if self._steps[level].name in names:
+                    widened_parts[part] = self._region(level, below)
+                else:
+                    widened_parts[part] = self._any(below)
+            return widened_parts[part]
 
         return widened(region)
 
@@ -125,32 +128,36 @@ class Regions:
 
     def _plainest_way(self, region: Region) -> Iterable[tuple[_Step, int]]:
         while region > ALL:
-            place, branches = self._regions[region]
+            level, branches = self._regions[region]
+            # ``classes & -classes`` is the lowest bit, which stands for the plainest value.
             bit, region = min((classes & -classes, rest) for classes, rest in branches if rest != NONE)
-            yield self._steps[place], bit
+            yield self._steps[level], bit
 
     def _named_values(self) -> Region:
         """The alerts whose values all stand in the steps."""
-        if self._real is None:
-            self._real = ALL
-            for place, step in reversed(list(enumerate(self._steps))):
+        if self._with_named_values is None:
+            self._with_named_values = ALL
+            for level, step in reversed(list(enumerate(self._steps))):
                 if step.values:
-                    self._real = self._choice(place, step.all_classes >> 1, self._real)
-        return self._real
+                    self._with_named_values = self._choice(
+                        level, step.all_classes >> 1, self._with_named_values
+                    )
+        return self._with_named_values
 
     def _of_positive(self, matcher: Matcher) -> Region:
-        place, classes = self._places[matcher.name], self._classes[matcher.name]
+        level = self._levels[matcher.name]
+        classes = self._classes[matcher.name]
         listed = _listed(matcher)
         values = filter(matcher.matches, classes) if listed is None else listed
-        region = self._choice(place, sum(classes.get(value, 0) for value in values), ALL)
+        region = self._choice(level, sum(classes.get(value, 0) for value in values), ALL)
         if listed is not None:
             return region
         self._spend(len(classes))
-        matching = self._choice(self._places[matcher], _MATCHES, ALL) if matcher in self._places else ALL
-        return self.either(region, self._choice(place, 1 << len(classes), matching))
+        matching = self._choice(self._levels[matcher], _MATCHES, ALL) if matcher in self._levels else ALL
+        return self.either(region, self._choice(level, 1 << len(classes), matching))
 
-    def _choice(self, place: int, classes: int, rest: Region) -> Region:
-        return self._region(place, [(classes, rest), (self._steps[place].all_classes ^ classes, NONE)])
+    def _choice(self, level: int, classes: int, rest: Region) -> Region:
+        return self._region(level, [(classes, rest), (self._steps[level].all_classes ^ classes, NONE)])
 
     def _any(self, branches: Iterable[tuple[int, Region]]) -> Region:
         region = NONE
@@ -158,7 +165,7 @@ class Regions:
             region = self.either(region, rest)
         return region
 
-    def _region(self, place: int, branches: Iterable[tuple[int, Region]]) -> Region:
+    def _region(self, level: int, branches: Iterable[tuple[int, Region]]) -> Region:
         """The number of a region. A step whose classes all lead to the same rest is left out."""
         joined: dict[Region, int] = defaultdict(int)
         for classes, rest in branches:
@@ -166,7 +173,7 @@ class Regions:
                 joined[rest] |= classes
         if len(joined) == 1:
             return next(iter(joined))
-        shape = place, tuple((joined[rest], rest) for rest in sorted(joined))
+        shape = level, tuple((joined[rest], rest) for rest in sorted(joined))
         if shape not in self._numbers:
             self._numbers[shape] = len(self._regions)
             self._regions.append(shape)
@@ -177,22 +184,24 @@ class Regions:
         if second <= ALL:
             return operation(first, second)
         if first == NONE or (first == ALL and operation is not xor):
-            return second if operation(first, ALL) != operation(first, NONE) else first
+            # With such a constant, the result is either the other region or the constant itself.
+            depends_on_second = operation(first, ALL) != operation(first, NONE)
+            return second if depends_on_second else first
         if (key := (operation, first, second)) not in self._combined:
-            place = min(self._regions[first][0], self._regions[second][0])
-            some, others = self._branches(first, place), self._branches(second, place)
-            self._spend(len(some) * len(others))
+            level = min(self._regions[first][0], self._regions[second][0])
+            first_branches, second_branches = self._branches(first, level), self._branches(second, level)
+            self._spend(len(first_branches) * len(second_branches))
             branches = []
-            for classes, rest in some:
-                for other_classes, other_rest in others:
+            for classes, rest in first_branches:
+                for other_classes, other_rest in second_branches:
                     if shared := classes & other_classes:
                         branches.append((shared, self._combine(operation, rest, other_rest)))
-            self._combined[key] = self._region(place, branches)
+            self._combined[key] = self._region(level, branches)
         return self._combined[key]
 
-    def _branches(self, region: Region, place: int) -> _Branches:
-        its_place, branches = self._regions[region]
-        return branches if its_place == place else ((self._steps[place].all_classes, region),)
+    def _branches(self, region: Region, level: int) -> _Branches:
+        top_level, branches = self._regions[region]
+        return branches if top_level == level else ((self._steps[level].all_classes, region),)
 
     def _spend(self, work: int) -> None:
         self._work += work
@@ -203,7 +212,8 @@ class Regions:
 def _positive(matcher: Matcher) -> Matcher:
     if not matcher.negative:
         return matcher
-    return Matcher(MatchType.REGEXP if matcher.pattern else MatchType.EQUAL, matcher.name, matcher.value)
+    match_type = MatchType.REGEXP if matcher.pattern else MatchType.EQUAL
+    return Matcher(match_type, matcher.name, matcher.value)
 
 
 def _listed(matcher: Matcher) -> tuple[str, ...] | None:

@@ -91,9 +91,8 @@ class SearchThread:
     def _start_first(self) -> None:
         job = next(iter(self._jobs.values()))
         try:
-            start_new_thread(
-                job.run, ()
-            )  # Thread.start would hold the event loop until the system runs the thread.
+            # Thread.start would hold the event loop until the system runs the thread.
+            start_new_thread(job.run, ())
         except RuntimeError as error:  # The system grants no further thread.
             job.outcome.set_exception(error)
         self._clock.call_later(_POLL_S, self._poll)
@@ -118,7 +117,12 @@ async def wait_until(deadline_us: int | None, gate: Gate, clock: Clock) -> None:
         await gate.wait()
     elif (left_us := deadline_us - clock.monotonic_us()) > 0:
         waiter = gate.wait()
-        timer = clock.call_later(left_us / 1e6, lambda: None if waiter.done() else waiter.set_result(None))
+
+        def give_up() -> None:
+            if not waiter.done():
+                waiter.set_result(None)
+
+        timer = clock.call_later(left_us / 1e6, give_up)
         try:
             await waiter
         finally:
