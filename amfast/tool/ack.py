@@ -49,19 +49,21 @@ class AckOptions:
 
 def run(options: AckOptions, call: Call) -> None:
     """Acknowledge, and say what is covered. Raises AmfastError."""
-    path = path_for(options.matchers, options.receiver, call) + ("&confirm=true" if options.confirm else "")
-    wish = {
+    path = path_for(options.matchers, options.receiver, call)
+    if options.confirm:
+        path += "&confirm=true"
+    request = {
         "createdBy": author(call, options.author),
         "comment": options.comment,
         "atMost": _at_most(options.at_most),
     }
     with explained(options.matchers, options.receiver, call):
-        made = call.api.post(path, wish)
+        silences = call.api.post(path, request)
     if call.common.output == "json":
-        call.write(formats.json_line(made))
+        call.write(formats.json_line(silences))
         return
     with formats.expected():
-        call.write("".join(f"{formats.printable(line)}\n" for line in _lines(made, call)))
+        call.write("".join(f"{formats.printable(line)}\n" for line in _lines(silences, call)))
 
 
 def _at_most(text: str) -> str:
@@ -101,37 +103,41 @@ def explained(matchers: Sequence[str], receiver: str, call: Call) -> Iterator[No
         raise AmfastError("\n".join([str(error), *reasons])) from None
 
 
-def _lines(made: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
-    if not made:
+def _lines(silences: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
+    if not silences:
         return
-    count = sum(silence["alerts"] for silence in made)
+    count = sum(silence["alerts"] for silence in silences)
     matcher_sets = [
         " ".join(matcher for matcher in silence["matchers"] if not matcher.endswith('=""'))
-        for silence in made
+        for silence in silences
     ]
-    if len(made) == 1 and folding.folded(matcher_sets[0]) == matcher_sets[0]:
-        alerts, labels = _alerts(count), matcher_sets[0]
+    if len(silences) == 1 and folding.folded(matcher_sets[0]) == matcher_sets[0]:
+        alerts = _alerts(count)
+        labels = matcher_sets[0]
     else:
-        alerts, labels = folding.alerts_of(count, matcher_sets), folding.shared_labels(matcher_sets)
-    until = times.shown(made[0]["endsAt"], call.common.date_format)
-    yield f"Acknowledged {alerts}, at most until {until}" + (f": {labels}" if labels else "")
+        alerts = folding.alerts_of(count, matcher_sets)
+        labels = folding.shared_labels(matcher_sets)
+    until = times.shown(silences[0]["endsAt"], call.common.date_format)
+    headline = f"Acknowledged {alerts}, at most until {until}"
+    yield f"{headline}: {labels}" if labels else headline
     if any(
-        silence["alsoCovers"]["firingAlerts"] or silence["alsoCovers"]["combinations"] for silence in made
+        silence["alsoCovers"]["firingAlerts"] or silence["alsoCovers"]["combinations"] for silence in silences
     ):
         yield "  This node is of an earlier version, on which that covers all alerts that fulfil these matchers."
-    yield from _remarks(made[0])
+    yield from _remarks(silences[0])
 
 
 def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     """What the person may not expect of the whole request. An earlier version of the node says less."""
     for state, count in answer.get("leftOut", {}).items():
         if count:
-            yield f"Left out {_alerts(count)} that {'is' if count == 1 else 'are'} {state}, and may page after that."
+            verb = "is" if count == 1 else "are"
+            yield f"Left out {_alerts(count)} that {verb} {state}, and may page after that."
     if count := answer.get("notAllowed"):
         yield f"Left out {_alerts(count)} that you may not silence."
-    if others := answer.get("replaces"):
+    if authors := answer.get("replaces"):
         yield (
-            f"This replaces the acknowledgement of {', '.join(others)}, "
+            f"This replaces the acknowledgement of {', '.join(authors)}, "
             f"which holds again if you run unack within {UNDO_NS // NS} seconds."
         )
     not_notified = answer.get("notNotified", {})
@@ -145,7 +151,7 @@ def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
 
 
 def _alerts(count: int) -> str:
-    return f"{count} alert{'' if count == 1 else 's'}"
+    return "1 alert" if count == 1 else f"{count} alerts"
 
 
 COMMAND: Final = command("ack", _ABOUT, AckOptions, run)

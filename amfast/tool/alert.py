@@ -54,12 +54,12 @@ def query(options: AlertQueryOptions, call: Call) -> None:
     }
     if not any(states.values()):
         states["active"] = True
-    asked = [(name, str(value).lower()) for name, value in states.items()]
+    parameters = [(name, str(value).lower()) for name, value in states.items()]
     if states["active"] and not call.is_for_scripts:
-        asked.append(("acknowledged", "true"))
+        parameters.append(("acknowledged", "true"))
     if options.receiver:
-        asked.append(("receiver", options.receiver))
-    alerts = api.get("/alerts", asked + call.filters(options.matchers))
+        parameters.append(("receiver", options.receiver))
+    alerts = api.get("/alerts", parameters + call.filters(options.matchers))
     if call.common.output == "json":
         call.write(formats.json_line(alerts))
         return
@@ -73,8 +73,10 @@ def query(options: AlertQueryOptions, call: Call) -> None:
 def _mark_acknowledged(alerts: list[Any], call: Call) -> None:
     """Give the alerts that only acknowledgements silence a state that says by whom. Raises AmfastError."""
     silenced = [alert["status"] for alert in alerts if alert["status"].get("silencedBy")]
+    if not silenced:
+        return
     states = {}
-    for silence in call.api.get("/silences") if silenced else ():
+    for silence in call.api.get("/silences"):
         since = (silence.get("annotations") or {}).get(ACKNOWLEDGED)
         if since is not None or silence["comment"].startswith(KARMA_PREFIX):
             with suppress(ValueError):
@@ -83,7 +85,7 @@ def _mark_acknowledged(alerts: list[Any], call: Call) -> None:
                     f"acknowledged by {silence['createdBy']} since {shown}"
                 )
     for status in silenced:
-        if all(one in states for one in status["silencedBy"]):
+        if all(silence_id in states for silence_id in status["silencedBy"]):
             status["state"] = states[status["silencedBy"][-1]]
 
 

@@ -83,37 +83,37 @@ class Direct:
 class WithToken:
     """Wraps a transport, and signs in by a bearer token unless that has credentials of its own."""
 
-    def __init__(self, way: Transport, token: str) -> None:
-        self._way = way
+    def __init__(self, transport: Transport, token: str) -> None:
+        self._transport = transport
         self._token = token
-        self.follows = way.follows
+        self.follows = transport.follows
 
     def headers(self, url: SplitResult, *, is_foreign: bool) -> Iterable[tuple[str, str]]:
         """See :class:`Transport`."""
-        headers = list(self._way.headers(url, is_foreign=is_foreign))
+        headers = list(self._transport.headers(url, is_foreign=is_foreign))
         if is_foreign or any(name.lower() == "authorization" for name, _ in headers):
             return headers
         return [*headers, ("Authorization", f"Bearer {self._token}")]
 
     def connect(self, url: SplitResult, timeout_s: float) -> tuple[HTTPConnection, str]:
         """See :class:`Transport`."""
-        return self._way.connect(url, timeout_s)
+        return self._transport.connect(url, timeout_s)
 
 
 class WithoutCredentials:
     """Wraps a transport, and treats every host as one that the user has not named."""
 
-    def __init__(self, way: Transport) -> None:
-        self._way = way
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
         self.follows = False
 
     def headers(self, url: SplitResult, *, is_foreign: bool) -> Iterable[tuple[str, str]]:  # noqa: ARG002
         """See :class:`Transport`."""
-        return self._way.headers(url, is_foreign=True)
+        return self._transport.headers(url, is_foreign=True)
 
     def connect(self, url: SplitResult, timeout_s: float) -> tuple[HTTPConnection, str]:
         """See :class:`Transport`."""
-        return self._way.connect(url, timeout_s)
+        return self._transport.connect(url, timeout_s)
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,22 +145,23 @@ class Api:
     """The API under a URL. All requests together may take ``timeout_s``.
 
     Paths are those behind ``/api/v2``, such as ``/silences``. All methods raise AmfastError, and ApiError if the node
-    has answered. ``look`` gets the status of the node before the first request. ``note`` is called with each request.
+    has answered. ``check_status`` gets the status of the node before the first request. ``note`` is called with each
+    request.
     """
 
     def __init__(
         self,
         url: str,
         timeout_s: float,
-        way: Transport,
-        look: Callable[[Any], None] | None = None,
+        transport: Transport,
+        check_status: Callable[[Any], None] | None = None,
         note: Callable[[str], None] = lambda _text: None,
     ) -> None:
         self._url = _split(url)._replace(query="", fragment="")
-        self._way = way
+        self._transport = transport
         self._timeout_s = timeout_s
         self._end_s = time.monotonic() + timeout_s
-        self._look = look
+        self._check_status = check_status
         self._note = note
 
     @cached_property
@@ -170,7 +171,7 @@ class Api:
 
     def get(self, path: str, query: Iterable[tuple[str, str]] = ()) -> Any:  # noqa: ANN401 - JSON
         """The value at a path, decoded from JSON."""
-        self._look_once()
+        self._check_status_once()
         return self._ask("GET", _with_query(path, query), None)
 
     def first_items(self, path: str, query: Iterable[tuple[str, str]], bytes_max: int) -> FirstItems:
@@ -180,7 +181,7 @@ class Api:
 
     def read_items(self, path: str, take: Callable[[Any], None], bytes_max: float = inf) -> bool:
         """Hand each object of the list at a path to ``take`` as it arrives. Returns whether these were all."""
-        self._look_once()
+        self._check_status_once()
         parser = ListParser(take)
         answer = self._succeed("GET", path, None, _Stream(parser.feed, bytes_max))
         if not (answer.is_cut or parser.is_complete):
@@ -194,24 +195,24 @@ class Api:
     def gauge(self, name: str) -> float | None:
         """The value of a metric without labels; None if the node does not give it."""
         answer = self._follow("GET", "/metrics", None)
-        found = re.search(rb"^%b (\d+(?:\.\d+)?(?:e\+\d+)?)$" % name.encode(), answer.content, re.MULTILINE)
-        return None if found is None else float(found[1])
+        sample = re.search(rb"^%b (\d+(?:\.\d+)?(?:e\+\d+)?)$" % name.encode(), answer.content, re.MULTILINE)
+        return None if sample is None else float(sample[1])
 
     def post(self, path: str, value: object) -> Any:  # noqa: ANN401 - JSON
         """Post a value, and give the decoded answer; None if it is empty."""
-        self._look_once()
+        self._check_status_once()
         return self._ask("POST", path, json.dumps(value).encode())
 
     def delete(self, path: str) -> Any:  # noqa: ANN401 - JSON
         """Delete what is at a path, and give the decoded answer; None if it is empty."""
-        self._look_once()
+        self._check_status_once()
         return self._ask("DELETE", path, None)
 
-    def _look_once(self) -> None:
-        look, self._look = self._look, None
-        if look is not None:
+    def _check_status_once(self) -> None:
+        check_status, self._check_status = self._check_status, None
+        if check_status is not None:
             with suppress(ApiError):  # the status may be forbidden while the rest is allowed
-                look(self.status)
+                check_status(self.status)
 
     def _ask(self, method: str, path: str, body: bytes | None) -> Any:  # noqa: ANN401 - JSON
         return self._decoded(self._succeed(method, path, body))
@@ -256,10 +257,10 @@ class Api:
         url = urlsplit(base.geturl() + path)
         for _ in range(REQUESTS_MAX):
             answer = self._exchange(method, url, body, stream)
-            asked = f"{_where(url)}{url.path}?{url.query}".removesuffix("?")
-            self._note(f"{method} {asked}: {answer.status} {answer.reason}, {answer.size} bytes")
+            target = f"{_where(url)}{url.path}?{url.query}".removesuffix("?")
+            self._note(f"{method} {target}: {answer.status} {answer.reason}, {answer.size} bytes")
             is_get = answer.status in _GET_AFTER
-            if not (self._way.follows and answer.location and (is_get or answer.status in _SAME_AFTER)):
+            if not (self._transport.follows and answer.location and (is_get or answer.status in _SAME_AFTER)):
                 return answer
             url = _split(urljoin(url.geturl(), answer.location))
             if is_get:
@@ -267,9 +268,10 @@ class Api:
         raise AmfastError(f"{_where(base)} redirected {REQUESTS_MAX} times")
 
     def _exchange(self, method: str, url: SplitResult, body: bytes | None, stream: _Stream | None) -> _Answer:
-        connection, before = self._way.connect(url, self._left_s())
+        connection, path_prefix = self._transport.connect(url, self._left_s())
         try:
-            connection.putrequest(method, before + (url.path or "/") + (f"?{url.query}" if url.query else ""))
+            query = f"?{url.query}" if url.query else ""
+            connection.putrequest(method, path_prefix + (url.path or "/") + query)
             for name, value in self._headers(url, body):
                 connection.putheader(name, value)
             connection.endheaders(body)
@@ -288,13 +290,16 @@ class Api:
         if body is not None:
             yield "Content-Type", "application/json"
             yield "Content-Length", str(len(body))
-        yield from self._way.headers(url, is_foreign=url.hostname != self._url.hostname)
+        yield from self._transport.headers(url, is_foreign=url.hostname != self._url.hostname)
 
     def _read(self, connection: HTTPConnection, stream: _Stream | None) -> _Answer:
-        wire, size = connection.sock, 0
+        wire = connection.sock
+        size = 0
         parts: list[bytes] = []
         with connection.getresponse() as answer:
-            take, bytes_max = stream if stream and answer.status == HTTPStatus.OK else _Stream(parts.append)
+            if stream is None or answer.status != HTTPStatus.OK:
+                stream = _Stream(parts.append)
+            take, bytes_max = stream
             while size <= bytes_max and (part := answer.read1(_CHUNK_BYTES)):
                 take(part)
                 size += len(part)
@@ -329,8 +334,8 @@ def basic(url: SplitResult) -> str:
 
 
 def _with_query(path: str, query: Iterable[tuple[str, str]]) -> str:
-    asked = urlencode(list(query))
-    return f"{path}?{asked}" if asked else path
+    encoded = urlencode(list(query))
+    return f"{path}?{encoded}" if encoded else path
 
 
 def _where(url: SplitResult) -> str:
@@ -350,9 +355,8 @@ def _split(url: str) -> SplitResult:
 
 
 def _why(error: Exception) -> str:
-    if isinstance(error, OSError) and (
-        error.errno or type(error) is not OSError
-    ):  # a proxy explains its errors in text
+    # A proxy's refusal is a plain OSError without a number, and only its text explains it.
+    if isinstance(error, OSError) and (error.errno or type(error) is not OSError):
         return why(error)
     return str(error) or type(error).__name__
 
@@ -366,5 +370,5 @@ def _readable(content: bytes) -> str:
         message = json.loads(content)
     except (ValueError, RecursionError):
         return ""
-    found = message.get("message") if isinstance(message, dict) else message
-    return found if isinstance(found, str) else ""
+    text = message.get("message") if isinstance(message, dict) else message
+    return text if isinstance(text, str) else ""

@@ -77,13 +77,13 @@ class ArgumentParser:
                     return list(map(str, several))
             return [word]
         try:
-            found = parse_matchers(listed["list"], self.mode, self._warn) if listed["end"] else None
+            matchers = parse_matchers(listed["list"], self.mode, self._warn) if listed["end"] else None
         except MatcherError as error:
             raise AmfastError(f"{word}: {error}") from None
-        if found is None or not (found or listed["name"]):
+        if matchers is None or not (matchers or listed["name"]):
             raise AmfastError(f'{word} is no list of matchers: write it like \'{{a="b",c="d"}}\'')
         named = [Matcher(MatchType.EQUAL, "alertname", listed["name"])] if listed["name"] else []
-        return list(map(str, [*named, *found]))
+        return list(map(str, [*named, *matchers]))
 
     def _first(self, word: str) -> Matcher | None:
         """The first argument as a matcher, or None if it is an alertname.
@@ -97,18 +97,18 @@ class ArgumentParser:
         except MatcherError:
             return None
 
-    def labels(self, matchers: Iterable[Matcher], what: str) -> Mapping[str, str]:
-        """Labels: matchers whose only operator is ``=``. ``what`` names them in errors."""
-        found = {}
+    def labels(self, matchers: Iterable[Matcher], description: str) -> Mapping[str, str]:
+        """Labels: matchers whose only operator is ``=``. ``description`` names them in errors."""
+        labels = {}
         for matcher in matchers:
             if matcher.type is not MatchType.EQUAL:
-                raise AmfastError(f"{what} must be specified as key=value pairs")
-            found[matcher.name] = matcher.value
-        return found
+                raise AmfastError(f"{description} must be specified as key=value pairs")
+            labels[matcher.name] = matcher.value
+        return labels
 
-    def pairs(self, words: Sequence[str], what: str) -> Mapping[str, str]:
+    def pairs(self, words: Sequence[str], description: str) -> Mapping[str, str]:
         """Names and values. None of the arguments may be an alertname alone."""
-        return self.labels(map(self.matcher, self._split(words)), what)
+        return self.labels(map(self.matcher, self._split(words)), description)
 
 
 def in_json(matcher: Matcher) -> dict[str, Any]:

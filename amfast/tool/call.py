@@ -99,19 +99,20 @@ class Call:
             )
 
         # A token may allow nothing but to send, and the node would log a look at its version as a refusal.
-        look = self._compare if common.version_check and not self.token else None
-        way = self._way(common.alertmanager_url)
-        return Api(common.alertmanager_url, common.timeout_s, way, look, self._note)
+        checks_version = common.version_check and not self.token
+        check_status = self._compare_versions if checks_version else None
+        transport = self._transport(common.alertmanager_url)
+        return Api(common.alertmanager_url, common.timeout_s, transport, check_status, self._note)
 
     def api_at(self, url: str, *, is_foreign: bool) -> Api:
         """The API of another node. ``is_foreign`` means one that the user has not named, which gets no password.
 
         Raises AmfastError.
         """
-        way = self._way(url)
-        return Api(
-            url, self.common.timeout_s, WithoutCredentials(way) if is_foreign else way, note=self._note
-        )
+        transport = self._transport(url)
+        if is_foreign:
+            transport = WithoutCredentials(transport)
+        return Api(url, self.common.timeout_s, transport, note=self._note)
 
     @cached_property
     def token(self) -> str:
@@ -122,11 +123,11 @@ class Call:
 
         return client_token(self.common.token_file)
 
-    def _way(self, url: str) -> Transport:
-        way = self._way_without_token(url)
-        return WithToken(way, self.token) if self.token else way
+    def _transport(self, url: str) -> Transport:
+        transport = self._transport_without_token(url)
+        return WithToken(transport, self.token) if self.token else transport
 
-    def _way_without_token(self, url: str) -> Transport:
+    def _transport_without_token(self, url: str) -> Transport:
         common = self.common
         if not common.http_config_file and not any(os.environ.get(name) for name in _PROXIES):
             return Direct()
@@ -138,7 +139,7 @@ class Call:
         if self.common.verbose:
             self.warn(f"{printable(text)}\n")
 
-    def _compare(self, status: Any) -> None:  # noqa: ANN401 - JSON
+    def _compare_versions(self, status: Any) -> None:  # noqa: ANN401 - JSON
         """Warn if the node has another version than this tool knows."""
         info = status.get("versionInfo") if isinstance(status, dict) else None
         version = info.get("version") if isinstance(info, dict) else None

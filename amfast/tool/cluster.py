@@ -92,14 +92,15 @@ def _health_text(cluster: Any, health: Any, *, is_extended: bool) -> str:  # noq
         rows = [["Address", "Name", "Position", "Peer Wait", "Version", "Configuration"]]
         rows += map(_member_row, health["members"])
         rows += (
-            [one["address"], one["name"] or "-", one["state"], "-", "-", "-"] for one in health["absent"]
+            [peer["address"], peer["name"] or "-", peer["state"], "-", "-", "-"] for peer in health["absent"]
         )
         text += "\n" + _table(rows)
     return text
 
 
 def _member_row(member: Any) -> list[str]:  # noqa: ANN401 - JSON
-    row, report = [member["address"], member["name"], str(member["position"])], member["report"]
+    row = [member["address"], member["name"], str(member["position"])]
+    report = member["report"]
     if report is None:
         return [*row, "?", "?", "?"]
     return [*row, f"{report['peerWaitSeconds']:g}s", report["version"], str(report["configHash"])]
@@ -115,7 +116,9 @@ def _order(peer: Any) -> tuple[bytes, int]:  # noqa: ANN401 - JSON
         address = ipaddress.ip_address(host.strip("[]"))
     except ValueError:
         return b"", 0
-    as_ipv6 = b"\0" * 10 + b"\xff" * 2 + address.packed if address.version == 4 else address.packed  # noqa: PLR2004
+    as_ipv6 = address.packed
+    if isinstance(address, ipaddress.IPv4Address):
+        as_ipv6 = b"\0" * 10 + b"\xff" * 2 + address.packed
     return as_ipv6, int(port)
 
 

@@ -9,8 +9,8 @@ To add one, write ``amfast/tool/NAME.py``, and give it a line in :data:`MODULES`
 
 
     def run(options: ExplainOptions, call: Call) -> int | None:
-        found = call.api.get("/explain", [("filter", label) for label in options.labels])
-        call.write(json.dumps(found) if call.common.output == "json" else ...)
+        answer = call.api.get("/explain", [("filter", label) for label in options.labels])
+        call.write(json.dumps(answer) if call.common.output == "json" else ...)
 
 
     COMMAND: Final = command("explain", "Say what became of an alert.", ExplainOptions, run)
@@ -64,7 +64,7 @@ def command(
     A field without a declaration gets the value of the common flag with the same field.
     """
     declared: type = options
-    names = {one.name for one in fields(declared)}
+    names = {field.name for field in fields(declared)}
 
     def run_with(values: Mapping[str, Any], call: Call) -> int | None:
         return run(options(**{name: value for name, value in values.items() if name in names}), call)
@@ -79,7 +79,12 @@ def group(
     flags = {} if options is None else flags_of(options)
     aliases = {"list": default} if default == "query" else {}
     return Command(
-        name, about, flags, commands={one.name: one for one in commands}, default=default, aliases=aliases
+        name,
+        about,
+        flags,
+        commands={child.name: child for child in commands},
+        default=default,
+        aliases=aliases,
     )
 
 
@@ -90,8 +95,8 @@ class _Commands(Mapping[str, Command]):
         self._has_aliases = has_aliases
 
     def __getitem__(self, name: str) -> Command:
-        found: Command = import_module(f"amfast.tool.{MODULES[name]}").COMMAND
-        return found if self._has_aliases else replace(found, aliases={})
+        loaded: Command = import_module(f"amfast.tool.{MODULES[name]}").COMMAND
+        return loaded if self._has_aliases else replace(loaded, aliases={})
 
     def __iter__(self) -> Iterator[str]:
         return iter(MODULES)

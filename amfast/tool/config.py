@@ -90,9 +90,9 @@ def test_routes(options: RoutesTestOptions, call: Call) -> int:
         raise AmfastError(f"Failed to parse labels: {error}") from None
     if options.shows_tree:
         call.write(f"Matching routes:\n{routes.matching_tree(root, labels)}\n\n")
-    found = ",".join(route.options.receiver for route in root.match(labels))
-    call.write(f"{call.shown(found)}\n")
-    if options.receivers and options.receivers != found:
+    receivers = ",".join(route.options.receiver for route in root.match(labels))
+    call.write(f"{call.shown(receivers)}\n")
+    if options.receivers and options.receivers != receivers:
         call.write("WARNING: Expected receivers did not match resolved receivers.\n")
         return 1
     return 0

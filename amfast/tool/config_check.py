@@ -56,17 +56,20 @@ def run(
 
 
 def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool) -> bool:
-    call.write(f"Checking '{path}'" + (f" and '{extra}'" if extra else ""))
+    and_extra = f" and '{extra}'" if extra else ""
+    call.write(f"Checking '{path}'{and_extra}")
     try:
         config = _read(path, extra, call.words.mode, expand_env=expand_env)
     except AmfastError as error:
         call.write(f"  FAILED: {error}\n\n")
         return False
-    call.write(f"  SUCCESS\nFound:\n{_found(config)}")
+    call.write(f"  SUCCESS\nFound:\n{_summary(config)}")
+    templates = None
+    fault = ""
     try:
-        templates, fault = load_templates(config.templates, lambda: gotime.GoTime(0)), ""
+        templates = load_templates(config.templates, lambda: gotime.GoTime(0))
     except AmfastError as error:
-        templates, fault = None, str(error)
+        fault = str(error)
     if config.templates:
         call.write(f"  FAILED: {fault}\n" if fault else "  SUCCESS\n")
     if lost := "".join(f" - {line}\n" for line in losses(config)):
@@ -97,7 +100,8 @@ def _note_gaps(access: Access, call: Call) -> None:
 
 def _check_tokens(access: Access, call: Call) -> list[str]:
     """Return a warning for each wrong token. A file that is not at hand is only named, as CI has no secrets."""
-    warnings, unchecked = [], []
+    warnings = []
+    unchecked = []
     for user, token in access.tokens:
         try:
             token.read()
@@ -124,7 +128,7 @@ def _read(path: str, extra: str, mode: MatcherMode, *, expand_env: bool) -> Conf
     return config
 
 
-def _found(config: Config) -> str:
+def _summary(config: Config) -> str:
     counts = {
         "inhibit rules": len(config.inhibit_rules),
         "receivers": len(config.receivers),
@@ -138,10 +142,14 @@ def _missing_packages(config: Config) -> Iterator[str]:
 
     They do not make the file invalid, because the node may run on another machine.
     """
-    integrations = [one for receiver in config.receivers for one in receiver.integrations]
-    clients = [one.http_config for one in integrations if isinstance(one, HttpIntegration | EmailConfig)]
+    integrations = [integration for receiver in config.receivers for integration in receiver.integrations]
+    clients = [
+        integration.http_config
+        for integration in integrations
+        if isinstance(integration, HttpIntegration | EmailConfig)
+    ]
     needed = {
-        "botocore": ("aws", any(one.kind == "sns" for one in integrations)),
+        "botocore": ("aws", any(integration.kind == "sns" for integration in integrations)),
         "cryptography": ("jwt", any(http and http.oauth2 and http.oauth2.signs for http in clients)),
         "aiokafka": ("kafka", config.event_recorder.kafka_outputs),
         "opentelemetry": ("tracing", config.tracing),

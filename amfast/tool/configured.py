@@ -68,14 +68,15 @@ class Configured:
     def connect(self, url: SplitResult, timeout_s: float) -> tuple[HTTPConnection, str]:
         """See :class:`amfast.tool.api.Transport`."""
         proxy = self._proxy(url)
-        place = host_of(url if proxy is None else proxy)
+        address = host_of(url) if proxy is None else host_of(proxy)
         if url.scheme == "http":
-            return HTTPConnection(place, timeout=timeout_s), "" if proxy is None else f"http://{host_of(url)}"
+            path_prefix = "" if proxy is None else f"http://{host_of(url)}"
+            return HTTPConnection(address, timeout=timeout_s), path_prefix
         try:
             context = make_context(self._config.tls_config)
         except HttpError as error:
             raise AmfastError(str(error)) from None
-        connection = HTTPSConnection(place, timeout=timeout_s, context=context)
+        connection = HTTPSConnection(address, timeout=timeout_s, context=context)
         if proxy is not None:
             headers = self._config.proxy_connect_header
             tunnel_headers = {
@@ -92,12 +93,12 @@ class Configured:
         from amfast.client.proxies import proxy_for  # noqa: PLC0415 - slow to load
 
         try:
-            named = proxy_for(self._config, url.geturl(), os.environ)
+            proxy_url = proxy_for(self._config, url.geturl(), os.environ)
         except HttpError as error:
             raise AmfastError(str(error)) from None
-        if named is None:
+        if proxy_url is None:
             return None
-        proxy = urlsplit(named)
+        proxy = urlsplit(proxy_url)
         if proxy.scheme != "http":
             raise AmfastError(f"this tool can use proxies of http:// only, not of {proxy.scheme}://")
         return proxy if proxy.port else proxy._replace(netloc=f"{proxy.netloc}:80")

@@ -10,10 +10,10 @@ from amfast.tool.call import Call
 
 
 class CoverageWatch:
-    """Follows the member ``cluster`` of a command's answers, and warns once of each node that could not be asked."""
+    """Follows the field ``cluster`` of a command's answers, and warns once of each node that could not be asked."""
 
     def __init__(self, call: Call, *, is_quiet: bool = False) -> None:
-        """One that ``is_quiet`` is for a further question of a command, whose first has given the warnings."""
+        """With ``is_quiet`` nothing is printed, because an earlier request of the command has given the warnings."""
         self._call = call
         self._is_quiet = is_quiet
         self._warned: set[str] = set()
@@ -32,15 +32,20 @@ class CoverageWatch:
         """Look at an answer, and return it. Raises AmfastError."""
         with formats.expected():
             stated = coverage.Coverage.from_json(answer.get("coverage"))
-            if self._has_taken:
-                stated = stated and self.of_history and self.of_history.shared_with(stated)
-            self.of_history, self._has_taken = stated, True
+            if not self._has_taken:
+                self.of_history = stated
+            elif stated and self.of_history:
+                self.of_history = self.of_history.shared_with(stated)
+            else:
+                self.of_history = None
+            self._has_taken = True
             cluster = answer.get("cluster", {"asked": [], "unasked": []})
             self.has_others |= len(cluster["asked"]) + len(cluster["unasked"]) > 1
-            for one in cluster["unasked"]:
-                self.has_lost |= bool(one["lost"])
-                if not (self._is_quiet or one["node"] in self._warned or one.get("retired")):
-                    self._warned.add(one["node"])
-                    text = f"Warning: the answer is incomplete, as {one['node']} could not be asked: {one['reason']}"
+            for member in cluster["unasked"]:
+                self.has_lost |= bool(member["lost"])
+                if not (self._is_quiet or member["node"] in self._warned or member.get("retired")):
+                    self._warned.add(member["node"])
+                    cause = f"{member['node']} could not be asked: {member['reason']}"
+                    text = f"Warning: the answer is incomplete, as {cause}"
                     self._call.warn(f"{formats.printable(text)}\n")
         return answer

@@ -22,7 +22,7 @@ _FOLDED: Final = {ord("\u017f"): "s"}
 """Letters outside ASCII that count as another case of one in ASCII."""
 
 Read = Callable[[Any, str], Any]
-"""Takes a value of the JSON, and its place for errors."""
+"""Takes a value of the JSON, and its path for errors."""
 
 
 def decode(content: bytes) -> Data:
@@ -43,21 +43,23 @@ def _refuse_constant(text: str) -> NoReturn:
     raise ValueError(f"{text} is no value")
 
 
-def _fields(value: object, path: str, known: Mapping[str, tuple[str, Read]]) -> dict[str, Any]:
+def _fields(value: object, path: str, readers: Mapping[str, tuple[str, Read]]) -> dict[str, Any]:
     """The values for the fields of a struct that the JSON has, by attribute."""
     if value is None:
         return {}
     if not isinstance(value, dict):
         raise _wrong(value, path, "an object")
-    found: dict[str, Any] = {}
-    for key, one in value.items():
-        attribute, read = known.get(key) or known.get(key.lower().translate(_FOLDED)) or ("", _text)
-        if attribute and one is not None:
-            found[attribute] = read(one, f"{path}.{key}" if path else key)
-    return found
+    attributes: dict[str, Any] = {}
+    for key, field in value.items():
+        reader = readers.get(key) or readers.get(key.lower().translate(_FOLDED))
+        if reader is not None and field is not None:
+            attribute, read = reader
+            field_path = f"{path}.{key}" if path else key
+            attributes[attribute] = read(field, field_path)
+    return attributes
 
 
-def _wrong(value: object, path: str, wanted: str) -> AmfastError:
+def _wrong(value: object, path: str, expected: str) -> AmfastError:
     words = {
         bool: "true or false",
         int: "a number",
@@ -68,7 +70,7 @@ def _wrong(value: object, path: str, wanted: str) -> AmfastError:
     }
     where = f"{path}: " if path else ""
     return AmfastError(
-        f"the data does not fit: {where}expected {wanted}, found {words.get(type(value), 'null')}"
+        f"the data does not fit: {where}expected {expected}, found {words.get(type(value), 'null')}"
     )
 
 
@@ -81,7 +83,7 @@ def _text(value: object, path: str) -> str:
 def _labels(value: object, path: str) -> Any:  # noqa: ANN401 - as Read
     if not isinstance(value, dict):
         raise _wrong(value, path, "an object")
-    texts = {name: "" if one is None else _text(one, f"{path}.{name}") for name, one in value.items()}
+    texts = {name: "" if text is None else _text(text, f"{path}.{name}") for name, text in value.items()}
     return KeyValues(make_labels(texts))
 
 
@@ -96,7 +98,7 @@ def _time(value: object, path: str) -> gotime.GoTime:
 def _alerts(value: object, path: str) -> TemplateAlerts:
     if not isinstance(value, list):
         raise _wrong(value, path, "a list")
-    return TemplateAlerts(_alert(one, f"{path}[{index}]") for index, one in enumerate(value))
+    return TemplateAlerts(_alert(alert, f"{path}[{index}]") for index, alert in enumerate(value))
 
 
 def _alert(value: object, path: str) -> TemplateAlert:
@@ -112,8 +114,8 @@ def _alert(value: object, path: str) -> TemplateAlert:
     return TemplateAlert(**(empty | _fields(value, path, _ALERT)))
 
 
-def _both_cases(known: dict[str, tuple[str, Read]]) -> dict[str, tuple[str, Read]]:
-    return known | {name.lower(): row for name, row in known.items()}
+def _both_cases(readers: dict[str, tuple[str, Read]]) -> dict[str, tuple[str, Read]]:
+    return readers | {name.lower(): row for name, row in readers.items()}
 
 
 _DATA: Final = _both_cases(

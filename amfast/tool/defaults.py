@@ -19,7 +19,7 @@ _OLD_NAMES: Final = {"comment_required": "require-comment"}
 
 def read() -> dict[str, str]:
     """The values that the files give, by the names of the flags. Raises AmfastError."""
-    found: dict[str, str] = {}
+    defaults: dict[str, str] = {}
     for name in FILES:
         path = Path(os.path.expandvars(name))
         try:
@@ -28,22 +28,22 @@ def read() -> dict[str, str]:
             continue
         except OSError as error:
             raise AmfastError(f"could not load config file: {path}: {error.strerror or error}") from None
-        found = {**_pairs(path, content), **found}
-    return found
+        defaults = {**_pairs(path, content), **defaults}
+    return defaults
 
 
 def _pairs(path: Path, content: bytes) -> dict[str, str]:
     import yaml  # noqa: PLC0415 - slow to load
 
     try:
-        value = yaml.load(content, getattr(yaml, "CBaseLoader", yaml.BaseLoader))  # noqa: S506 - makes texts only
+        document = yaml.load(content, getattr(yaml, "CBaseLoader", yaml.BaseLoader))  # noqa: S506 - makes texts only
     except yaml.YAMLError as error:
         raise AmfastError(f"could not load config file: {path}: {' '.join(str(error).split())}") from None
-    if value in (None, ""):
+    if document in (None, ""):
         return {}
-    if not isinstance(value, dict) or not all(isinstance(one, str) for one in value.values()):
+    if not isinstance(document, dict) or not all(isinstance(text, str) for text in document.values()):
         raise AmfastError(f"could not load config file: {path}: write one line for each flag, as name: value")
     for old, name in _OLD_NAMES.items():
-        if old in value:
-            value.setdefault(name, value.pop(old))
-    return value
+        if old in document:
+            document.setdefault(name, document.pop(old))
+    return document

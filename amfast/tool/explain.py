@@ -73,7 +73,8 @@ def run(options: ExplainOptions, call: Call) -> int:
             _mention_ended_alerts(answer, options, call)
         _warn_of_refusals(call)
         return int(options.all_nodes and coverage.has_lost)
-    answers, has_failed = {}, False
+    answers = {}
+    has_failed = False
     for name, api in nodes:
         try:
             answers[name] = coverage.take(_ask(api, query))
@@ -111,7 +112,9 @@ def _others(options: ExplainOptions, call: Call) -> Iterator[tuple[str, Api]]:
         return
     with formats.expected():
         cluster = call.api.status["cluster"]
-        peers = [(one["name"], one["address"]) for one in cluster["peers"] if one["name"] != cluster["name"]]
+        peers = [
+            (peer["name"], peer["address"]) for peer in cluster["peers"] if peer["name"] != cluster["name"]
+        ]
         urls = [(name, url_of(call.common.alertmanager_url, address)) for name, address in peers]
     for name, url in urls:
         yield f"{url} ({name})", call.api_at(url, is_foreign=True)
@@ -124,10 +127,11 @@ def _without_user(url: str) -> str:
 
 def url_of(url: str, address: str) -> str:
     """The URL of a peer, from its gossip address and the URL of this node. Raises ValueError."""
-    known = urlsplit(url if "//" in url else f"//{url}", scheme="http")
+    parts = urlsplit(url if "//" in url else f"//{url}", scheme="http")
     host = address.rpartition(":")[0]
     ip_address(host.strip("[]"))  # a node gives only IP addresses
-    return known._replace(netloc=host if known.port is None else f"{host}:{known.port}").geturl()
+    netloc = host if parts.port is None else f"{host}:{parts.port}"
+    return parts._replace(netloc=netloc).geturl()
 
 
 def _show(answer: Any, limit: int, call: Call) -> None:  # noqa: ANN401 - JSON
@@ -180,8 +184,8 @@ def _mention_ended_alerts(answer: Any, options: ExplainOptions, call: Call) -> N
         ended = [alert for entry in call.api.get("/history", query)["entries"] for alert in entry["alerts"]]
         shown = {alert["fingerprint"] for alert in answer["alerts"]}
         if others := [alert["labels"] for alert in ended if alert["fingerprint"] not in shown]:
-            said = f"Other alerts that fit have ended, such as {formats.labels(others[0])}."
-            call.write(formats.lines([f"{said} Name more labels, or see amfast-tool history."]))
+            message = f"Other alerts that fit have ended, such as {formats.labels(others[0])}."
+            call.write(formats.lines([f"{message} Name more labels, or see amfast-tool history."]))
 
 
 def _what_was_searched(call: Call) -> str:
@@ -196,14 +200,15 @@ def _lines(answer: Any, output: str) -> Iterator[str]:  # noqa: ANN401 - JSON
     """Alerts with the same explanation share it, and a sentence that holds for all of them stands once at the end."""
     alike: dict[tuple[str, ...], list[str]] = {}
     for alert in answer["alerts"]:
-        said = [f"  {sentence}" for sentence in alert["sentences"]]
-        said += (
-            [line for group in alert["groups"] for line in _details(group)] if output == "extended" else []
-        )
-        alike.setdefault(tuple(said), []).append(f"{formats.labels(alert['labels'])}{_state(alert, answer)}")
-    common = [line for line in next(iter(alike), ()) if len(alike) > 1 and all(line in its for its in alike)]
-    for its, headings in alike.items():
-        yield from (*headings, *(line for line in its if line not in common), "")
+        lines = [f"  {sentence}" for sentence in alert["sentences"]]
+        if output == "extended":
+            lines += [line for group in alert["groups"] for line in _details(group)]
+        alike.setdefault(tuple(lines), []).append(f"{formats.labels(alert['labels'])}{_state(alert, answer)}")
+    common = []
+    if len(alike) > 1:
+        common = [line for line in next(iter(alike)) if all(line in explanation for explanation in alike)]
+    for explanation, headings in alike.items():
+        yield from (*headings, *(line for line in explanation if line not in common), "")
     if common:
         yield from (f"For each of these {len(answer['alerts'])} alerts:", *common, "")
 
@@ -219,8 +224,8 @@ def _state(alert: Any, answer: Any) -> str:  # noqa: ANN401 - JSON
 
 def _details(group: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     """The route and the group through which an alert reaches a receiver."""
-    for one in group["refusedBy"]:
-        yield f"  Not to {one['receiver']['name']}, as it wants {one['mismatch']}."
+    for route in group["refusedBy"]:
+        yield f"  Not to {route['receiver']['name']}, as it wants {route['mismatch']}."
     by = f", by {_listed(group['matchers'])}" if group["matchers"] else ""
     yield f"  To {group['receiver']['name']}{by}, in the group {formats.labels(group['labels']) or 'of all'}."
     if group["nextFlush"]:
@@ -239,15 +244,15 @@ def in_local_time(text: str, now: str, layout: str = times.DATE_FORMAT) -> str:
     """
     today = _local(now)[_DAY]
 
-    def shown(found: re.Match[str]) -> str:
+    def shown(match: re.Match[str]) -> str:
         try:
-            local = _local(found[0])
+            local = _local(match[0])
         except ValueError:  # A comment may have something that only looks like a time.
-            return found[0]
+            return match[0]
         if layout != times.DATE_FORMAT:
             return times.shown(local, layout)
         clock = local[_MINUTE] if local[_SECOND].endswith(":00") else local[_SECOND]
-        earlier = _TIME.findall(text, text.rfind("\n", 0, found.start()) + 1, found.start())
+        earlier = _TIME.findall(text, text.rfind("\n", 0, match.start()) + 1, match.start())
         is_clear = local[_DAY] == today and not any(day != today for day in _days(earlier))
         return clock if is_clear else f"{local[_DAY]} {clock}"
 

@@ -19,7 +19,7 @@ _VALUE_CHARS_MAX: Final = 100
 _FOLDED_CHARS: Final = 40
 _LABELS_CHARS_MAX: Final = 60
 _NAMES_SHOWN: Final = 3
-_PLACES: Final = ("pod", "instance", "host", "hostname", "node", "service", "namespace")
+_LOCATING_LABELS: Final = ("pod", "instance", "host", "hostname", "node", "service", "namespace")
 """These labels say best where an alert is, so they are the last to be left out."""
 
 
@@ -32,6 +32,7 @@ def _folded_matcher(matcher: re.Match[str]) -> str:
     value = matcher["value"][1:-1]
     if len(value) <= _VALUE_CHARS_MAX:
         return matcher[0]
+    # Escaped characters are left out, as they separate no alternatives.
     signs = re.sub(r"\\\\(?:\\\\|.)", "", value)
     is_list = "~" in matcher["operator"] and "|" in signs and signs.count("(") <= 1
     size = f"{signs.count('|') + 1} values" if is_list else f"{len(value)} characters"
@@ -52,7 +53,8 @@ def alerts_of(count: int, matcher_sets: Sequence[str]) -> str:
     names = sorted({_labels(matchers).get("alertname", "") for matchers in matcher_sets})
     shown = [name[:_VALUE_CHARS_MAX] for name in names if name][:_NAMES_SHOWN]
     others = " and others" if len(shown) < len(names) else ""
-    return f"{count} alert{'' if count == 1 else 's'}" + (f" of {', '.join(shown)}{others}" if shown else "")
+    alerts = "1 alert" if count == 1 else f"{count} alerts"
+    return f"{alerts} of {', '.join(shown)}{others}" if shown else alerts
 
 
 def shared_labels(matcher_sets: Sequence[str]) -> str:
@@ -60,13 +62,16 @@ def shared_labels(matcher_sets: Sequence[str]) -> str:
     first, *others = map(_labels, matcher_sets)
     texts = [
         folded(f'{name}="{first[name]}"')
-        for name in dict.fromkeys([*_PLACES, *first])
-        if name != "alertname" and first.get(name) and all(other.get(name) == first[name] for other in others)
+        for name in dict.fromkeys([*_LOCATING_LABELS, *first])
+        if name != "alertname"
+        and first.get(name)
+        and all(labels.get(name) == first[name] for labels in others)
     ]
     count = len(texts)
     while count > 1 and len(" ".join(texts[:count])) > _LABELS_CHARS_MAX:
         count -= 1
-    return " ".join(texts[:count]) + (" …" if count < len(texts) else "")
+    ellipsis = " …" if count < len(texts) else ""
+    return " ".join(texts[:count]) + ellipsis
 
 
 def _labels(matchers: str) -> dict[str, str]:

@@ -74,7 +74,9 @@ def _padded(text: str) -> str:
 
 def printable(text: str) -> str:
     """Replace control characters, with which a label or a receiver's answer could forge lines or drive the terminal."""
-    return text if text.isprintable() else "".join(char if char.isprintable() else " " for char in text)
+    if text.isprintable():
+        return text
+    return "".join(char if char.isprintable() else " " for char in text)
 
 
 def lines(texts: Iterable[str]) -> str:
@@ -87,7 +89,7 @@ def labels(pairs: Mapping[str, str]) -> str:
     return " ".join(sorted(f'{name}="{value}"' for name, value in pairs.items()))
 
 
-def matchers(found: Iterable[Mapping[str, Any]]) -> list[str]:
+def matchers(specs: Iterable[Mapping[str, Any]]) -> list[str]:
     """Matchers of the API, each as one text."""
     from amfast.matching.matcher import MatchType, written  # noqa: PLC0415 - slow to load
 
@@ -99,5 +101,6 @@ def matchers(found: Iterable[Mapping[str, Any]]) -> list[str]:
     }
     # Old versions of Alertmanager leave out isEqual.
     return [
-        written(types[one.get("isEqual", True), one["isRegex"]], one["name"], one["value"]) for one in found
+        written(types[spec.get("isEqual", True), spec["isRegex"]], spec["name"], spec["value"])
+        for spec in specs
     ]

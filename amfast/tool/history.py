@@ -84,21 +84,23 @@ class HistoryOptions:
 
 def run(options: HistoryOptions, call: Call) -> None:
     """Print what happened. Raises AmfastError."""
-    coverage, options = CoverageWatch(call), _with_time_of_day(options, call)
+    coverage = CoverageWatch(call)
+    options = _with_time_of_day(options, call)
     if call.common.output == "json":
         _export(options, coverage, call)
         return
-    day, count = "", 0
+    day = ""
+    count = 0
     groups: dict[str, str] = {}
     filtered_by = {matcher.name for matcher in call.words.matchers(options.matchers)}
     for entry in entries(options, call, _ALERTS_READ, coverage):
         with formats.expected():
-            at = time.localtime(times.order(entry["at"]) / 1e9)
-            if (its_day := time.strftime("%A, %d %B %Y (%Z)", at)) != day:
-                call.write(f"{its_day}\n")
-                day = its_day
+            local_time = time.localtime(times.order(entry["at"]) / 1e9)
+            if (entry_day := time.strftime("%A, %d %B %Y (%Z)", local_time)) != day:
+                call.write(f"{entry_day}\n")
+                day = entry_day
             text = describe(entry, filtered_by) + _route(entry, groups) + _node(entry, coverage)
-            call.write(f"{time.strftime('%H:%M:%S', at)}  {formats.printable(text)}\n")
+            call.write(f"{time.strftime('%H:%M:%S', local_time)}  {formats.printable(text)}\n")
         count += 1
     is_cut = 0 < count == options.limit
     if not count:
@@ -106,21 +108,21 @@ def run(options: HistoryOptions, call: Call) -> None:
     elif is_cut:
         call.write(f"There may be more: --limit={options.limit * 10} shows it.\n")
     stated = coverage.of_history
-    if (
-        stated
-        and (stated.attempts_missing_after(0) or not stated.is_complete)
-        and (stated.gaps or not is_cut)
-    ):
-        call.write(f"{formats.printable(stated.sentence())}\n")
-    if (
-        not count
-        and stated
-        and options.since
-        and stated.since_ns < times.given(_since(options), Tense.SINCE).ns - 60 * NS
-    ):
-        call.write("The history goes further back: --since=30d asks for more.\n")
+    if stated:
+        lacks_something = stated.attempts_missing_after(0) or not stated.is_complete
+        if lacks_something and (stated.gaps or not is_cut):
+            call.write(f"{formats.printable(stated.sentence())}\n")
     if not count:
+        if stated and _goes_further_back(stated.since_ns, options):
+            call.write("The history goes further back: --since=30d asks for more.\n")
         _help_with_nothing(options, call)
+
+
+def _goes_further_back(recorded_since_ns: int, options: HistoryOptions) -> bool:
+    """Whether the history begins more than a minute before the period that was asked for."""
+    if not options.since:
+        return False
+    return recorded_since_ns < times.given(_since(options), Tense.SINCE).ns - 60 * NS
 
 
 def _with_time_of_day(options: HistoryOptions, call: Call) -> HistoryOptions:
@@ -135,7 +137,8 @@ def _nothing(options: HistoryOptions, coverage: CoverageWatch) -> str:
     """That nothing has happened is said only of a time that the history covers."""
     if not coverage.is_complete:
         return "The nodes that could be asked remember nothing of that kind."
-    when = "in that time" if options.since != _DAY or options.until else "in the last day"
+    is_default_period = options.since == _DAY and not options.until
+    when = "in the last day" if is_default_period else "in that time"
     if coverage.of_history and not coverage.of_history.is_complete:
         return f"Nothing of that kind is recorded {when}, but the record is not whole."
     who = "the cluster" if coverage.has_others else "this node"
@@ -161,18 +164,20 @@ def _help_with_nothing(options: HistoryOptions, call: Call) -> None:
 
 def _export(options: HistoryOptions, coverage: CoverageWatch, call: Call) -> None:
     """Print entries as they come, because all of them together may not fit into memory."""
-    count, since = 0, times.given(options.since, Tense.SINCE) if options.since else ZERO
+    since = times.given(options.since, Tense.SINCE) if options.since else ZERO
+    count = 0
     for count, entry in enumerate(entries(options, call, ALERTS_MAX, coverage), 1):
-        call.write(('{"entries":[' if count == 1 else ",") + encode_for_html(entry))
+        opening = '{"entries":[' if count == 1 else ","
+        call.write(opening + encode_for_html(entry))
     stated = f',"coverage":{encode_for_html(coverage.of_history.as_json())}' if coverage.of_history else ""
-    if options == HistoryOptions(
-        since=options.since, limit=0
-    ):  # Only such a whole export can be replayed in full.
+    # Only an export without filters and without a limit can be replayed in full.
+    if options == HistoryOptions(since=options.since, limit=0):
         try:
             stated += f',"snapshot":{encode_for_html(snapshot(since, call) | _templates(call))}'
         except AmfastError as error:
             call.warn(f"Warning: the alerts that fire now are left out: {error}\n")
-    call.write(("]" if count else '{"entries":[]') + f"{stated}}}\n")
+    closing = "]" if count else '{"entries":[]'
+    call.write(f"{closing}{stated}}}\n")
 
 
 def _templates(call: Call) -> dict[str, str]:
@@ -207,8 +212,8 @@ def _earlier_silences(since: Time, call: Call) -> list[Any]:
     """The silences that were made before a time and held beyond it. The node forgets each some days after its end."""
     last_versions: dict[str, Any] = {}
     with formats.expected():
-        asked = HistoryOptions(since="", until=format_nano(since), events=("silence",), limit=0)
-        for entry in entries_if_kept(asked, call, CoverageWatch(call, is_quiet=True)):
+        query = HistoryOptions(since="", until=format_nano(since), events=("silence",), limit=0)
+        for entry in entries_if_kept(query, call, CoverageWatch(call, is_quiet=True)):
             last_versions.setdefault(entry["silence"]["id"], entry["silence"])
     return [silence for silence in last_versions.values() if times.order(silence["endsAt"]) > since.ns]
 
@@ -229,19 +234,22 @@ def entries(
 ) -> Iterator[Any]:
     """The entries of the cluster's history, each with at most ``alerts`` alerts. Raises AmfastError."""
     coverage = coverage or CoverageWatch(call)
-    asked = {
+    parameters = {
         **times.period(_since(options), options.until),
         "receiver": options.receiver,
         "group": options.group,
         "alerts": str(alerts),
         "allEvents": "true",
     }
-    query = [(name, value) for name, value in asked.items() if value]
+    query = [(name, value) for name, value in parameters.items() if value]
     query += [("event", kind) for kind in _kinds_for(options.events)] + call.filters(options.matchers)
-    left, after = options.limit, ""
+    remaining = options.limit
+    after = ""
+    # The node filters by kinds only, so words such as "acked" are filtered here.
     is_sifted = not _OTHER_WORDS.keys().isdisjoint(options.events)
+    is_limited_at_node = options.limit > 0 and not is_sifted
     while True:
-        limit = min(left, _PAGE) if options.limit > 0 and not is_sifted else _PAGE
+        limit = min(remaining, _PAGE) if is_limited_at_node else _PAGE
         call.api.restart_timeout()
         try:
             page = call.api.get("/history", [*query, ("limit", str(limit)), ("after", after)])
@@ -254,10 +262,10 @@ def entries(
             chosen = [
                 entry for entry in page["entries"] if not is_sifted or _is_chosen(entry, options.events)
             ]
-            yield from chosen[:left] if options.limit > 0 else chosen
-            left -= len(chosen)
+            yield from chosen[:remaining] if options.limit > 0 else chosen
+            remaining -= len(chosen)
             after = page["next"]
-        if after is None or (options.limit > 0 and left <= 0):
+        if after is None or (options.limit > 0 and remaining <= 0):
             return
 
 
@@ -293,11 +301,14 @@ def describe(entry: Mapping[str, Any], filtered_by: Collection[str] = ()) -> str
     kind = entry["event"]
     if kind == "notified":
         is_whole = all(name in entry["group"]["labels"] for name in filtered_by)
-        return _notified(entry, "" if is_whole else " of those asked for")
+        qualifier = "" if is_whole else " of those asked for"
+        return _notified(entry, qualifier)
     if kind in CHANGES:
         return f"{kind:9}  {_alerts(entry)}{_ENDS.get(entry.get('endedBy', ''), '')}{_older_start(entry)}"
+    if kind not in _SENTENCES:
+        return str(kind)
     over = " (over by then)" if entry.get("over") else ""
-    return _SENTENCES[kind](entry) + over if kind in _SENTENCES else str(kind)
+    return _SENTENCES[kind](entry) + over
 
 
 def _older_start(entry: Mapping[str, Any]) -> str:
@@ -308,8 +319,8 @@ def _older_start(entry: Mapping[str, Any]) -> str:
     latest = max(starts, key=times.order, default=entry["at"])
     if times.order(entry["at"]) - times.order(latest) < _ARRIVAL_NS:
         return ""
-    which = "" if len(starts) == entry["total"] else "some "
-    return f" ({which}had begun by {_clock(latest, entry)})"
+    qualifier = "" if len(starts) == entry["total"] else "some "
+    return f" ({qualifier}had begun by {_clock(latest, entry)})"
 
 
 def _node(entry: Mapping[str, Any], coverage: CoverageWatch) -> str:
@@ -317,47 +328,52 @@ def _node(entry: Mapping[str, Any], coverage: CoverageWatch) -> str:
     if entry.get("fromLog"):
         return f"  [{entry['node'] or 'another node'}, from the notification log]"
     is_seen_by_all = entry["event"] in BY_ALERT
-    return f"  [{entry['node']}]" if coverage.has_others and entry.get("node") and not is_seen_by_all else ""
+    if coverage.has_others and entry.get("node") and not is_seen_by_all:
+        return f"  [{entry['node']}]"
+    return ""
 
 
 def _route(entry: Mapping[str, Any], groups: dict[str, str]) -> str:
     """Name the route of a group that would read like one that was printed before. ``groups`` has the ids of those."""
     group = entry.get("group")
-    if (
-        group is None
-        or groups.setdefault(repr((group["receiver"], group["labels"])), group["id"]) == group["id"]
-    ):
+    if group is None:
+        return ""
+    first_id = groups.setdefault(repr((group["receiver"], group["labels"])), group["id"])
+    if first_id == group["id"]:
         return ""
     return f" (group {group['id']}, key {group['key']})"
 
 
-def _notified(entry: Mapping[str, Any], which: str) -> str:
+def _notified(entry: Mapping[str, Any], qualifier: str) -> str:
     counts = ", ".join(f"{entry[state]} {state}" for state in ("firing", "resolved") if entry[state])
     notes = [] if entry.get("fromLog") else [entry["reason"]]
-    notes += [f"at attempt {entry['attempts']}"] if "attempts" in entry else []
-    notes += (
-        [f"after {format_duration(entry['waitedSeconds'] * NS)} in line"] if "waitedSeconds" in entry else []
-    )
-    notes += ["it listed only those that had changed"] if entry.get("onlyChanges") else []
-    notes += [f"not all of it worked: {entry['warning']}"] if "warning" in entry else []
+    if "attempts" in entry:
+        notes.append(f"at attempt {entry['attempts']}")
+    if "waitedSeconds" in entry:
+        notes.append(f"after {format_duration(entry['waitedSeconds'] * NS)} in line")
+    if entry.get("onlyChanges"):
+        notes.append("it listed only those that had changed")
+    if "warning" in entry:
+        notes.append(f"not all of it worked: {entry['warning']}")
     why = f" ({', '.join(notes)})" if notes else ""
-    return f"notified   {_whom(entry)}: {counts}{which}{why}: {_alerts(entry)}"
+    return f"notified   {_whom(entry)}: {counts}{qualifier}{why}: {_alerts(entry)}"
 
 
 def _failed(entry: Mapping[str, Any]) -> str:
     doubt = " (an attempt without an answer may have arrived)" if entry.get("mayHaveArrived") else ""
     if not (entry["triesAgain"] or entry["attempts"]):
         return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}: {_alerts(entry)}"
-    then = "tries again" if entry["triesAgain"] else "gave up until the group is next due"
+    outlook = "tries again" if entry["triesAgain"] else "gave up until the group is next due"
     attempts = "1 attempt" if entry["attempts"] == 1 else f"{entry['attempts']} attempts"
-    return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}; {then} after {attempts}: {_alerts(entry)}"
+    return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}; {outlook} after {attempts}: {_alerts(entry)}"
 
 
 def _reloaded(entry: Mapping[str, Any]) -> str:
     by_whom = f", by {entry['user']}" if "user" in entry else ""
     if "error" in entry:
         return f"FAILED     to reload{by_whom}, the configuration stays as it was: {entry['error']}"
-    return f"reloaded   {'another' if entry['changed'] else 'the same'} configuration{by_whom}"
+    configuration = "another configuration" if entry["changed"] else "the same configuration"
+    return f"reloaded   {configuration}{by_whom}"
 
 
 def _damaged(entry: Mapping[str, Any]) -> str:
@@ -369,15 +385,16 @@ def _damaged(entry: Mapping[str, Any]) -> str:
 
 
 def _muted(entry: Mapping[str, Any]) -> str:
-    group, intervals = entry["group"], ", ".join(entry["by"]["timeIntervals"])
+    group = entry["group"]
+    intervals = ", ".join(entry["by"]["timeIntervals"])
     muted = _alerts(entry) if entry.get("alerts") else _labels(group["labels"])
     return f"muted      for {group['receiver']['name']} by time interval {intervals}: {muted}"
 
 
 def _silenced(entry: Mapping[str, Any]) -> str:
-    by = entry["by"]
-    word = "acked" if "acknowledgedAt" in by else "silenced"
-    return f"{word:9}  {_period(by, entry)} by {_who(by)}: {_alerts(entry)}"
+    silence = entry["by"]
+    word = "acked" if "acknowledgedAt" in silence else "silenced"
+    return f"{word:9}  {_period(silence, entry)} by {_who(silence)}: {_alerts(entry)}"
 
 
 def _period(silence: Mapping[str, Any], entry: Mapping[str, Any]) -> str:
@@ -385,36 +402,41 @@ def _period(silence: Mapping[str, Any], entry: Mapping[str, Any]) -> str:
     until = f"until {_clock(silence['endsAt'], entry)}"
     if silence.get("state") == "pending":
         return f"from {_clock(silence['startsAt'], entry)} {until}"
-    return (
-        f"since {_clock(silence['acknowledgedAt'], entry)} {until} at most"
-        if "acknowledgedAt" in silence
-        else until
-    )
+    if "acknowledgedAt" in silence:
+        return f"since {_clock(silence['acknowledgedAt'], entry)} {until} at most"
+    return until
 
 
 def _inhibited(entry: Mapping[str, Any]) -> str:
-    by = entry["by"]
-    source = _one(by["labels"]) if by["labels"] else f"the alert {by['fingerprint']}"
-    rule = f' (rule "{by["rule"]}")' if by["rule"] else ""
+    inhibitor = entry["by"]
+    source = (
+        _single_alert(inhibitor["labels"]) if inhibitor["labels"] else f"the alert {inhibitor['fingerprint']}"
+    )
+    rule = f' (rule "{inhibitor["rule"]}")' if inhibitor["rule"] else ""
     return f"inhibited  by {source}{rule}: {_alerts(entry)}"
 
 
 def _silence(entry: Mapping[str, Any]) -> str:
     silence = entry["silence"]
-    is_ack, user = "acknowledgedAt" in silence, entry.get("user", "")
-    what = f"{'ack' if is_ack else 'silence':9}  of {_subject(silence)}"
+    user = entry.get("user", "")
+    is_ack = "acknowledgedAt" in silence
+    word = "ack" if is_ack else "silence"
+    heading = f"{word:9}  of {_subject(silence)}"
     if silence["state"] == "expired":
         if entry.get("automatic"):
-            how = f"ended by the node, as its {'alerts are' if is_ack else 'series is'} over"
+            cause = "alerts are" if is_ack else "series is"
+            how = f"ended by the node, as its {cause} over"
+        elif user:
+            how = f"taken back by {user}" if is_ack else f"ended by {user}"
         else:
-            how = f"{'taken back' if is_ack else 'ended'} by {user}" if user else "ended"
-        return f"{what} was {how}; it was made by {_who(silence)}"
+            how = "ended"
+        return f"{heading} was {how}; it was made by {_who(silence)}"
     if entry.get("automatic") and is_ack:  # Only earlier versions have recorded this.
-        return f"{what} has released alerts whose incidents are over; it was made by {_who(silence)}"
+        return f"{heading} has released alerts whose incidents are over; it was made by {_who(silence)}"
     if entry.get("automatic"):
-        return f"{what} {_period(silence, entry)}, which the node made for the series of {_who(silence)}"
+        return f"{heading} {_period(silence, entry)}, which the node made for the series of {_who(silence)}"
     set_by = f", set by {user}" if user not in ("", silence["createdBy"]) else ""
-    return f"{what} {_period(silence, entry)} by {_who(silence)}{set_by}"
+    return f"{heading} {_period(silence, entry)} by {_who(silence)}{set_by}"
 
 
 def _subject(silence: Mapping[str, Any]) -> str:
@@ -425,7 +447,8 @@ def _subject(silence: Mapping[str, Any]) -> str:
     if folded == matchers or not count:
         return folded
     labels = folding.shared_labels(silence["matchers"])
-    return folding.alerts_of(count, silence["matchers"]) + (f" {{{labels}}}" if labels else "")
+    alerts = folding.alerts_of(count, silence["matchers"])
+    return f"{alerts} {{{labels}}}" if labels else alerts
 
 
 _SENTENCES: Final[Mapping[str, Callable[[Mapping[str, Any]], str]]] = {
@@ -459,7 +482,8 @@ def _clock(text: str, entry: Mapping[str, Any]) -> str:
     moment, heading = (time.localtime(times.order(stamp) // NS) for stamp in (text, entry["at"]))
     if moment.tm_year != heading.tm_year:
         return time.strftime("%d %B %Y %H:%M", moment)
-    return time.strftime("%H:%M" if moment.tm_yday == heading.tm_yday else "%d %B %H:%M", moment)
+    layout = "%H:%M" if moment.tm_yday == heading.tm_yday else "%d %B %H:%M"
+    return time.strftime(layout, moment)
 
 
 def _alerts(entry: Mapping[str, Any]) -> str:
@@ -471,7 +495,7 @@ def _alerts(entry: Mapping[str, Any]) -> str:
     if not shown:
         return "alerts of which no more is known"
     if total == 1:
-        return _one(shown[0]["labels"])
+        return _single_alert(shown[0]["labels"])
     names = Counter(alert["labels"].get("alertname", "without a name") for alert in shown)
     listed = ", ".join(name for name, _ in names.most_common(_NAMES_SHOWN))
     if len(names) > _NAMES_SHOWN:
@@ -481,7 +505,7 @@ def _alerts(entry: Mapping[str, Any]) -> str:
     return f"{total} alerts, {listed}"
 
 
-def _one(labels: Mapping[str, str]) -> str:
+def _single_alert(labels: Mapping[str, str]) -> str:
     others = {name: value for name, value in labels.items() if name != "alertname"}
     return f"{labels.get('alertname', '')} {_labels(others)}".strip()
 

@@ -24,10 +24,12 @@ class ListParser:
 
     def feed(self, part: bytes) -> None:
         """Read the next bytes of the list."""
-        text, position, items = self._rest + self._utf8.decode(part), 0, []
+        text = self._rest + self._utf8.decode(part)
+        position = 0
+        items = []
         with suppress(ValueError, RecursionError):
-            while before := _BEFORE_ITEM.match(text, position):
-                item, position = self._json.raw_decode(text, before.end())
+            while separator := _BEFORE_ITEM.match(text, position):
+                item, position = self._json.raw_decode(text, separator.end())
                 items.append(item)
         self._rest = text[position:]
         for item in items:

@@ -79,9 +79,9 @@ _SECTIONS: Final = (
 def markdown() -> str:
     """The whole page."""
     with tempfile.TemporaryDirectory() as folder:
-        found = asyncio.run(_families(Path(folder)))
+        families = asyncio.run(_families(Path(folder)))
     rules = Path(__file__).parents[2] / "examples" / "monitoring" / "rules.yml"
-    return "\n".join((_HEAD, *_alerts(rules.read_text()), *_tables(found)))
+    return "\n".join((_HEAD, *_alerts(rules.read_text()), *_tables(families)))
 
 
 async def _families(folder: Path) -> list[Family]:
@@ -113,16 +113,18 @@ def _alerts(rules: str) -> Iterator[str]:
 
 
 def _tables(families: Iterable[Family]) -> Iterator[str]:
-    left = sorted(families, key=lambda family: family.name)
+    remaining = sorted(families, key=lambda family: family.name)
     for title, beginnings in _SECTIONS:
         yield f"## {title}\n\n| metric | type | labels | |\n|---|---|---|---|"
-        for family in [family for family in left if family.name.startswith(beginnings)]:
-            left.remove(family)
+        for family in [family for family in remaining if family.name.startswith(beginnings)]:
+            remaining.remove(family)
             labels = ", ".join(f"`{label}`" for label in family.labels)
             yield f"| `{family.name}` | {family.kind} | {labels} | {family.help} |".replace("|  |", "| |")
         yield ""
-    if left:
-        raise LookupError(f"these metrics belong to no section: {', '.join(family.name for family in left)}")
+    if remaining:
+        raise LookupError(
+            f"these metrics belong to no section: {', '.join(family.name for family in remaining)}"
+        )
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """Reads the new start and end of a silence or a maintenance window.
 
-A time such as ``20:00`` or ``tue 01:00`` leaves its date open. For a silence it is the next such time. But who
+A time such as ``20:00`` or ``tue 01:00`` leaves its date open. For a silence it is the next such time. But whoever
 gives Saturday's window of 21:00-23:00 the start ``20:00`` on Wednesday means Saturday, and not a mute of three days. So
 a window's open start is the one nearest to the old start, and its open end is the first after the start.
 """
@@ -41,11 +41,14 @@ def moved(start: Time, end: Time, typed: TypedTimes, *, is_window: bool) -> tupl
         new_end = _window_end(typed, new_start, end, length_ns=end.ns - start.ns)
         if new_end.ns > times.now().ns or not (typed.start and (typed.end or typed.duration)):
             return new_start, new_end
-    # A whole span that has passed near the window is its next occurrence, as when work is put off until the morning.
+    # This is also for a window whose new start and end would both have passed. They then mean their next occurrence, as
+    # when work is put off until the morning.
     new_start = times.given(typed.start, Tense.FUTURE) if typed.start else start
     if typed.end:
         return new_start, times.end_after(typed.end, new_start)
-    return new_start, times.later(new_start, typed.duration) if typed.duration else end
+    if typed.duration:
+        return new_start, times.later(new_start, typed.duration)
+    return new_start, end
 
 
 def is_stretched(typed: TypedTimes, old_length_ns: int, new_length_ns: int) -> bool:
@@ -58,7 +61,8 @@ def is_stretched(typed: TypedTimes, old_length_ns: int, new_length_ns: int) -> b
 
 
 def _nearest_start(text: str, old: Time) -> Time:
-    period_ns, now_ns = days_between_occurrences(text) * _DAY_NS, times.now().ns
+    period_ns = days_between_occurrences(text) * _DAY_NS
+    now_ns = times.now().ns
     if not period_ns:
         return times.given(text, Tense.FUTURE)
     if period_ns > _DAY_NS:
@@ -93,7 +97,8 @@ def _weekdays_from_ns(old_ns: int, now_ns: int) -> int:
 def _window_end(typed: TypedTimes, start: Time, old: Time, *, length_ns: int) -> Time:
     if not typed.end:
         return times.later(start, typed.duration) if typed.duration else old
-    days, now_ns = days_between_occurrences(typed.end), times.now().ns
+    days = days_between_occurrences(typed.end)
+    now_ns = times.now().ns
     if not days or start.ns > now_ns:
         end = times.end_after(typed.end, start)
     else:

@@ -20,9 +20,9 @@ _POSTED: Final = ("id", "annotations", "comment", "createdBy", "endsAt", "matche
 
 def post(api: Api, silence: Mapping[str, Any]) -> str:
     """Add or change a silence. Gives the ID that it has then. Raises AmfastError."""
-    taken = {name: value for name, value in silence.items() if name in _POSTED}
+    fields = {name: value for name, value in silence.items() if name in _POSTED}
     with formats.expected():
-        return str(api.post("/silences", taken)["silenceID"])
+        return str(api.post("/silences", fields)["silenceID"])
 
 
 def author(call: Call, named: str) -> str:
@@ -33,14 +33,17 @@ def author(call: Call, named: str) -> str:
 
 
 def warn_of_other_authors(call: Call, names: set[str]) -> None:
-    """If the access rules put the user in the place of these authors, say so. Raises AmfastError."""
+    """If the access rules replace these authors by the user, say so. Raises AmfastError."""
     user = _signed_in_user(call)
-    if user and (others := sorted(names - {user, ""})):
+    if user and (replaced := sorted(names - {user, ""})):
         # An earlier version has neither this path nor rules.
         with suppress(ApiError), formats.expected():
-            if "name_author" not in (may := call.api.get("/user")["may"]) and "silence" in may:
+            if (
+                "name_author" not in (permissions := call.api.get("/user")["may"])
+                and "silence" in permissions
+            ):
                 call.warning(
-                    f"{user} becomes the author in place of {', '.join(others)} in every new silence, "
+                    f"{user} becomes the author in place of {', '.join(replaced)} in every new silence, "
                     "as no rule grants name_author"
                 )
 
@@ -74,7 +77,9 @@ def naming_missing(name: str) -> Iterator[None]:
     try:
         yield
     except ApiError as error:
-        raise AmfastError(f"there is no silence {name}") if error.status == _NOT_FOUND else error from None
+        if error.status == _NOT_FOUND:
+            raise AmfastError(f"there is no silence {name}") from None
+        raise
 
 
 @contextmanager
@@ -83,4 +88,6 @@ def naming_refused(name: str) -> Iterator[None]:
     try:
         yield
     except ApiError as error:
-        raise AmfastError(f"stopped at {name}: {error}") if error.status == _FORBIDDEN else error from None
+        if error.status == _FORBIDDEN:
+            raise AmfastError(f"stopped at {name}: {error}") from None
+        raise

@@ -27,15 +27,18 @@ def run(name: str, argv: Sequence[str]) -> int:
     """Run a command, for the name under which the tool was called. The status is 0, or 1 after an error."""
     try:
         command, values = grammar.read(program(name), argv, defaults=defaults.read, warn=_warn)
-        names = {one.name for one in fields(Common)}
+        names = {field.name for field in fields(Common)}
         common = Common(**{name: value for name, value in values.items() if name in names})
         write_exactly = partial(_print, is_exact=True)
-        call = Call(name, common, write_exactly if name == AMTOOL else _print, write_exactly, _warn)
+        write = write_exactly if name == AMTOOL else _print
+        call = Call(name, common, write, write_exactly, _warn)
         if common.enable_feature:
             call.words  # noqa: B018 - unknown names are an error, whatever is asked
-        return command.run(values, call) or 0 if command.run else 0
-    except grammar.TextAsked as asked:
-        _print(asked.text)
+        if command.run is None:
+            return 0
+        return command.run(values, call) or 0
+    except grammar.TextAsked as answer:
+        _print(answer.text)
         return 0
     except AmfastError as error:
         _warn(f"{name}: error: {error}\n\n")
@@ -46,18 +49,19 @@ def run(name: str, argv: Sequence[str]) -> int:
 
 def _escaped(text: str, characters: re.Pattern[str]) -> str:
     """JSON and YAML read these escapes as the characters themselves, so a program loses nothing."""
-    return characters.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+    return characters.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
 
 
 def _print(text: str, *, is_exact: bool = False) -> None:
     """Print a text. A pipe may end at a terminal too, so it gets control characters only with ``is_exact``."""
-    text = _escaped(text, _UNPAIRED if is_exact and not sys.stdout.isatty() else _CONTROLS)
+    keeps_controls = is_exact and not sys.stdout.isatty()
+    unsafe = _UNPAIRED if keeps_controls else _CONTROLS
+    text = _escaped(text, unsafe)
     try:
         sys.stdout.buffer.write(text.encode("utf-8", "surrogateescape"))
         sys.stdout.flush()
-    except (
-        BrokenPipeError
-    ):  # the reader has ended; without this, the interpreter would try to write again at its end
+    except BrokenPipeError:
+        # The reader has ended. Without this, the interpreter would try to write again when it exits.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 

@@ -63,17 +63,19 @@ def test(options: ReceiversTestOptions, call: Call) -> None:
         body = sample_alerts.body_of(
             _pairs("label", options.labels), _pairs("annotation", options.annotations)
         )
-    what = receivers_test.Trial(
+    if options.resolved:
+        body = sample_alerts.resolved(body, now_ns)
+    trial = receivers_test.Trial(
         options.config_file,
         options.names,
-        sample_alerts.alerts_of(sample_alerts.resolved(body, now_ns) if options.resolved else body, now_ns),
+        sample_alerts.alerts_of(body, now_ns),
         external_url(options.external_url, "", 0),
         options.timeout_s,
         not options.shows,
         options.config_extra,
         options.config_expand_env,
     )
-    asyncio.run(receivers_test.run(what, call.write))
+    asyncio.run(receivers_test.run(trial, call.write))
 
 
 def _pairs(name: str, texts: Sequence[str]) -> dict[str, str]:
@@ -115,7 +117,8 @@ def retest(options: RetestOptions, call: Call) -> int:
                 continue
             results[name] = answer["integrations"]
             lines = [
-                f"{name}/{tried['name']}[{tried['index']}]: {_outcome(tried)}" for tried in results[name]
+                f"{name}/{integration['name']}[{integration['index']}]: {_outcome(integration)}"
+                for integration in results[name]
             ]
         if call.common.output != "json":
             call.write(formats.lines(lines or [f"{name}: no integration is failing, so nothing was sent"]))
@@ -123,7 +126,7 @@ def retest(options: RetestOptions, call: Call) -> int:
         call.write(formats.json_line(results))
     elif not results:
         call.write("No integration is failing, so nothing was sent.\n")
-    return int(any(tried["error"] for integrations in results.values() for tried in integrations))
+    return int(any(integration["error"] for integrations in results.values() for integration in integrations))
 
 
 def _to_retest(options: RetestOptions, call: Call) -> list[str]:
@@ -132,18 +135,23 @@ def _to_retest(options: RetestOptions, call: Call) -> list[str]:
     All are checked before anybody is paged. Raises AmfastError.
     """
     with formats.expected():
-        known = dict.fromkeys(receiver["name"] for receiver in call.api.get("/receivers"))
-    # The health names an integration, as in pager/webhook[0].
-    names = [name if name in known else name.rpartition("/")[0] or name for name in options.names]
-    if unknown := [name for name in names if name not in known]:
+        receivers = dict.fromkeys(receiver["name"] for receiver in call.api.get("/receivers"))
+    names = []
+    for name in options.names:
+        if name in receivers:
+            names.append(name)
+        else:
+            # People copy the name of an integration from the health of the cluster, as in pager/webhook[0].
+            names.append(name.rpartition("/")[0] or name)
+    if unknown := [name for name in names if name not in receivers]:
         raise AmfastError(f"there is no receiver {', '.join(map(repr, unknown))}")
-    return list(dict.fromkeys(names) or known)
+    return list(dict.fromkeys(names) or receivers)
 
 
-def _outcome(tried: Mapping[str, str]) -> str:
-    if tried["error"]:
-        return f"still failing: {tried['error']}"
-    return f"delivered, but {tried['warning']}" if tried["warning"] else "delivered"
+def _outcome(integration: Mapping[str, str]) -> str:
+    if integration["error"]:
+        return f"still failing: {integration['error']}"
+    return f"delivered, but {integration['warning']}" if integration["warning"] else "delivered"
 
 
 COMMAND: Final = group(

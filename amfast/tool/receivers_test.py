@@ -134,14 +134,16 @@ async def run(trial: Trial, write: Callable[[str], None]) -> None:
     if config.unsupported:
         raise ConfigError("\n".join(config.unsupported))
     chosen = _chosen(config, trial.names)
-    clock, rng = LoopClock(), random.Random()  # noqa: S311
+    clock = LoopClock()
+    rng = random.Random()  # noqa: S311
     http = NetworkClient(clock, rng, os.environ) if trial.sends else None
     mail = _Mails() if http is None else SmtpPool(tokens_through(http, clock, rng))
     try:
         attempts = list(_begin(config, chosen, trial, _Client(http), mail))
         for attempt in attempts:
             outcome = await attempt.task
-            write(_result(attempt, outcome) if trial.sends else _plan(attempt, outcome))
+            describe = _result if trial.sends else _plan
+            write(describe(attempt, outcome))
     finally:
         if http is not None:
             await http.close()
@@ -152,11 +154,13 @@ async def run(trial: Trial, write: Callable[[str], None]) -> None:
 
 
 def _chosen(config: Config, names: Sequence[str]) -> Iterable[Receiver]:
-    known = {receiver.name: receiver for receiver in config.receivers}
+    by_name = {receiver.name: receiver for receiver in config.receivers}
     for name in names:
-        if name not in known:
-            raise ConfigError(f"there is no receiver {name!r}; there are {', '.join(map(repr, known))}")
-    return [known[name] for name in dict.fromkeys(names)] or known.values()
+        if name not in by_name:
+            raise ConfigError(f"there is no receiver {name!r}; there are {', '.join(map(repr, by_name))}")
+    if not names:
+        return by_name.values()
+    return [by_name[name] for name in dict.fromkeys(names)]
 
 
 def _begin(
@@ -165,10 +169,10 @@ def _begin(
     templates = load_templates(config.templates, now)
     for receiver in chosen:
         integrations = build(receiver, client, mail, templates, _no_pause)
-        for integration, own in zip(integrations, receiver.integrations, strict=True):
+        for integration, settings in zip(integrations, receiver.integrations, strict=True):
             yield _Attempt(
                 f"{receiver.name}/{integration.kind}[{integration.index}]",
-                secrets_of(own),
+                secrets_of(settings),
                 asyncio.create_task(
                     _attempt(integration, _notification(config, receiver, trial), trial.timeout_s)
                 ),
@@ -205,7 +209,7 @@ async def _attempt(integration: Integration, notification: Notification, timeout
             await integration.notify(notification)
         outcome.trouble = notification.trouble
     except NotifyError as error:
-        outcome.error = f"{error}{' (a node would try again)' if error.retry else ''}"
+        outcome.error = f"{error} (a node would try again)" if error.retry else str(error)
     except TimeoutError:
         outcome.error = f"no answer within {timeout_s:g} s (a node would try again)"
     outcome.took_s = time.monotonic() - started_s
@@ -226,7 +230,8 @@ def _result(attempt: _Attempt, outcome: _Outcome) -> str:
 
 def _plan(attempt: _Attempt, outcome: _Outcome) -> str:
     """The requests that are sent if each is accepted."""
-    lines, secrets = [formats.printable(f"# {attempt.name}")], attempt.secrets | outcome.secrets
+    lines = [formats.printable(f"# {attempt.name}")]
+    secrets = attempt.secrets | outcome.secrets
     for method, url, body in outcome.requests:
         lines.append(formats.printable(f"{method} {_address(url, secrets)}"))
         if body:

@@ -115,8 +115,8 @@ def _verdict(options: ReplayOptions, call: Call) -> ReplayVerdict:
     is_chosen = _chosen(options.receivers, [*old.receivers, *new.receivers])
     past = _past(options, call)
     flaws, are_templates_changed, caveat = _templates(options, call, old, past.templates_digest)
-    with _progress() as shown:
-        differences = compare(old, new, past, shown)
+    with _progress() as show_progress:
+        differences = compare(old, new, past, show_progress)
     digests = None if options.present else partial(_digests, call)
     verdict = judge(
         old,
@@ -133,9 +133,9 @@ def _verdict(options: ReplayOptions, call: Call) -> ReplayVerdict:
     has_changes = verdict.changes_secret or any(finding.settings for finding in verdict.findings)
     if not options.config_extra and new.extra != Extra():
         caveat = ". ".join(filter(None, (caveat, _SAME_EXTRA)))
-    return replace(
-        verdict, caveat=caveat, failing=_failing(call) if has_changes and not options.events else ()
-    )
+    if has_changes and not options.events:
+        return replace(verdict, caveat=caveat, failing=_failing(call))
+    return replace(verdict, caveat=caveat, failing=())
 
 
 def _doubts_about_node(new: Config, call: Call) -> Iterator[str]:
@@ -171,7 +171,8 @@ def _templates(
     from amfast.tool.replay_templates import compare_templates, read_templates  # noqa: PLC0415 - slow to load
 
     def ask_node() -> str | None:
-        return None if options.present and options.events else _digests(call).get("templates")
+        is_offline = options.present and options.events
+        return None if is_offline else _digests(call).get("templates")
 
     new = read_templates(options.config_file, options.config_extra, call.words.mode, present)
     return compare_templates(new, options.present, call.words.mode, ask_node, exported_digest)
@@ -201,8 +202,10 @@ def _configurations(options: ReplayOptions, call: Call) -> tuple[Config, Config]
     """The present configuration and the one to try, which keeps the present ``amfast.yml`` unless it has its own."""
     if options.present:
         extra = options.config_extra or options.present_extra
-        its_extra = None if options.present_extra or options.events else _extra_of_node(call)
-        if its_extra and options.config_extra:
+        nodes_extra = None
+        if not (options.present_extra or options.events):
+            nodes_extra = _extra_of_node(call)
+        if nodes_extra and options.config_extra:
             # What the node prints of that file lacks its secrets, so all of them would seem to change.
             call.warning(
                 "the node has an amfast.yml, whose secrets can only be compared with --present.extra"
@@ -211,22 +214,22 @@ def _configurations(options: ReplayOptions, call: Call) -> tuple[Config, Config]
             call.warning("without --present.extra, the present configuration is taken to have no amfast.yml")
         if realpath(options.present) == realpath(options.config_file) and not options.config_extra:
             call.warning("--present and --config.file are the same file")
-        new = _load(options.config_file, extra, its_extra, options, call)
-        return _load(options.present, options.present_extra, its_extra, options, call), new
+        new = _load(options.config_file, extra, nodes_extra, options, call)
+        return _load(options.present, options.present_extra, nodes_extra, options, call), new
     if options.present_extra:
         raise AmfastError("--present.extra needs --present: without it, both files are those of the node")
     from amfast.replay.printed import read_printed  # noqa: PLC0415 - slow to load
 
     with formats.expected():
         text = str(call.api.status["config"]["original"])
-    its_extra = _extra_of_node(call)
-    new = _load(options.config_file, options.config_extra, its_extra, options, call)
+    nodes_extra = _extra_of_node(call)
+    new = _load(options.config_file, options.config_extra, nodes_extra, options, call)
     if options.config_extra and _has_read("amfast_config_hash", new.hash_of_both, call):
         return new, new
     if _has_read("alertmanager_config_hash", new.hash, call) or _means_the_same(new, text, call):
-        return _load(options.config_file, "", its_extra, options, call), new
+        return _load(options.config_file, "", nodes_extra, options, call), new
     empty_lists = _digests(call).get("emptyLists", "")
-    return read_printed(text, its_extra, call.words.mode, empty_lists), new
+    return read_printed(text, nodes_extra, call.words.mode, empty_lists), new
 
 
 def _extra_of_node(call: Call) -> str | None:
@@ -254,7 +257,8 @@ def _load(path: str, extra_path: str, nodes_extra: str | None, options: ReplayOp
     from amfast.replay.printed import NODES_EXTRA  # noqa: PLC0415
     from amfast.template.rendering import problem  # noqa: PLC0415
 
-    data, mode = read_bytes(path, "the configuration file"), call.words.mode
+    data = read_bytes(path, "the configuration file")
+    mode = call.words.mode
     extra = read_extra_bytes(extra_path) if extra_path else nodes_extra
     read = partial(loads, data, extra=extra, expand_env=options.config_expand_env, keeps_variables=True)
     checked = read(path, mode, problem, extra_name=extra_path or NODES_EXTRA)
@@ -263,10 +267,10 @@ def _load(path: str, extra_path: str, nodes_extra: str | None, options: ReplayOp
     return read("", mode)
 
 
-def _has_read(metric: str, its_hash: int, call: Call) -> bool:
+def _has_read(metric: str, config_hash: int, call: Call) -> bool:
     """Whether the node has read just the bytes with this hash, so that not even a secret differs."""
     with suppress(AmfastError):  # A proxy may keep the metrics to itself.
-        return call.api.gauge(metric) == its_hash
+        return call.api.gauge(metric) == config_hash
     return False
 
 
@@ -282,14 +286,15 @@ def _past(options: ReplayOptions, call: Call) -> Past:
             return sources.of_file(Path(options.events).read_bytes(), warn)
         except (OSError, AmfastError) as error:
             raise AmfastError(f"{options.events}: {getattr(error, 'strerror', error)}") from None
-    asked = history.HistoryOptions(since=options.since, events=("fired", "ended", "silence"), limit=0)
-    since, coverage = times.given(options.since, Tense.SINCE), CoverageWatch(call)
+    query = history.HistoryOptions(since=options.since, events=("fired", "ended", "silence"), limit=0)
+    since = times.given(options.since, Tense.SINCE)
+    coverage = CoverageWatch(call)
     try:
-        entries = list(history.entries(asked, call, history.ALERTS_MAX, coverage))
+        entries = list(history.entries(query, call, history.ALERTS_MAX, coverage))
     except history.NoHistoryError:
         with formats.expected():
             return sources.of_snapshot(history.snapshot(since, call))
-    entries += history.entries_if_kept(replace(asked, events=("reloaded",)), call, coverage)
+    entries += history.entries_if_kept(replace(query, events=("reloaded",)), call, coverage)
     with formats.expected():
         entries.sort(key=lambda entry: times.order(entry["at"]), reverse=True)
         return sources.of_history(entries, history.snapshot(since, call), coverage.of_history)
@@ -301,19 +306,20 @@ def _chosen(text: str, receivers: Sequence[Receiver]) -> Callable[[str], bool]:
 
     names = [receiver.name for receiver in receivers]
     try:
-        chosen = set(filter(Pattern(text).matches, names) if text else names)
+        chosen = set(filter(Pattern(text).matches, names)) if text else set(names)
     except PatternError as error:
         raise AmfastError(f"--receivers: {error}") from None
     if not chosen:
-        known = sorted(set(names))
-        near = [name for name in known if text in name] or get_close_matches(text, known) or known
+        all_names = sorted(set(names))
+        near = [name for name in all_names if text in name] or get_close_matches(text, all_names) or all_names
         raise AmfastError(
             f"--receivers: {text!r} matches the whole name of no receiver; there are, for example, "
             f"{', '.join(map(repr, near[:_NAMES_SHOWN]))}"
         )
+    # A receiver and its fallback are shown together.
     pairs = [{receiver.name, receiver.extra.fallback} for receiver in receivers]
     chosen = chosen.union(*(pair for pair in pairs if pair & chosen))
-    return lambda whom: whom.rpartition("/")[0] in chosen
+    return lambda integration: integration.rpartition("/")[0] in chosen
 
 
 @contextmanager

@@ -82,7 +82,8 @@ def _report(verdict: ReplayVerdict) -> Iterator[str]:
     if verdict.general:
         yield from ("", "For all receivers:", *map(_setting, verdict.general))
     if same := ", ".join(names[ReplayOutcome.UNCHANGED]):
-        yield from ("", f"{'Nothing else' if verdict.general else 'Nothing'} changes for {same}.")
+        nothing = "Nothing else" if verdict.general else "Nothing"
+        yield from ("", f"{nothing} changes for {same}.")
     if same := ", ".join(names[ReplayOutcome.UNKNOWN]):
         yield from ("", f"These alerts would be notified at the same times to {same}.")
     if not verdict.findings and fired and verdict.is_replayed:
@@ -103,7 +104,7 @@ def _estimates(verdict: ReplayVerdict, changes: Sequence[Difference]) -> Iterato
     if (older := len(past.firing_throughout())) and not verdict.routes_alike:
         yield f"{_many(older, 'alert')} fired all this time and before. {_OLDER}"
     touched = {*(difference.whom for difference in changes), *verdict.hidden}
-    if failing := [whom for whom in verdict.failing if whom in touched]:
+    if failing := [integration for integration in verdict.failing if integration in touched]:
         yield f"Failing now: {', '.join(failing)}. {_OVERDUE}"
 
 
@@ -124,9 +125,10 @@ def _open_questions(verdict: ReplayVerdict) -> Iterator[str]:
 def _lines(difference: Difference, end_ns: int) -> Iterator[str]:
     if difference.caused:
         firing = [case for caused in difference.caused for case in caused.firing]
-        first_s, last_s = (round((difference.caused[at].at_ns - end_ns) / NS) for at in (0, -1))
+        first_s, last_s = (round((difference.caused[index].at_ns - end_ns) / NS) for index in (0, -1))
         when = f"after {_span(first_s)}" if first_s else "at once"
-        when = when if first_s == last_s else f"the first {when}, the last after {_span(last_s)}"
+        if first_s != last_s:
+            when = f"the first {when}, the last after {_span(last_s)}"
         yield f"  the reload itself would send {_many(len(difference.caused), 'notification')}, {when}"
         for words, cases in (
             ("notified again", [case for case in firing if case.before_ns is not None]),
@@ -163,20 +165,22 @@ def _by_name(cases: Sequence[Case]) -> Iterator[str]:
     for name, alike in sorted(by_name.items(), key=lambda item: (-len(item[1]), item[0])):
         first = min(alike, key=lambda case: case.fired_ns)
         labels = " ".join(f"{key}={value}" for key, value in first.labels.items() if key != "alertname")
-        yield f"    {len(alike)} {name}, {'first ' * (len(alike) > 1)}at {_time(first.fired_ns)}  {labels}".rstrip()
+        when = "first at" if len(alike) > 1 else "at"
+        yield f"    {len(alike)} {name}, {when} {_time(first.fired_ns)}  {labels}".rstrip()
 
 
 def _setting(setting: Setting) -> str:
     if setting.key in _WHOLE:
         lost, gained = _WHOLE[setting.key]
-        return f"  {lost if setting.after in ('', 'false') else gained}"
+        is_lost = setting.after in ("", "false")
+        return f"  {lost}" if is_lost else f"  {gained}"
     if setting.before == setting.after or max(len(setting.before), len(setting.after)) > _VALUE_CHARS:
         return f"  {setting.key} changes"
     return f"  {setting.key} changes from {setting.before or 'nothing'} to {setting.after or 'nothing'}"
 
 
-def _many(count: int, what: str) -> str:
-    return f"{count} {what}{'' if count == 1 else 's'}"
+def _many(count: int, noun: str) -> str:
+    return f"1 {noun}" if count == 1 else f"{count} {noun}s"
 
 
 def _by(cases: Sequence[Case]) -> str:
@@ -186,8 +190,10 @@ def _by(cases: Sequence[Case]) -> str:
     )
     if not moved:
         return ""
-    middle, most = moved[len(moved) // 2], moved[-1]
-    return f", by {_span(middle)}" + (f", and up to {_span(most)}" if most - middle >= 1 else "")
+    median, longest = moved[len(moved) // 2], moved[-1]
+    if longest - median >= 1:
+        return f", by {_span(median)}, and up to {_span(longest)}"
+    return f", by {_span(median)}"
 
 
 def _span(seconds: float) -> str:

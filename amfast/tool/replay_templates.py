@@ -54,10 +54,9 @@ def read_templates(
     templates = load_templates(config.templates, lambda: gotime.GoTime(0))
     files = [realpath(file) for glob in config.templates for file in globs.expand(glob)]
     absent = [glob for glob in read("").templates if glob.startswith("/") and not globs.expand(glob)]
-    known = set() if present is None else {one.text for one in present.placed_templates}
-    added = replace(
-        config, placed_templates=tuple(one for one in config.placed_templates if one.text not in known)
-    )
+    present_texts = set() if present is None else {template.text for template in present.located_templates}
+    new_templates = [template for template in config.located_templates if template.text not in present_texts]
+    added = replace(config, located_templates=tuple(new_templates))
     return LocalTemplates(
         templates.digest,
         config.templates,
@@ -83,7 +82,8 @@ def compare_templates(
         return TemplateComparison(
             [], caveat=f"The templates are not checked, as this machine has no {', '.join(new.absent)}"
         )
-    digest, is_missing = None, False
+    digest = None
+    lone_path = ""
     if present_path:
         try:
             present = read_templates(present_path, "", mode)
@@ -93,18 +93,19 @@ def compare_templates(
             digest = present.digest
         elif not new.patterns:
             return TemplateComparison(new.new_flaws)
-        is_missing = bool(new.files and present.patterns and not present.files)
-    if (digest := digest or ask_node()) is None:
-        return _without_present_files(new, present_path if is_missing else "", exported_digest)
+        if new.files and present.patterns and not present.files:
+            lone_path = present_path
+    if not digest:
+        digest = ask_node()
+    if digest is None:
+        return _without_present_files(new, lone_path, exported_digest)
     if digest != new.digest and (new.absent or not new.files):
         return TemplateComparison(
             [f"no template file is found for {', '.join(new.absent) or 'it'} on this machine"]
         )
-    return (
-        TemplateComparison(new.new_flaws)
-        if digest == new.digest
-        else TemplateComparison(new.flaws, is_changed=True)
-    )
+    is_changed = digest != new.digest
+    flaws = new.flaws if is_changed else new.new_flaws
+    return TemplateComparison(flaws, is_changed)
 
 
 def _without_present_files(

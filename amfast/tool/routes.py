@@ -63,7 +63,8 @@ def _matching(route: Route, labels: Labels) -> DrawnRoute:
             children.append(_matching(child, labels))
             if not child.goes_on:
                 break
-    return DrawnRoute(_name(route) + ("" if children else f"  receiver: {route.options.receiver}"), children)
+    receiver = "" if children else f"  receiver: {route.options.receiver}"
+    return DrawnRoute(_name(route) + receiver, children)
 
 
 def _name(route: Route) -> str:
@@ -77,5 +78,7 @@ def _drawn(node: DrawnRoute) -> str:
 def _lines(nodes: Sequence[DrawnRoute], margin: str) -> Iterator[str]:
     for node in nodes:
         is_last = node is nodes[-1]
-        yield f"{margin}{'└──' if is_last else '├──'} {node.text}"
-        yield from _lines(node.children, margin + ("    " if is_last else _BELOW))
+        branch = "└──" if is_last else "├──"
+        indent = "    " if is_last else _BELOW
+        yield f"{margin}{branch} {node.text}"
+        yield from _lines(node.children, margin + indent)

@@ -11,21 +11,21 @@ _MINUTE_NS: Final = 60_000_000_000
 _GENERATOR: Final = "https://generatorurl.com"
 
 
-def _pairs(what: str) -> dict[str, str]:
-    return {f"{what}key{number}": f"{what}value{number}" for number in (1, 2)}
+def _pairs(prefix: str) -> dict[str, str]:
+    return {f"{prefix}key{number}": f"{prefix}value{number}" for number in (1, 2)}
 
 
 def sample(now: gotime.GoTime) -> Data:
-    """The data at a time. No real group has its status."""
-    labels, notes = _pairs("commonlabel"), _pairs("commonannotation")
+    """The sample data at a time. Its status, ``alertstatus``, is made up."""
+    labels, annotations = _pairs("commonlabel"), _pairs("commonannotation")
     firing = {"label1": "value1", "label2": "value2", "instance": "foo.bar:1234"}
-    noted = {"annotation1": "value1", "annotation2": "value2"}
+    firing_annotations = {"annotation1": "value1", "annotation2": "value2"}
     alerts = (
-        _alert("firing", labels | firing, notes | noted, 5, now, 1),
+        _alert("firing", labels | firing, annotations | firing_annotations, 5, now, 1),
         _alert(
             "resolved",
             labels | {"foo": "bar", "baz": "qux"},
-            notes | {"aaa": "bbb", "ccc": "ddd"},
+            annotations | {"aaa": "bbb", "ccc": "ddd"},
             10,
             now,
             2,
@@ -37,15 +37,20 @@ def sample(now: gotime.GoTime) -> Data:
         alerts=TemplateAlerts(alerts),
         group_labels=KeyValues(_pairs("grouplabel")),
         common_labels=KeyValues(labels),
-        common_annotations=KeyValues(notes),
+        common_annotations=KeyValues(annotations),
         external_url="https://example.com",
     )
 
 
 def _alert(
-    status: str, labels: dict[str, str], notes: dict[str, str], minutes: int, now: gotime.GoTime, number: int
+    status: str,
+    labels: dict[str, str],
+    annotations: dict[str, str],
+    minutes: int,
+    now: gotime.GoTime,
+    number: int,
 ) -> TemplateAlert:
     start = now.plus(-minutes * _MINUTE_NS)
     return TemplateAlert(
-        status, KeyValues(labels), KeyValues(notes), start, now, _GENERATOR, f"fingerprint{number}"
+        status, KeyValues(labels), KeyValues(annotations), start, now, _GENERATOR, f"fingerprint{number}"
     )

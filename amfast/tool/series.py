@@ -59,8 +59,9 @@ def origin(window: dict[str, Any]) -> str:
 
 def planned(call: Call, any_id: str = "") -> list[Any]:
     """The series that go on, or the one that an ID names. Alertmanager has none. Raises AmfastError."""
+    query = [("id", any_id)] if any_id else []
     try:
-        listed = call.api.get("/series", [("id", any_id)] if any_id else [])
+        listed = call.api.get("/series", query)
     except ApiError as error:
         if error.status != _NOT_FOUND:
             raise
@@ -106,7 +107,7 @@ def was_finished(window: dict[str, Any]) -> bool:
 
 
 def current_id(any_id: str, silences: Sequence[Any], call: Call) -> str:
-    """The ID of a past window gives that of the running or next one. Any other stays. Raises AmfastError."""
+    """Replace the ID of a past window by that of the running or next one. Other IDs stay. Raises AmfastError."""
     coming_ids = {
         window["id"] for window in filter(is_window, silences) if window["status"]["state"] != "expired"
     }
@@ -134,10 +135,12 @@ def rescheduled(window: dict[str, Any], repeat: str, until: str, *, is_last: boo
     return changed
 
 
-def say_if_known(series_id: str, known: Sequence[Any], call: Call) -> None:
-    """Say so if adding has given one of the series that were there before."""
+def say_if_known(series_id: str, known_series: Sequence[Any], call: Call) -> None:
+    """Tell the user if ``silence add`` has returned a series that existed already."""
     with formats.optional():
-        for series in planned(call, series_id) if any(old["id"] == series_id for old in known) else ():
+        if not any(series["id"] == series_id for series in known_series):
+            return
+        for series in planned(call, series_id):
             call.warn(formats.lines([f"This series exists already. It now repeats until {series['until']}."]))
 
 
@@ -195,26 +198,26 @@ def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
     if not any(map(is_window, silences)):
         return list(silences), ""
     try:
-        by_id = {one["id"]: one for one in call.api.get("/series")}
+        by_id = {series["id"]: series for series in call.api.get("/series")}
     except ApiError as error:
         if error.status != _NOT_FOUND:
             raise
         return list(silences), "\nThis node does not continue series. Only amfast nodes of its cluster do.\n"
-    by_window = {one["silenceID"]: one for one in by_id.values()}
-    ids = {one["id"] for one in silences}
+    by_window = {series["silenceID"]: series for series in by_id.values()}
+    ids = {silence["id"] for silence in silences}
 
     def is_later_window(silence: Any) -> bool:  # noqa: ANN401 - JSON
         series = by_id.get(origin(silence)) if is_window(silence) else None
         return series is not None and silence["id"] not in by_window and series["silenceID"] in ids
 
-    kept = [one for one in silences if not is_later_window(one)]
+    listed = [silence for silence in silences if not is_later_window(silence)]
     described = {
         series["id"]: series
-        for window in filter(is_window, kept)
+        for window in filter(is_window, listed)
         if (series := by_window.get(window["id"]) or by_id.get(origin(window)))
     }
     lines = [line for series in described.values() for line in _lines(series, call)]
-    return kept, "".join(f"{formats.printable(line)}\n" for line in lines)
+    return listed, "".join(f"{formats.printable(line)}\n" for line in lines)
 
 
 def _lines(series: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON

@@ -67,14 +67,14 @@ class SilenceQueryOptions:
 def query(options: SilenceQueryOptions, call: Call) -> None:
     """List silences. Raises AmfastError."""
     within_ns = _within_ns(options.within)
-    found = call.api.get("/silences", call.filters(options.matchers))
+    silences = call.api.get("/silences", call.filters(options.matchers))
     now_ns = times.now().ns
     with formats.expected():
         if options.id and _is_prefix(options.id, call):
-            options = replace(options, id=_completed(options.id, _with_series_ids(found)))
+            options = replace(options, id=_completed(options.id, _with_series_ids(silences)))
         if options.id and not options.expired and call.program != AMTOOL:
-            options = replace(options, id=series.current_id(options.id, found, call))
-        shown = [silence for silence in found if _is_asked_for(silence, options, now_ns, within_ns)]
+            options = replace(options, id=series.current_id(options.id, silences, call))
+        shown = [silence for silence in silences if _is_asked_for(silence, options, now_ns, within_ns)]
         notes = ""
         if not (options.quiet or options.expired or call.is_for_scripts):
             shown, notes = series.each_once(shown, call)
@@ -170,7 +170,7 @@ def add(options: SilenceAddOptions, call: Call) -> None:
     if call.is_for_scripts:
         return
     series.say_if_known(silence_id, known_series, call)
-    if options.repeat and all(known["id"] != silence_id for known in known_series):
+    if options.repeat and all(existing["id"] != silence_id for existing in known_series):
         _say_first_window(start, end, call)
     if options.start or options.end:
         _say_times(start, end, call=call)
@@ -197,11 +197,8 @@ def _times(options: SilenceAddOptions, call: Call) -> tuple[Time, Time, dict[str
             call.warn(formats.lines(["--duration has no effect beside --repeat, which gives the times."]))
         return series.first_window(options.repeat, options.until)
     start = times.given(options.start, Tense.FUTURE) if options.start else times.now()
-    end = (
-        times.end_after(options.end, start)
-        if options.end
-        else times.later(start, options.duration or _DURATION)
-    )
+    duration = options.duration or _DURATION
+    end = times.end_after(options.end, start) if options.end else times.later(start, duration)
     times.check_order(start, end)
     return start, end, {}
 
@@ -216,8 +213,9 @@ class ExpireOptions:
 def expire(options: ExpireOptions, call: Call) -> None:
     """Expire silences, in order. Raises AmfastError."""
     api = call.api
-    ended_series, refused_count = set(), 0
-    for name in _given(options.ids, call):
+    ended_series = set()
+    refused_count = 0
+    for name in _whole_ids(options.ids, call):
         try:
             with naming_missing(name):
                 answer = api.delete(f"/silence/{quote(name, safe='')}")
@@ -245,17 +243,17 @@ class WindowOptions:
 
 def finish(options: WindowOptions, call: Call) -> None:
     """End the running window of each series. Raises AmfastError."""
-    for name in _given(options.ids, call):
+    for name in _whole_ids(options.ids, call):
         call.write(series.finish(name, call))
 
 
 def skip(options: WindowOptions, call: Call) -> None:
     """Leave out the next window of each series. Raises AmfastError."""
-    for name in _given(options.ids, call):
+    for name in _whole_ids(options.ids, call):
         call.write(series.skip(name, call))
 
 
-def _given(ids: Sequence[str], call: Call) -> Sequence[str]:
+def _whole_ids(ids: Sequence[str], call: Call) -> Sequence[str]:
     """The whole IDs. All are completed first, so that nothing is changed if one is ambiguous. Raises AmfastError."""
     if not ids:
         raise AmfastError("no silence IDs specified")
@@ -264,12 +262,12 @@ def _given(ids: Sequence[str], call: Call) -> Sequence[str]:
     silences = call.api.get("/silences")
     with formats.expected():
         silences = _with_series_ids(silences)
-        whole = [_completed(name, silences) if _is_prefix(name, call) else name for name in ids]
-        known = {silence["id"] for silence in silences}
-    for name in whole:
-        if name not in known and _is_prefix(name, call):
+        whole_ids = [_completed(name, silences) if _is_prefix(name, call) else name for name in ids]
+        known_ids = {silence["id"] for silence in silences}
+    for name in whole_ids:
+        if name not in known_ids and _is_prefix(name, call):
             raise AmfastError(f"there is no silence whose ID begins with {name}")
-    return whole
+    return whole_ids
 
 
 def _with_series_ids(silences: Sequence[Any]) -> list[Any]:
@@ -297,7 +295,7 @@ def update(options: UpdateOptions, call: Call) -> None:
     if options.repeat and (options.start or options.end or options.duration):
         raise AmfastError("--repeat gives the times of the silence: leave out --start, --end and --duration")
     updated = []
-    for name in _given(options.ids, call):
+    for name in _whole_ids(options.ids, call):
         with formats.expected(), naming_refused(name):
             changed = update_named(name, options, call)
             if (options.start or options.end) and not call.is_for_scripts:

@@ -29,10 +29,12 @@ def run(call: Call, path: str, workers: int, *, is_forced: bool) -> None:
     api = call.api
     silences = _read(path)
     _warn_of_rules(silences, call)
-    left, lock, failed = iter(_in_turns(silences)), Lock(), list[str]()
+    turns = iter(_in_turns(silences))
+    lock = Lock()
+    failed: list[str] = []
 
     def work() -> None:
-        for turn in _shared(left, lock):
+        for turn in _shared(turns, lock):
             added_id = ""
             for silence in turn:
                 try:
@@ -115,11 +117,11 @@ def _has_passed_since(window: dict[str, Any]) -> bool:
         return False
 
 
-def _shared(left: Iterator[list[dict[str, Any]]], lock: Lock) -> Iterator[list[dict[str, Any]]]:
+def _shared(turns: Iterator[list[dict[str, Any]]], lock: Lock) -> Iterator[list[dict[str, Any]]]:
     """The turns that are left. All threads take from here."""
     while True:
         with lock:
-            turn = next(left, None)
+            turn = next(turns, None)
         if turn is None:
             return
         yield turn
@@ -131,9 +133,8 @@ def _add(api: Api, silence: dict[str, Any]) -> str:
     except ApiError as error:
         if error.status != _NOT_FOUND or not silence.get("id"):
             raise
-        return post(
-            api, {name: value for name, value in silence.items() if name != "id"}
-        )  # the silence no longer exists
+        # The silence no longer exists, so it is added as a new one.
+        return post(api, {name: value for name, value in silence.items() if name != "id"})
 
 
 def _read(path: str) -> list[dict[str, Any]]:

@@ -50,14 +50,16 @@ def _time_titles(call: Call) -> list[str]:
 def _row(silence: _Silence, call: Call) -> _Row:
     matchers = formats.matchers(silence["matchers"])
     editor = "" if call.is_for_scripts else _annotations(silence).get(CHANGED_BY)
+    changed_by = f", changed by {editor}" if editor else ""
+    listed = " ".join(matchers) if call.common.output == "simple" else "{" + ",".join(matchers) + "}"
     return {
         "ID": silence["id"],
-        "Matchers": " ".join(matchers) if call.common.output == "simple" else "{" + ",".join(matchers) + "}",
+        "Matchers": listed,
         **{
             title: times.shown(silence[_TIMES[title]], call.common.date_format)
             for title in _time_titles(call)
         },
-        "Created By": silence["createdBy"] + (f", changed by {editor}" if editor else ""),
+        "Created By": silence["createdBy"] + changed_by,
         "Comment": silence["comment"],
     }
 
@@ -66,7 +68,8 @@ def _acknowledgements(silences: Sequence[_Silence]) -> list[list[_Silence]]:
     """The silences of each acknowledgement. A part that somebody has changed by itself stands alone."""
     parts: dict[object, list[_Silence]] = {}
     for silence in filter(_is_acknowledgement, silences):
-        annotations, key = _annotations(silence), silence["id"]
+        annotations = _annotations(silence)
+        key = silence["id"]
         if _named_alerts(silence):
             deadline = "" if _has_ended(silence) else silence["endsAt"]
             people = silence["createdBy"], annotations.get(CHANGED_BY)
@@ -79,8 +82,9 @@ def _rows_of_acknowledgement(parts: Sequence[_Silence], call: Call) -> Iterator[
     rows = [_row(part, call) for part in reversed(parts)]
     matcher_sets = [row["Matchers"] for row in rows]
     if count := len({fingerprint for part in parts for fingerprint in _named_alerts(part)}):
-        labels = folding.shared_labels(matcher_sets)
-        subject = folding.alerts_of(count, matcher_sets) + (f": {labels}" if labels else "")
+        subject = folding.alerts_of(count, matcher_sets)
+        if labels := folding.shared_labels(matcher_sets):
+            subject += f": {labels}"
     else:
         subject = f"all with {folding.folded(matcher_sets[0])}"
     yield rows[0] | {"Acknowledged": subject}

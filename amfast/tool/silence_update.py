@@ -52,7 +52,8 @@ def update_named(name: str, options: UpdateOptions, call: Call) -> list[Any]:
         raise _no_series(name)
     if series.is_window(silence):
         return [_update_ended(silence, options, call)]
-    changed = [part | _changes(part, options) for part in _rests_of(silence, call) or [silence]]
+    parts = _rests_of(silence, call) or [silence]
+    changed = [part | _changes(part, options) for part in parts]
     return [{**part, "id": post(call.api, part)} for part in changed]
 
 
@@ -70,11 +71,11 @@ def _warn_of_revival(window_id: str, call: Call) -> None:
     """Say so if an ended series goes on because of a changed window. Raises AmfastError."""
     for revived in series.planned(call, window_id):
         if len(revived["windows"]) > 1:
-            said = (
+            message = (
                 f"Warning: these are the usual times, so the series {revived['id']} repeats again until "
                 f"{revived['until']}. To keep only this window, update it with an earlier --until."
             )
-            call.warn(formats.lines([said]))
+            call.warn(formats.lines([message]))
 
 
 def _no_series(name: str) -> AmfastError:
@@ -111,13 +112,12 @@ def _update_series(windows: list[Any], name: str, options: UpdateOptions, call: 
         return _update_coming(coming, name, options, call)
     prolonged = series.update({**overrun, **_changes(overrun, options)}, call)
     _warn_of_slips(overrun, options, call)
-    said = f"The window that ended at {overrun['endsAt']} mutes again."
+    message = f"The window that ended at {overrun['endsAt']} mutes again."
     with formats.optional():
-        if later := [
-            window for window in series.stored(name, call) if window["status"]["state"] == "pending"
-        ]:
-            said += f" To change the next one, name {later[0]['id']}."
-    call.warn(formats.lines([said]))
+        later = [window for window in series.stored(name, call) if window["status"]["state"] == "pending"]
+        if later:
+            message += f" To change the next one, name {later[0]['id']}."
+    call.warn(formats.lines([message]))
     return [prolonged]
 
 
@@ -140,28 +140,34 @@ def _overrun(windows: list[dict[str, Any]], name: str, options: UpdateOptions) -
     now_ns = times.now().ns
     is_named = name == last["id"] != series.origin(last)
     is_recent = now_ns - times.order(last["endsAt"]) <= _OVERRUN_NS
-    # The ID of the series names no window. Who has finished one early hardly wants a longer duration for it.
+    # The ID of the series names no window. Somebody who has finished a window early hardly wants a longer duration.
     if not (is_named or (is_recent and (options.end or not series.was_finished(last)))):
         return None
     ends_ns = times.order(_changes(last, options)["endsAt"])
     is_for_next = options.end and ends_ns > times.order(next_window["startsAt"])
-    return None if ends_ns <= now_ns or is_for_next else last
+    if ends_ns <= now_ns or is_for_next:
+        return None
+    return last
 
 
 def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: Call) -> list[Any]:
     """Times are for the named window, or else the earliest. All else is for the whole series. Raises AmfastError."""
     timed = next((window for window in windows if window["id"] == name), windows[0])
     if timed["id"] != name and timed["status"]["state"] == "pending" and (options.end or options.duration):
-        said = f"The times are for the next window, which begins at {timed['startsAt']}. To mute now, use silence add."
-        call.warn(formats.lines([said]))
+        message = (
+            f"The times are for the next window, which begins at {timed['startsAt']}. "
+            "To mute now, use silence add."
+        )
+        call.warn(formats.lines([message]))
     without_times = replace(options, start="", end="", duration="")
     changed = []
     for window in windows:
-        wished = {**window, **_changes(window, options if window is timed else without_times)}
+        window_options = options if window is timed else without_times
+        edited = {**window, **_changes(window, window_options)}
         if options.repeat or options.until:
-            wished = series.rescheduled(wished, options.repeat, options.until, is_last=window is windows[-1])
+            edited = series.rescheduled(edited, options.repeat, options.until, is_last=window is windows[-1])
         if window is timed or options.comment or options.repeat or options.until:
-            changed.append(wished)
+            changed.append(edited)
     # The latest goes first, because another start for the running window gives its successor a new ID.
     updated = [series.update(window, call) for window in reversed(changed)][::-1]
     _warn_of_slips(timed, options, call)
@@ -170,8 +176,10 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
             _warn_of_undone_skips(timed, _changes(timed, options)["endsAt"], call)
     if options.until and updated[-1]["status"]["state"] == "expired":
         how = "ends with its running window" if updated[0]["status"]["state"] == "active" else "has ended"
-        said = f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."
-        call.warn(formats.lines([said]))
+        message = (
+            f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."
+        )
+        call.warn(formats.lines([message]))
     return updated
 
 
@@ -195,11 +203,11 @@ def _warn_of_undone_skips(window: dict[str, Any], new_end: str, call: Call) -> N
         starts = [later["startsAt"] for later in planned["windows"]]
         between = times.order(new_end), times.order(window["startsAt"])
         if revived := [start for start in starts if between[0] <= times.order(start) < between[1]]:
-            said = (
+            message = (
                 f"Warning: the windows from {revived[0]} on had been skipped, and mute again. "
                 "Skip them once the moved window has begun."
             )
-            call.warn(formats.lines([said]))
+            call.warn(formats.lines([message]))
 
 
 def _changes(silence: dict[str, Any], options: UpdateOptions) -> dict[str, str]:

@@ -57,10 +57,11 @@ def run(options: ConfigTestOptions, call: Call) -> int:
         raise AmfastError("which tests? Name their files, such as routing.test.yml")
     if call.common.output == "json":
         raise AmfastError("test prints no JSON: --junit=FILE has the results for programs")
-    wanted, suites = _wanted(options.only), [Suite(path) for path in options.paths]
+    is_chosen = _name_filter(options.only)
+    suites = [Suite(path) for path in options.paths]
     for suite in suites:
         try:
-            _run_file(suite, wanted, call)
+            _run_file(suite, is_chosen, call)
         except AmfastError as error:
             suite.error = str(error)
             call.warn(f"{suite.path}: cannot be run\n{indent(suite.error, '  ')}\n")
@@ -76,7 +77,7 @@ def run(options: ConfigTestOptions, call: Call) -> int:
     return int(any(suite.failed or suite.error for suite in suites))
 
 
-def _run_file(suite: Suite, wanted: Callable[[str], bool], call: Call) -> None:
+def _run_file(suite: Suite, is_chosen: Callable[[str], bool], call: Call) -> None:
     """Run the tests of a file, and print each failure at once. Raises AmfastError."""
     from amfast.configtest.file import read_tests  # noqa: PLC0415 - slow to load
     from amfast.configtest.messages import Messages  # noqa: PLC0415
@@ -88,7 +89,7 @@ def _run_file(suite: Suite, wanted: Callable[[str], bool], call: Call) -> None:
     with closing(Messages(config)) as messages:
         warnings = dict.fromkeys((*config.warnings, *typos(config, messages.templates)))
         for test in tests:
-            if not wanted(test.name):
+            if not is_chosen(test.name):
                 continue
             began_s = time.perf_counter()
             result = run_test(test, config, messages)
@@ -104,7 +105,7 @@ def _run_file(suite: Suite, wanted: Callable[[str], bool], call: Call) -> None:
         call.warn(f"Warning: {printable(warning)}\n")
 
 
-def _wanted(text: str) -> Callable[[str], bool]:
+def _name_filter(text: str) -> Callable[[str], bool]:
     from amfast.matching.regex import Pattern, PatternError  # noqa: PLC0415 - slow to load
 
     try:

@@ -44,13 +44,13 @@ def _failure(path: str, result: ConfigTestResult) -> Iterator[str]:
         yield f"{path}:{problem.line}: {problem.text}"
         yield from (f"  {line}" for line in problem.details)
     yield "Notified:" if result.sent else "Nobody was notified."
-    yield from (f"  {_sent(one)}" for one in result.sent[:_SENT_SHOWN])
+    yield from (f"  {_sent(notification)}" for notification in result.sent[:_SENT_SHOWN])
     if len(result.sent) > _SENT_SHOWN:
         yield f"  and {len(result.sent) - _SENT_SHOWN} more"
     begin = result.test.begin
 
-    def in_test(found: re.Match[str]) -> str:
-        return _moment(parse_rfc3339(found[0]).ns, begin)
+    def in_test(match: re.Match[str]) -> str:
+        return _moment(parse_rfc3339(match[0]).ns, begin)
 
     for (at_ns, is_before_end), explained in groupby(result.explained, attrgetter("at_ns", "is_before_end")):
         just_before = ", just before the alert ends" if is_before_end else ""
@@ -62,15 +62,15 @@ def _failure(path: str, result: ConfigTestResult) -> Iterator[str]:
 
 def _moment(ns: int, begin: Time) -> str:
     """A time in the zone of the test's start, and how long after the start that is."""
-    text, first = (format_nano(Time(one // NS * NS, begin.offset_s)) for one in (ns, begin.ns))
+    text, first = (format_nano(Time(time_ns // NS * NS, begin.offset_s)) for time_ns in (ns, begin.ns))
     day = "" if text[:10] == first[:10] else f"{text[:10]} "
     return f"{day}{text[11:19]} ({after(max(ns - begin.ns, 0))})"
 
 
-def _sent(one: SentNotification) -> str:
-    states = ("firing", one.firing), ("resolved", one.resolved)
+def _sent(notification: SentNotification) -> str:
+    states = ("firing", notification.firing), ("resolved", notification.resolved)
     parts = [f"{state} {_alerts(alerts)}" for state, alerts in states if alerts]
-    return f"{after(one.at_ns):>8}  {one.whom}: {'; '.join(parts)}"
+    return f"{after(notification.at_ns):>8}  {notification.whom}: {'; '.join(parts)}"
 
 
 def _alerts(alerts: Sequence[Labels]) -> str:
@@ -104,10 +104,10 @@ def junit(suites: Sequence[Suite]) -> bytes:
 
 
 def _counts(suites: Sequence[Suite]) -> dict[str, str]:
-    errors = sum(bool(one.error) for one in suites)
+    errors = sum(bool(suite.error) for suite in suites)
     return {
-        "tests": str(sum(len(one.results) for one in suites) + errors),
-        "failures": str(sum(one.failed for one in suites)),
+        "tests": str(sum(len(suite.results) for suite in suites) + errors),
+        "failures": str(sum(suite.failed for suite in suites)),
         "errors": str(errors),
-        "time": f"{sum(took_s for one in suites for _, took_s in one.results):.3f}",
+        "time": f"{sum(took_s for suite in suites for _, took_s in suite.results):.3f}",
     }

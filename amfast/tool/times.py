@@ -43,9 +43,10 @@ def now() -> Time:
     return Time(time.time_ns())
 
 
-def given(text: str, side: Tense, after: Time | None = None) -> Time:
-    """A time that was typed. ``side`` counts from now, or from ``after``. Raises AmfastError."""
-    return parse_time(text, side, now().ns, from_ns=after and after.ns)
+def given(text: str, tense: Tense, after: Time | None = None) -> Time:
+    """A time that was typed. ``tense`` counts from now, or from ``after``. Raises AmfastError."""
+    from_ns = after.ns if after else None
+    return parse_time(text, tense, now().ns, from_ns=from_ns)
 
 
 def later(start: Time, duration: str) -> Time:
@@ -66,11 +67,11 @@ def period(since: str, until: str) -> dict[str, str]:
             f"--until ({in_local_zone(end)}) lies before --since ({in_local_zone(begin)}): give both with their days"
         )
     # A duration such as 24h is left to the node, because the history has the times of the node's clock.
-    return {
-        name: text if _AGO.fullmatch(text) else format_nano(moment)
-        for name, text, moment in (("since", since, begin), ("until", until, end))
-        if moment
-    }
+    parameters = {}
+    for name, text, moment in (("since", since, begin), ("until", until, end)):
+        if moment:
+            parameters[name] = text if _AGO.fullmatch(text) else format_nano(moment)
+    return parameters
 
 
 def in_local_zone(moment: Time) -> str:

@@ -26,7 +26,8 @@ def fetch(config: OAuth2, timeout_s: float) -> str:
 
 
 async def _fetch(oauth2: OAuth2, timeout_s: float) -> str:
-    clock, rng = LoopClock(), random.Random()  # noqa: S311 - for the number of a request
+    clock = LoopClock()
+    rng = random.Random()  # noqa: S311 - for the number of a request
     client = NetworkClient(clock, rng, os.environ)
 
     async def post(url: str, headers: Mapping[str, str], body: bytes, config: HttpConfig) -> Answer:

@@ -1,6 +1,6 @@
 """Parses the times and durations that people type (docs/tool.md, Times and durations).
 
-The page does the same in ``amfast/page/typed_times.js``. Both pass the cases of ``tests/vectors/typed_times.json``.
+The web UI does the same in ``amfast/page/typed_times.js``. Both pass the cases of ``tests/vectors/typed_times.json``.
 """
 
 from __future__ import annotations
@@ -75,24 +75,26 @@ def parse_length(text: str) -> int:
 
 
 def parse_time(
-    text: str, side: Tense, now_ns: int, *, from_ns: int | None = None, zone: tzinfo | None = None
+    text: str, tense: Tense, now_ns: int, *, from_ns: int | None = None, zone: tzinfo | None = None
 ) -> Time:
     """The time that a text names. Raises AmfastError if it names none, or several.
 
-    ``side`` counts from ``from_ns``, which is now by default. A time without a zone is in ``zone``, which is that of
+    ``tense`` counts from ``from_ns``, which is now by default. A time without a zone is in ``zone``, which is that of
     this machine by default.
     """
     normal = _normal(text)
     from_ns = now_ns if from_ns is None else from_ns
     try:
-        found = _relative(normal, side, now_ns, from_ns) or _on_the_clock(normal, side, now_ns, from_ns, zone)
+        moment = _relative(normal, tense, now_ns, from_ns) or _on_the_clock(
+            normal, tense, now_ns, from_ns, zone
+        )
     except AmfastError:
         raise
     except (ValueError, OverflowError, OSError):
         raise _refusal(text, "is no time: the calendar has no such day or hour") from None
-    if not ZERO_NS <= found.ns < _END_NS:
+    if not ZERO_NS <= moment.ns < _END_NS:
         raise _refusal(text, "is too far away: a time lies between the years 1 and 9999")
-    return found
+    return moment
 
 
 def days_between_occurrences(text: str) -> int:
@@ -123,84 +125,84 @@ def _length(text: str) -> int | None:
         raise _refusal(text, "reads as months, which differ in length: write days as 30d, or minutes as 30m")
     if text == "0":
         return 0
-    found = re.fullmatch(_DURATION, text, _FLAGS)
-    if not text or not found:
+    duration = re.fullmatch(_DURATION, text, _FLAGS)
+    if not text or not duration:
         return None
-    parts = found.groups("")
+    parts = duration.groups("")
     return sum(
         int(whole + fraction.ljust(2, "0")) * unit_ns // 100
         for whole, fraction, unit_ns in zip(parts[::2], parts[1::2], _UNITS.values(), strict=True)
     )
 
 
-def _relative(text: str, side: Tense, now_ns: int, from_ns: int) -> Time | None:
+def _relative(text: str, tense: Tense, now_ns: int, from_ns: int) -> Time | None:
     """The time of ``now``, ``2h``, ``2h ago``, ``in 2h`` or ``now-2h``; None for any other form."""
     if text.lower() == "now":
         return Time(now_ns)
-    found = re.fullmatch(_RELATIVE, text, _FLAGS)
-    length_ns = _length(found["length"]) if found else None
-    if not found or length_ns is None or (found["ago"] and (found["ahead"] or found["back"])):
+    parts = re.fullmatch(_RELATIVE, text, _FLAGS)
+    length_ns = _length(parts["length"]) if parts else None
+    if not parts or length_ns is None or (parts["ago"] and (parts["ahead"] or parts["back"])):
         return None
-    if found["ahead"]:
+    if parts["ahead"]:
         return Time(now_ns + length_ns)
-    if found["back"] or found["ago"]:
+    if parts["back"] or parts["ago"]:
         return Time(now_ns - length_ns)
-    return Time(from_ns + side.step * length_ns)
+    return Time(from_ns + tense.step * length_ns)
 
 
-def _parts(text: str, side: Tense) -> re.Match[str]:
+def _parts(text: str, tense: Tense) -> re.Match[str]:
     """The day, the time of day and the zone in a text. Raises AmfastError if too many are missing."""
-    found = re.fullmatch(_TIME, text, _FLAGS)
-    if side is Tense.LENGTH and not (found and (found["day"] or found["hour"])):
+    parts = re.fullmatch(_TIME, text, _FLAGS)
+    if tense is Tense.LENGTH and not (parts and (parts["day"] or parts["hour"])):
         raise _refusal(text, _NO_DURATION)
-    if side is Tense.LENGTH and re.fullmatch("[0-9:]+", text):
+    if tense is Tense.LENGTH and re.fullmatch("[0-9:]+", text):
         raise _refusal(text, f"is ambiguous: write a duration like 1h30m, or a time like 'until {text}'")
-    if not found or not (found["day"] or found["hour"]):
+    if not parts or not (parts["day"] or parts["hour"]):
         raise _refusal(
             text,
             "is no time: write it like 03:00, yesterday 22:00, sunday 03:00, 2026-12-26 13:44 or 2h ago, "
             "with UTC, +01:00 or Europe/Berlin behind it for another zone",
         )
-    if not found["hour"] and side is not Tense.SINCE:
-        raise _refusal(text, f"is ambiguous, as it is a whole day: add the time, as in {found['day']} 09:00")
-    return found
+    if not parts["hour"] and tense is not Tense.SINCE:
+        raise _refusal(text, f"is ambiguous, as it is a whole day: add the time, as in {parts['day']} 09:00")
+    return parts
 
 
-def _on_the_clock(text: str, side: Tense, now_ns: int, from_ns: int, zone: tzinfo | None) -> Time:
+def _on_the_clock(text: str, tense: Tense, now_ns: int, from_ns: int, zone: tzinfo | None) -> Time:
     """The time of a day, a time of day and a zone, each of which may be missing."""
-    found = _parts(text, side)
-    zone, abbreviation = _zone(found, zone)
-    clock_ns = _clock_ns(found)
-    day = (found["day"] or "").lower()
+    parts = _parts(text, tense)
+    zone, abbreviation = _zone(parts, zone)
+    clock_ns = _clock_ns(parts)
+    day = (parts["day"] or "").lower()
     if day in _NEAR_DAYS:
         number = _wall_ns(now_ns, zone) // (DAY_S * NS) + _NEAR_DAYS[day]
     elif day[:1].isdigit():
         number = (date.fromisoformat(day) - _EPOCH).days
     else:
-        number = _nearest_day(day, clock_ns, side, from_ns, zone)
+        number = _nearest_day(day, clock_ns, tense, from_ns, zone)
     times = _times(number * DAY_S * NS + clock_ns, zone)
-    if not times and not found["hour"]:
+    if not times and not parts["hour"]:
         times = _times((number * DAY_S + 3600) * NS, zone)  # Some zones skip midnight.
     if times and abbreviation:
         times = [time for time in times if _in_zone(time.ns, zone).tzname() == abbreviation]
         if not times:
-            raise _unknown_zone(found)
+            raise _unknown_zone(parts)
     if not times:
         raise _refusal(
             text, "does not exist, as the clocks are put forward then: choose a time before or after"
         )
-    if len(times) > 1 and found["hour"]:
+    if len(times) > 1 and parts["hour"]:
         first, second = (_in_zone(time.ns, zone).strftime("%z") for time in times)
         raise _refusal(text, f"is ambiguous, as the clocks are put back then: add {first} or {second}")
     return times[0]
 
 
-def _zone(found: re.Match[str], default: tzinfo | None) -> tuple[tzinfo | None, str]:
+def _zone(parts: re.Match[str], default: tzinfo | None) -> tuple[tzinfo | None, str]:
     """The zone of a time, and the abbreviation that the zone must have at that time, if one was typed."""
-    name = found["zone"] or ""
-    if found["sign"]:
-        offset = timedelta(hours=int(found["hours"]), minutes=int(found["minutes"] or 0))
-        return timezone(offset if found["sign"] == "+" else -offset), ""
+    name = parts["zone"] or ""
+    if parts["sign"]:
+        offset = timedelta(hours=int(parts["hours"]), minutes=int(parts["minutes"] or 0))
+        return timezone(offset if parts["sign"] == "+" else -offset), ""
     if name.upper() in ("Z", "UTC", "GMT"):
         return UTC, ""
     if "/" not in name:
@@ -210,30 +212,32 @@ def _zone(found: re.Match[str], default: tzinfo | None) -> tuple[tzinfo | None, 
     try:
         return zoneinfo.ZoneInfo(name), ""
     except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
-        raise _unknown_zone(found) from None
+        raise _unknown_zone(parts) from None
 
 
-def _unknown_zone(found: re.Match[str]) -> AmfastError:
+def _unknown_zone(parts: re.Match[str]) -> AmfastError:
     # An abbreviation such as IST or CST stands for several zones, so only the user's own is taken.
-    return _refusal(found[0], "has an unknown zone: write it like UTC, +01:00 or Europe/Berlin")
+    return _refusal(parts[0], "has an unknown zone: write it like UTC, +01:00 or Europe/Berlin")
 
 
-def _clock_ns(found: re.Match[str]) -> int:
+def _clock_ns(parts: re.Match[str]) -> int:
     """The time since midnight. Raises ValueError."""
-    hour, minute, second = (int(found[name] or 0) for name in ("hour", "minute", "second"))
-    if found["half"]:
+    hour, minute, second = (int(parts[name] or 0) for name in ("hour", "minute", "second"))
+    if parts["half"]:
         if not 1 <= hour <= _NOON:
             raise ValueError(hour)
-        hour = hour % _NOON + (_NOON if found["half"].lower() == "p" else 0)
-    clock_ns = ((hour * 60 + minute) * 60 + second) * NS + int((found["fraction"] or "")[:9].ljust(9, "0"))
+        hour %= _NOON
+        if parts["half"].lower() == "p":
+            hour += _NOON
+    clock_ns = ((hour * 60 + minute) * 60 + second) * NS + int((parts["fraction"] or "")[:9].ljust(9, "0"))
     if clock_ns > DAY_S * NS:
         raise ValueError(hour)
     return clock_ns
 
 
-def _nearest_day(weekday: str, clock_ns: int, side: Tense, from_ns: int, zone: tzinfo | None) -> int:
-    """The number of the nearest day on which this time of day lies on this side. Any weekday fits an empty one."""
-    step = side.step
+def _nearest_day(weekday: str, clock_ns: int, tense: Tense, from_ns: int, zone: tzinfo | None) -> int:
+    """The number of the nearest day on which this time of day lies in this tense. An empty weekday means any."""
+    step = tense.step
     from_wall_ns = _wall_ns(from_ns, zone)
     number = from_wall_ns // (DAY_S * NS)
     while True:
@@ -248,13 +252,14 @@ def _nearest_day(weekday: str, clock_ns: int, side: Tense, from_ns: int, zone: t
 def _times(wall_ns: int, zone: tzinfo | None) -> list[Time]:
     """The times at which the clocks of a zone show this: none if they skip it, and two if they repeat it."""
     offsets = {_offset_s(wall_ns + days * DAY_S * NS, zone) for days in (-1, 1)}
-    return sorted(
-        Time(
-            wall_ns - offset_s * NS, 0 if offset_s % 60 else offset_s
-        )  # RFC 3339 has no seconds in an offset.
-        for offset_s in offsets
-        if _offset_s(wall_ns - offset_s * NS, zone) == offset_s
-    )
+    times = []
+    for offset_s in offsets:
+        ns = wall_ns - offset_s * NS
+        if _offset_s(ns, zone) == offset_s:
+            # RFC 3339 has no seconds in an offset, so such a time is written in UTC.
+            written_offset_s = 0 if offset_s % 60 else offset_s
+            times.append(Time(ns, written_offset_s))
+    return sorted(times)
 
 
 def _wall_ns(ns: int, zone: tzinfo | None) -> int:

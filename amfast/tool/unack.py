@@ -42,7 +42,7 @@ def run(options: UnackOptions, call: Call) -> None:
         call.write(formats.json_line(ended))
         return
     with formats.expected():
-        authors = formats.printable(", ".join(sorted({one["createdBy"] for one in ended})))
+        authors = formats.printable(", ".join(sorted({silence["createdBy"] for silence in ended})))
         restored = formats.printable(", ".join(ended[0].get("restores", ())))
         if count := ended[0].get("notAllowed"):
             call.write(
@@ -54,9 +54,9 @@ def run(options: UnackOptions, call: Call) -> None:
             "until its deadline. Run unack once more to take that back too.\n"
         )
         return
-    which = "Any other alerts" if count else "The alerts"
+    subject = "Any other alerts" if count else "The alerts"
     call.write(
-        f"No longer acknowledged by {authors}. {which} page again within their group_interval,\n"
+        f"No longer acknowledged by {authors}. {subject} page again within their group_interval,\n"
         f"unless they were acknowledged less than {UNDO_NS // NS} seconds ago.\n"
     )
 

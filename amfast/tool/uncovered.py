@@ -51,14 +51,17 @@ def why_no_alert(matchers: Sequence[Matcher], call: Call, *, needs_near: bool = 
             alerts += _first_alerts(met, call, _SAMPLE_BYTES)[0]
         meant = {matcher: " or ".join(_near(matcher, alerts)) for matcher in unmet}
         if any(meant.values()) or not needs_near:
-            return [
-                formats.printable(
-                    f"  No alert has {folding.folded(str(matcher))}."
-                    + (f" Did you mean {near}?" if near else "")
-                )
-                for matcher, near in meant.items()
-            ] or ["  Each matcher fits some alert, but no alert fits all of them."]
+            if not meant:
+                return ["  Each matcher fits some alert, but no alert fits all of them."]
+            return [_no_alert_has(matcher, suggestion) for matcher, suggestion in meant.items()]
     return []
+
+
+def _no_alert_has(matcher: Matcher, suggestion: str) -> str:
+    line = f"  No alert has {folding.folded(str(matcher))}."
+    if suggestion:
+        line += f" Did you mean {suggestion}?"
+    return formats.printable(line)
 
 
 def why_no_receiver(pattern: str, call: Call) -> list[str]:
@@ -66,10 +69,12 @@ def why_no_receiver(pattern: str, call: Call) -> list[str]:
     with formats.optional():
         names = [receiver["name"] for receiver in call.api.get("/receivers")] if pattern else []
         if names and not any(map(Matcher(MatchType.REGEXP, "receiver", pattern).matches, names)):
-            said = f"  No receiver matches {pattern}. There are: {', '.join(names)}."
+            message = f"  No receiver matches {pattern}. There are: {', '.join(names)}."
             if pattern in names:
-                said += f" The flag takes a regular expression: write --receiver='{receiver_seen(pattern)}'."
-            return [formats.printable(said)]
+                message += (
+                    f" The flag takes a regular expression: write --receiver='{receiver_seen(pattern)}'."
+                )
+            return [formats.printable(message)]
     return []
 
 
@@ -95,17 +100,17 @@ def _near(matcher: Matcher, alerts: Sequence[Labels]) -> Iterator[str]:
     if matcher.type is MatchType.EQUAL:
         for value in near_names(matcher.value, values, _NAMES_SHOWN):
             yield written(MatchType.EQUAL, matcher.name, value)
-    others = []
+    variants = []
     if matcher.type is MatchType.EQUAL and ("*" in matcher.value or "|" in matcher.value):
         with suppress(ValueError):  # It may be no regular expression after all.
-            others.append(Matcher(MatchType.REGEXP, matcher.name, _for_wildcards(matcher.value)))
+            variants.append(Matcher(MatchType.REGEXP, matcher.name, _for_wildcards(matcher.value)))
     if matcher.type is MatchType.REGEXP:
         with suppress(ValueError):  # An expression must match the whole value, which people forget.
-            others.append(Matcher(MatchType.REGEXP, matcher.name, f".*(?:{matcher.value}).*"))
+            variants.append(Matcher(MatchType.REGEXP, matcher.name, f".*(?:{matcher.value}).*"))
     if not values:
         names = sorted({name for labels in alerts for name in labels})
-        others += (Matcher(matcher.type, name, matcher.value) for name in near_names(matcher.name, names))
-    yield from (str(other) for other in others if any(map(other.matches_labels, alerts)))
+        variants += (Matcher(matcher.type, name, matcher.value) for name in near_names(matcher.name, names))
+    yield from (str(variant) for variant in variants if any(map(variant.matches_labels, alerts)))
 
 
 def _for_wildcards(value: str) -> str:
