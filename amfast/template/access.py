@@ -85,7 +85,8 @@ class AccessChain:
         for field in self.fields[:index]:
             in_interface = field.gives_interface(type_of(value))
             value = field[type(value)](value)
-        name = ANY.name if in_interface or value is None else type_of(value).name
+        is_declared_any = in_interface or value is None
+        name = ANY.name if is_declared_any else type_of(value).name
         return at(self.tree, self.node, reason.format(field=self.names[index], type=name))
 
 
@@ -105,7 +106,7 @@ class Fields(dict[type, Getter]):
             getter = self._of_nil
         else:
             go_type = type_of_all(python_type)
-            getter = self._of_each if go_type is None else self._getter(go_type)
+            getter = self._of_instance if go_type is None else self._getter(go_type)
         self[python_type] = getter
         return getter
 
@@ -114,8 +115,8 @@ class Fields(dict[type, Getter]):
         method = find_method(go_type, self._name)
         if method is not None:
             return method.result is ANY
-        found = find_field(go_type, self._name)
-        return found.type is ANY if found is not None else go_type.elem is ANY
+        field = find_field(go_type, self._name)
+        return field.type is ANY if field is not None else go_type.elem is ANY
 
     def fault(self, reason: str) -> FieldFault:
         """Return the fault that this field cannot be evaluated."""
@@ -129,7 +130,7 @@ class Fields(dict[type, Getter]):
         if self.is_in_interface():
             raise self.fault(_NIL)
 
-    def _of_each(self, value: Value) -> Value:
+    def _of_instance(self, value: Value) -> Value:
         """Get the field from a value whose Python class stands for many Go types."""
         getter = self._by_type.get(value.go_type)
         if getter is None:
@@ -140,19 +141,20 @@ class Fields(dict[type, Getter]):
         method = find_method(go_type, self._name)
         if method is not None:
             return self.calling(method)
-        found = find_field(go_type, self._name)
-        if found is not None:
-            return self._refusing(_UNEXPORTED) if is_unexported(found) else _getting(found)
+        field = find_field(go_type, self._name)
+        if field is not None:
+            return self._refusing(_UNEXPORTED) if is_unexported(field) else _getting(field)
         if is_keyed_by_strings(go_type) and go_type.elem is not None:
             return _looking_up(self._name, go_type.elem)
         return self._refusing(_NO_FIELD)
 
     def calling(self, method: Function) -> Getter:
         """Return a getter that calls a method without arguments."""
-        chain, name = self._chain, self._name
-        wrong = wrong_call(name, method, 0, 0)
-        if wrong:
-            return self._failing(wrong)
+        chain = self._chain
+        name = self._name
+        call_error = wrong_call(name, method, 0, 0)
+        if call_error:
+            return self._failing(call_error)
 
         def look() -> None:
             chain.meter.look(chain.tree, chain.called_at)
@@ -194,29 +196,34 @@ def type_of_all(python_type: type) -> Type | None:
     declared = inspect.getattr_static(python_type, "go_type", None)
     if not isinstance(declared, Type):
         return None
-    if dataclasses.is_dataclass(python_type) and any(
-        one.name == "go_type" for one in dataclasses.fields(python_type)
-    ):
+    is_dataclass = dataclasses.is_dataclass(python_type)
+    if is_dataclass and any(field.name == "go_type" for field in dataclasses.fields(python_type)):
         return None
     return declared
 
 
 def find_method(go_type: Type, name: str) -> Function | None:
     """Return a method of a type, or of what it points at."""
-    found = go_type.methods.get(name)
-    if found is None and go_type.kind is GoKind.POINTER and go_type.elem is not None:
+    method = go_type.methods.get(name)
+    if method is None and go_type.kind is GoKind.POINTER and go_type.elem is not None:
         return go_type.elem.methods.get(name)
-    return found
+    return method
 
 
 def find_field(go_type: Type, name: str) -> StructField | None:
     """Return a field of a struct, or of the one that it points at."""
-    struct = go_type.elem if go_type.kind is GoKind.POINTER and go_type.elem is not None else go_type
-    return next((one for one in struct.fields if one.name == name), None)
+    return next((field for field in pointed_at(go_type).fields if field.name == name), None)
+
+
+def pointed_at(go_type: Type) -> Type:
+    """Return the type that a pointer points at. Any other type is returned as it is."""
+    if go_type.kind is GoKind.POINTER and go_type.elem is not None:
+        return go_type.elem
+    return go_type
 
 
 def is_unexported(field: StructField) -> bool:
-    """Return whether other packages, as templates are, cannot see the field."""
+    """Return whether Go hides the field from other packages, and so from templates."""
     return not field.name[:1].isupper()
 
 
@@ -239,9 +246,9 @@ def _typing(get: Getter, declared: Type) -> Getter:
         return get
 
     def getter(value: Value) -> Value:
-        found = get(value)
-        if type(found) in _WITH_TYPE and found.go_type is declared:
-            return found
-        return typed(found, declared)
+        field_value = get(value)
+        if type(field_value) in _WITH_TYPE and field_value.go_type is declared:
+            return field_value
+        return typed(field_value, declared)
 
     return getter

@@ -8,6 +8,7 @@ from itertools import pairwise
 from typing import Any, Final
 
 from amfast._ext.template.escape import query_escaped
+from amfast.template.access import pointed_at
 from amfast.template.conversions import VALUE, is_assignable, is_nillable, typed, zero
 from amfast.template.printf import sprint, sprintf, sprintln, text
 from amfast.template.quoting import bytes_of, is_printable, text_of, valid
@@ -51,21 +52,15 @@ def _index(item: Value, *indexes: Value) -> Value:
             declared = go_type.elem or ANY
             item = typed(item.get(_prepared(key, go_type.key or ANY), zero(declared)), declared)
         else:
-            raise FunctionError(f"can't index item of type {_pointed_at(go_type)}")
+            raise FunctionError(f"can't index item of type {pointed_at(go_type)}")
     return item
-
-
-def _pointed_at(go_type: Type) -> Type:
-    return go_type.elem if go_type.kind is GoKind.POINTER and go_type.elem is not None else go_type
 
 
 def _within(items: Any, position: int) -> Value:  # noqa: ANN401 - bytes or a list
     if position == len(items):
-        raise FunctionError(f"reflect: {_RANGE_WORDS[type(items) is bytes]} index out of range")
+        kind = "string" if type(items) is bytes else "slice"
+        raise FunctionError(f"reflect: {kind} index out of range")
     return items[position]
-
-
-_RANGE_WORDS: Final = {True: "string", False: "slice"}
 
 
 def _position(index: Value, capacity: int) -> int:
@@ -91,8 +86,8 @@ def _prepared(value: Value, target: Type) -> Value:
     source = type_of(value)
     if is_assignable(source, target):
         return value
-    whole = INTS | UINTS
-    if source.kind in whole and target.kind in whole:
+    integers = INTS | UINTS
+    if source.kind in integers and target.kind in integers:
         return typed(int(value), target)
     raise FunctionError(f"value has type {source}; should be {target}")
 
@@ -103,17 +98,17 @@ def _slice(item: Value, *indexes: Value) -> Value:
     if len(indexes) > _SLICE_INDEXES_MAX:
         raise FunctionError(f"too many slice indexes: {len(indexes)}")
     if not isinstance(item, str | list):
-        raise FunctionError(f"can't slice item of type {_pointed_at(type_of(item))}")
+        raise FunctionError(f"can't slice item of type {pointed_at(type_of(item))}")
     if isinstance(item, str) and len(indexes) == _SLICE_INDEXES_MAX:
         raise FunctionError("cannot 3-index slice a string")
-    whole = bytes_of(item) if isinstance(item, str) else item
-    bounds = [0, len(whole)]
+    sequence = bytes_of(item) if isinstance(item, str) else item
+    bounds = [0, len(sequence)]
     for number, index in enumerate(indexes):
-        bounds[number : number + 1] = [_position(index, len(whole))]
+        bounds[number : number + 1] = [_position(index, len(sequence))]
     for low, high in pairwise(bounds):
         if low > high:
             raise FunctionError(f"invalid slice index: {low} > {high}")
-    part = whole[bounds[0] : bounds[1]]
+    part = sequence[bounds[0] : bounds[1]]
     if isinstance(part, bytes):
         return typed(text_of(part), type_of(item))
     return typed(part, type_of(item))
@@ -128,7 +123,7 @@ def _length(item: Value, in_interface: bool = False) -> int:
     if item is None:
         untyped = "reflect: call of reflect.Value.Type on zero Value"
         raise FunctionError("len of nil pointer" if in_interface else untyped)
-    raise FunctionError(f"len of type {_pointed_at(type_of(item))}")
+    raise FunctionError(f"len of type {pointed_at(type_of(item))}")
 
 
 # Logic and comparison.
@@ -168,21 +163,21 @@ def _is_nil(value: Value) -> bool:
     return value is None or bool(getattr(value, "nil", False))
 
 
-def _equal(first: Value, *others: Value) -> bool:
-    if not others:
+def _equal(first: Value, *candidates: Value) -> bool:
+    if not candidates:
         raise FunctionError("missing argument for comparison")
-    return any(_same(first, other) for other in others)
+    return any(_same(first, candidate) for candidate in candidates)
 
 
 def _same(first: Value, second: Value) -> bool:
-    one, other = _class(first), _class(second)
-    if one != other:
-        if one in _WHOLE and other in _WHOLE:
+    first_class, second_class = _class(first), _class(second)
+    if first_class != second_class:
+        if first_class in _WHOLE and second_class in _WHOLE:
             return int(first) == int(second)
         if first is None or second is None:
             return False
         raise _incompatible(first, second)
-    if one is not None:
+    if first_class is not None:
         return bool(first == second)
     if first is not None and second is not None and type_of(first).kind is not type_of(second).kind:
         raise FunctionError(
@@ -208,16 +203,16 @@ def _incompatible(first: Value, second: Value) -> FunctionError:
 
 
 def _less(first: Value, second: Value) -> bool:
-    one, other = _class(first), _class(second)
-    if one is None or other is None:
+    first_class, second_class = _class(first), _class(second)
+    if first_class is None or second_class is None:
         raise FunctionError(_BAD_COMPARISON)
-    if one != other:
-        if one in _WHOLE and other in _WHOLE:
+    if first_class != second_class:
+        if first_class in _WHOLE and second_class in _WHOLE:
             return int(first) < int(second)
         raise _incompatible(first, second)
-    if one in ("bool", "complex"):
+    if first_class in ("bool", "complex"):
         raise FunctionError(_BAD_COMPARISON)
-    if one == "string":
+    if first_class == "string":
         return bytes_of(first) < bytes_of(second)
     return bool(first < second)
 
@@ -273,7 +268,9 @@ def _js_char(char: str) -> str:
         return escaped
     if char < " ":
         return f"\\u{ord(char):04X}"
-    return char if char.isascii() or is_printable(valid(char)) else f"\\u{ord(char):04X}"
+    if char.isascii() or is_printable(valid(char)):
+        return char
+    return f"\\u{ord(char):04X}"
 
 
 def _urlquery(*values: Value) -> str:
@@ -288,10 +285,11 @@ def _call(name: str, function: Value, *arguments: Value) -> Value:
         raise FunctionError("call of nil")
     if not isinstance(function, Function):
         raise FunctionError(f"non-function {name} of type {type_of(function)}")
-    wanted = len(function.parameters) - function.variadic
-    if (len(arguments) < wanted) if function.variadic else (len(arguments) != wanted):
+    required = len(function.parameters) - function.variadic
+    has_too_many = len(arguments) > required and not function.variadic
+    if len(arguments) < required or has_too_many:
         least = "at least " if function.variadic else ""
-        raise FunctionError(f"wrong number of args for {name}: got {len(arguments)} want {least}{wanted}")
+        raise FunctionError(f"wrong number of args for {name}: got {len(arguments)} want {least}{required}")
     prepared = []
     for number, argument in enumerate(arguments):
         target = function.parameters[min(number, len(function.parameters) - 1)]
@@ -302,7 +300,7 @@ def _call(name: str, function: Value, *arguments: Value) -> Value:
     return function.call(*prepared)
 
 
-def _of(
+def _builtin(
     name: str,
     result: Type,
     call: Callable[..., Any],
@@ -314,19 +312,19 @@ def _of(
     return Function(name, parameters, result, call, variadic=rest, cost=cost, rate=rate)
 
 
-_any = partial(_of, rest=True)
+_variadic = partial(_builtin, rest=True)
 
-AND: Final = _any("and", VALUE, _and, VALUE, VALUE)
-OR: Final = _any("or", VALUE, _or, VALUE, VALUE)
-NOT: Final = _of("not", BOOL, _not, VALUE)
-CALL: Final = _any("call", VALUE, _call, VALUE, VALUE)
-EQ: Final = _any("eq", BOOL, _equal, VALUE, VALUE)
-LEN: Final = _of("len", INT, _length, VALUE)
-NE: Final = _of("ne", BOOL, lambda first, second: not _equal(first, second), VALUE, VALUE)
-LT: Final = _of("lt", BOOL, _less, VALUE, VALUE)
-LE: Final = _of("le", BOOL, _less_or_equal, VALUE, VALUE)
-GT: Final = _of("gt", BOOL, _greater, VALUE, VALUE)
-GE: Final = _of("ge", BOOL, _greater_or_equal, VALUE, VALUE)
+AND: Final = _variadic("and", VALUE, _and, VALUE, VALUE)
+OR: Final = _variadic("or", VALUE, _or, VALUE, VALUE)
+NOT: Final = _builtin("not", BOOL, _not, VALUE)
+CALL: Final = _variadic("call", VALUE, _call, VALUE, VALUE)
+EQ: Final = _variadic("eq", BOOL, _equal, VALUE, VALUE)
+LEN: Final = _builtin("len", INT, _length, VALUE)
+NE: Final = _builtin("ne", BOOL, lambda first, second: not _equal(first, second), VALUE, VALUE)
+LT: Final = _builtin("lt", BOOL, _less, VALUE, VALUE)
+LE: Final = _builtin("le", BOOL, _less_or_equal, VALUE, VALUE)
+GT: Final = _builtin("gt", BOOL, _greater, VALUE, VALUE)
+GE: Final = _builtin("ge", BOOL, _greater_or_equal, VALUE, VALUE)
 
 BUILTINS: Final[dict[str, Function]] = {
     function.name: function
@@ -341,15 +339,15 @@ BUILTINS: Final[dict[str, Function]] = {
         LE,
         GT,
         GE,
-        _any("index", VALUE, _index, VALUE, VALUE),
-        _any("slice", VALUE, _slice, VALUE, VALUE),
+        _variadic("index", VALUE, _index, VALUE, VALUE),
+        _variadic("slice", VALUE, _slice, VALUE, VALUE),
         LEN,
-        _any("html", STRING, _html, ANY, cost=60),
-        _any("js", STRING, _js, ANY, cost=60, rate=60),
-        _any("urlquery", STRING, _urlquery, ANY, cost=60),
-        _any("print", STRING, lambda *values: sprint(values), ANY, cost=60),
-        _any("println", STRING, lambda *values: sprintln(values), ANY, cost=60),
-        _any("printf", STRING, lambda pattern, *values: sprintf(pattern, values), STRING, ANY, cost=150),
+        _variadic("html", STRING, _html, ANY, cost=60),
+        _variadic("js", STRING, _js, ANY, cost=60, rate=60),
+        _variadic("urlquery", STRING, _urlquery, ANY, cost=60),
+        _variadic("print", STRING, lambda *values: sprint(values), ANY, cost=60),
+        _variadic("println", STRING, lambda *values: sprintln(values), ANY, cost=60),
+        _variadic("printf", STRING, lambda pattern, *values: sprintf(pattern, values), STRING, ANY, cost=150),
     )
 }
 """The functions by name."""

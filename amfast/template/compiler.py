@@ -76,8 +76,11 @@ class _Body(Expressions):
     def _emit_texts(self) -> None:
         texts, self._waiting = self._waiting, []
         if texts:
-            joined = texts[0] if len(texts) == 1 else f'f"{"".join(f"{{{text}}}" for text in texts)}"'
-            self._emit(f"out({joined})")
+            if len(texts) == 1:
+                self._emit(f"out({texts[0]})")
+            else:
+                replacements = "".join(f"{{{text}}}" for text in texts)
+                self._emit(f'out(f"{replacements}")')
 
     def _check_nesting(self) -> None:
         for line in self._lines:
@@ -97,22 +100,25 @@ class _Body(Expressions):
         self._indent += 1
         start = len(self._lines)
         self._emit("pass")
-        outer, self.steps, self.unset = (self.steps, self.unset), 0, []
+        outer = self.steps, self.unset
+        self.steps = 0
+        self.unset = []
         yield
-        first = [f"{name} = UNSET" for name in self.unset]
+        prologue = [f"{name} = UNSET" for name in self.unset]
         if self.steps >= charge_from:
-            first.append(f"meter.left -= {self.steps}")
-        if first:
-            self._lines[start] = " " * self._indent + "; ".join(first)
+            prologue.append(f"meter.left -= {self.steps}")
+        if prologue:
+            self._lines[start] = " " * self._indent + "; ".join(prologue)
         self.steps, self.unset = outer
         self._indent -= 1
 
     @contextmanager
     def _scope(self) -> Iterator[None]:
         """Open a scope. At its end its variables are dropped, and the dot is restored."""
-        known, dot = len(self.variables), self.dot
+        outer_count = len(self.variables)
+        dot = self.dot
         yield
-        del self.variables[known:]
+        del self.variables[outer_count:]
         self.dot = dot
 
     # Actions.
@@ -152,17 +158,16 @@ class _Body(Expressions):
             self._emit(f"out(str({code.text}))")
         else:
             self.node = node
-            show = self.name("p", printing(self.place(), node))
+            show = self.name("p", printing(self.site(), node))
             value = self.temporary()
-            self._emit(
-                f"out({value} if type({value} := {code.text}) is str else {show}({value}))"
-                if not code.is_local
-                else f"out({code.text} if type({code.text}) is str else {show}({code.text}))"
-            )
+            if code.is_local:
+                self._emit(f"out({code.text} if type({code.text}) is str else {show}({code.text}))")
+            else:
+                self._emit(f"out({value} if type({value} := {code.text}) is str else {show}({value}))")
 
     def _call(self, node: nodes.CallNode) -> None:
         self.node = node
-        enter = self.name("k", entering(self.place(), node.name, DEPTH_MAX))
+        enter = self.name("k", entering(self.site(), node.name, DEPTH_MAX))
         dot = self.pipe(node.pipe) if node.pipe is not None else NIL
         if not dot.is_sure:  # Go looks up the template before it evaluates the argument.
             self._emit(f"{enter}.check(run)")
@@ -179,14 +184,14 @@ class _Body(Expressions):
             self.dot = outer_dot
             value = self.pipe(branch.pipe)
             condition = value.text
-            known = len(self.variables)
+            outer_count = len(self.variables)
             if isinstance(branch, nodes.WithNode):
                 self.dot = Dot(self.local("d"), static=value.static)
                 condition = f"({self.dot.local} := {condition})"
             self._emit(f"{keyword} {condition}:")
             with self._block():
                 self._listing(branch.body)
-            del self.variables[known:]
+            del self.variables[outer_count:]
             self.dot = outer_dot
             otherwise = branch.otherwise
             branch = None
@@ -214,36 +219,40 @@ class _Body(Expressions):
             if node.pipe.assigns:
                 for variable in node.pipe.variables:
                     self._emit(self.assignment(variable.names[0], Code(container, is_local=True)).text)
-            place, pairs = self.place(), len(node.pipe.variables) > 1
-            owner = value.static if value.static is not None and value.static.is_exact else None
+            site = self.site()
+            pairs = len(node.pipe.variables) > 1
+            is_exact = value.static is not None and value.static.is_exact
+            owner = value.static if is_exact else None
             if owner is not None and owner.kind is GoKind.SLICE and not pairs:
                 self._emit(f"{items} = {container} or None")
             else:
-                loop = self.name("r", looping(place, pairs=pairs))
+                loop = self.name("r", looping(site, pairs=pairs))
                 self._emit(f"{items} = {loop}({container})")
-            known = len(self.variables)
-            outer_dot, self.dot = self.dot, Dot(item, container, owner and owner.elem)
+            outer_count = len(self.variables)
+            outer_dot = self.dot
+            item_type = owner.elem if owner else None
+            self.dot = Dot(item, container, item_type)
             self._emit(f"if {items} is not None:")
             self._indent += 1
             targets = [item]
-            after: list[str] = []
+            bindings: list[str] = []
             for number, variable in enumerate(reversed(node.pipe.variables)):
-                self._loop_variable(node.pipe, variable.names[0], number, targets, after)
+                self._loop_variable(node.pipe, variable.names[0], number, targets, bindings)
             self._emit(f"for {', '.join(targets)} in {items}:")
             with self._block(charge_from=1):
                 self.steps += 1
-                for line in after:
+                for line in bindings:
                     self._emit(line)
-                self._emit(f"if meter.left < 0: {self.name('k', place.look)}()")
+                self._emit(f"if meter.left < 0: {self.name('k', site.look)}()")
                 self._listing(node.body)
             self._indent -= 1
-            del self.variables[known:]
+            del self.variables[outer_count:]
             self.dot = outer_dot
             if node.otherwise is not None:
                 self._otherwise_of_range(node.pipe, node.otherwise, container)
 
     def _loop_variable(
-        self, pipe: PipeNode, name: str, number: int, targets: list[str], after: list[str]
+        self, pipe: PipeNode, name: str, number: int, targets: list[str], bindings: list[str]
     ) -> None:
         """Bind a variable in each iteration: number 0 to the item, number 1 to its index."""
         target = targets[-1]
@@ -251,13 +260,13 @@ class _Body(Expressions):
             target = self.local("v")
             targets.insert(0, target)
         if pipe.assigns:
-            after.append(self.assignment(name, Code(target, is_local=True)).text)
+            bindings.append(self.assignment(name, Code(target, is_local=True)).text)
         elif number:
             self.variables.append(Variable(name, target))
         elif name in self.assigned:
             variable = Variable(name, self.local("v"))
             self.variables.append(variable)
-            after.append(f"{variable.local} = {target}")
+            bindings.append(f"{variable.local} = {target}")
         else:
             self.variables.append(Variable(name, target, self.dot.container, self.dot.static))
 

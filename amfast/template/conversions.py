@@ -64,7 +64,7 @@ def needs_typing(go_type: Type) -> bool:
 
 
 def typed(value: Value, go_type: Type) -> Value:  # noqa: PLR0911 - a case for each kind
-    """Return a value with the type ``go_type``, which is declared for the place where it was found."""
+    """Return a value with the type ``go_type``, which the field or container that held it declares."""
     kind = go_type.kind
     if kind in _AS_IT_IS or go_type in _NATURAL:
         return value
@@ -99,7 +99,7 @@ def is_assignable(source: Type, target: Type) -> bool:
 def conversion(tree: Tree, node: Node, target: Type) -> Callable[[Value, bool], Value]:
     """Return a function that checks a value for a parameter of type ``target``, or raises TemplateError.
 
-    Its second argument says whether a nil comes from a place of type ``interface {}``.
+    Its second argument says whether a nil was held by a field or container of type ``interface {}``.
     """
     fits: set[Type] = set()
 
@@ -169,7 +169,8 @@ def _wrapped(value: int, kind: GoKind) -> int:
     """Wrap a number around to the width of its kind, as Go does."""
     bits = _BITS.get(kind.value.lstrip("uint"), 64)
     value &= (1 << bits) - 1
-    return value - (1 << bits) if kind in INTS and value >> (bits - 1) else value
+    is_negative = kind in INTS and value >> (bits - 1)
+    return value - (1 << bits) if is_negative else value
 
 
 def ideal(tree: Tree, node: Node) -> Value:
@@ -211,10 +212,10 @@ def wrong_call(name: str, function: Function, written: int, number: int) -> str:
 
     ``written`` counts the arguments that do not come from a pipe.
     """
-    wanted = len(function.parameters) - function.variadic
+    required = len(function.parameters) - function.variadic
     if function.variadic:
-        if number < wanted:
-            return f"wrong number of args for {name}: want at least {wanted} got {written}"
-    elif number != wanted:
-        return f"wrong number of args for {name}: want {wanted} got {number}"
+        if number < required:
+            return f"wrong number of args for {name}: want at least {required} got {written}"
+    elif number != required:
+        return f"wrong number of args for {name}: want {required} got {number}"
     return function.fault

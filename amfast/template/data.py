@@ -12,7 +12,7 @@ from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sor
 from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels
-from amfast.model.news import MessageListing, news_in, place_in_list
+from amfast.model.news import MessageListing, news_in, order_in_list
 from amfast.model.notification import Need, Notification, receiver_seen
 from amfast.model.severity import urgency_of
 from amfast.runtime.slices import STEP_ITEMS
@@ -65,10 +65,10 @@ def _text(pairs: Iterable[Pair]) -> str:
 
 
 def _without(labels: Labels, names: Iterable[str]) -> KeyValues:
-    left = KeyValues(labels)
+    remaining = KeyValues(labels)
     for name in names:
-        left.pop(name, None)
-    return left
+        remaining.pop(name, None)
+    return remaining
 
 
 WORDS.methods["Join"] = _method("Join", STRING, lambda words, separator: separator.join(words), STRING)
@@ -152,7 +152,7 @@ class TemplateAlerts(list[TemplateAlert]):
 class RecoveredAlerts(TemplateAlerts):
     """The alerts of a message that lists only recoveries while its group still fires, as with ``only_changes``.
 
-    Many templates say that all is over when ``.Alerts.Firing`` is empty, so that has the worst alert that still fires.
+    Many templates say that all is over when ``.Alerts.Firing`` is empty, so it holds the worst alert that still fires.
     """
 
     __slots__ = ("worst_firing",)
@@ -227,29 +227,30 @@ DATA: Final = Type(
     is_exact=True,
 )
 POINTER: Final = Type("*template.Data", GoKind.POINTER, elem=DATA, is_exact=True)
-Data.go_type, DataItself.go_type = POINTER, DATA
+Data.go_type = POINTER
+DataItself.go_type = DATA
 
 
 def data_in_steps(
     notification: Notification, *, listing: MessageListing | None = None, route_labels_rendered: bool = True
 ) -> Generator[None, None, Data]:
-    """What templates see of a notification. It costs as much as there are alerts: make it when somebody asks.
+    """Make what templates see of a notification. The cost grows with its alerts, so call this only on demand.
 
-    ``listing`` is what ``max_alerts`` leaves. The caller may do other things wherever it yields.
+    ``listing`` is what ``max_alerts`` leaves. The generator yields wherever the caller may pause.
     """
     listed, common_of = listing or (notification.alerts, notification.group_alerts)
     hashes = listed.hashes
     are_news = map(news_in(notification).__contains__, hashes)
-    seen = listed.made(partial(_alert, are_news, map(notification.need_of, hashes)))
-    while not seen.go_on(STEP_ITEMS):
+    conversion = listed.made(partial(_alert, are_news, map(notification.need_of, hashes)))
+    while not conversion.go_on(STEP_ITEMS):
         yield
-    labels: Labels = seen.common_labels
-    annotations: Labels = seen.common_annotations
+    labels: Labels = conversion.common_labels
+    annotations: Labels = conversion.common_annotations
     if common_of is not listed:
         labels, annotations = common_of.common()
-    alerts = TemplateAlerts(seen.made)
+    alerts = TemplateAlerts(conversion.made)
     if notification.needs:
-        alerts.sort(key=lambda alert: place_in_list(alert.need, is_firing=alert.status == "firing"))
+        alerts.sort(key=lambda alert: order_in_list(alert.need, is_firing=alert.status == "firing"))
     if notification.lists_only_recoveries:
         alerts = RecoveredAlerts(alerts, (yield from _worst_firing(notification.group_alerts)))
     return Data(

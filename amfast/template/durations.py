@@ -38,7 +38,8 @@ def wrapped(value: int) -> int:
 
 
 def _quotient(ns: int, unit: int) -> Integer:
-    return Integer(abs(ns) // unit * (1 if ns >= 0 else -1), INT64)
+    sign = 1 if ns >= 0 else -1
+    return Integer(abs(ns) // unit * sign, INT64)
 
 
 def _fraction(ns: int, unit: int) -> float:
@@ -47,15 +48,20 @@ def _fraction(ns: int, unit: int) -> float:
 
 
 def _truncate(ns: int, unit: int) -> Integer:
-    return duration(int(_quotient(ns, unit)) * unit if unit > 0 else ns)
+    if unit <= 0:
+        return duration(ns)
+    return duration(int(_quotient(ns, unit)) * unit)
 
 
 def _round(ns: int, unit: int) -> Integer:
     """Round to the nearest multiple of ``unit``, halves away from zero."""
     if unit <= 0:
         return duration(ns)
-    size, rest = abs(ns), abs(ns) % unit
-    size += unit - rest if 2 * rest >= unit else -rest
+    size = abs(ns)
+    rest = size % unit
+    size -= rest
+    if 2 * rest >= unit:
+        size += unit
     return duration(size if ns >= 0 else -size)
 
 

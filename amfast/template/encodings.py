@@ -37,7 +37,9 @@ def _first_wrong(data: bytes) -> int:
         if byte in _BLANKS:
             continue
         if byte not in _ALPHABET:
-            return position if byte != _PAD or in_quantum < 2 else _wrong_padding(data, position, in_quantum)  # noqa: PLR2004
+            if byte != _PAD or in_quantum < 2:  # noqa: PLR2004 - padding follows at least two digits
+                return position
+            return _wrong_padding(data, position, in_quantum)
         in_quantum = (in_quantum + 1) % 4
     return len(data) - in_quantum
 
@@ -66,9 +68,9 @@ def query_unescape(text: str) -> str:
     return text_of(_PERCENT.sub(_byte, bytes_of(text)))
 
 
-def _byte(found: re.Match[bytes]) -> bytes:
-    if found[0] == b"+":
+def _byte(match: re.Match[bytes]) -> bytes:
+    if match[0] == b"+":
         return b" "
-    if found[1] is None:
-        raise FunctionError(f"invalid URL escape {quote(text_of(found[0]))}")
-    return bytes.fromhex(found[1].decode())
+    if match[1] is None:
+        raise FunctionError(f"invalid URL escape {quote(text_of(match[0]))}")
+    return bytes.fromhex(match[1].decode())

@@ -29,6 +29,7 @@ def at(tree: nodes.Tree, node: nodes.Node, message: str) -> TemplateError:
     """Return the error for a failure while ``node`` of ``tree`` was executed."""
     before = tree.source[: node.position]
     start = before.rfind("\n") + 1
-    line, column = before.count("\n") + 1, len(quoting.bytes_of(before[start:]))
-    place = f"{tree.parse_name}:{line}:{column}"
-    return TemplateError(f"template: {place}: executing {quoting.quote(tree.name)} at <{node}>: {message}")
+    line = before.count("\n") + 1
+    column = len(quoting.bytes_of(before[start:]))
+    location = f"{tree.parse_name}:{line}:{column}"
+    return TemplateError(f"template: {location}: executing {quoting.quote(tree.name)} at <{node}>: {message}")

@@ -77,7 +77,11 @@ NIL = Code("None", is_constant=True)
 
 
 class Expressions:
-    """Compiles the contents of actions into code. ``node`` is where Go would report an error."""
+    """Compiles the contents of actions into code. ``node`` is where Go would report an error.
+
+    As in Go, ``final`` is the value that a pipe hands to a command as its last argument. It has to be evaluated before
+    the other arguments, so ``final_first`` is the code that does this and saves it in a temporary variable.
+    """
 
     def __init__(
         self, tree: Tree, functions: Mapping[str, Function], meter: Meter, dot_type: Type | None
@@ -101,8 +105,8 @@ class Expressions:
 
     # Names.
 
-    def place(self) -> ExecutedNode:
-        """Return the position that an error would have here."""
+    def site(self) -> ExecutedNode:
+        """Return the current node, at which the generated code reports its errors."""
         return ExecutedNode(self.tree, self.node, self.meter)
 
     def name(self, letter: str, value: object) -> str:
@@ -113,7 +117,8 @@ class Expressions:
 
     def constant(self, value: Value) -> str:
         """Return the name of a constant."""
-        key = (type(value), value) if type(value) in (str, int, bool) else (object, len(self.namespace))
+        is_shared = type(value) in (str, int, bool)
+        key = (type(value), value) if is_shared else (object, len(self.namespace))
         if key not in self._constants:
             self._constants[key] = self.name("c", value)
         return self._constants[key]
@@ -149,8 +154,7 @@ class Expressions:
         """Return the code for the first use of a value, which saves it, and the code for later uses."""
         if code.is_simple:
             return code.text, code
-        name = self.temporary()
-        return f"({name} := {code.text})", Code(name, code.static, is_local=True)
+        return self._in_temporary(code)
 
     # Pipelines and commands.
 
@@ -184,19 +188,21 @@ class Expressions:
 
     def _variable(self, name: str) -> tuple[Code, str | None]:
         """Return the code for the value of a variable, and the name of its container if it is an item of a range."""
-        unsure: list[str] = []
-        code, container = None, None
+        maybe_unset: list[str] = []
+        code = None
+        container = None
         for variable in reversed(self.variables):
             if variable.name != name:
                 continue
             if variable.may_be_unset:
-                unsure.append(variable.local)
+                maybe_unset.append(variable.local)
                 continue
-            code, container = Code(variable.local, variable.static, is_local=True), variable.container
+            code = Code(variable.local, variable.static, is_local=True)
+            container = variable.container
             break
         if code is None:
             code = self.fail(f"undefined variable: {name}")
-        for local in reversed(unsure):
+        for local in reversed(maybe_unset):
             code = Code(f"({local} if {local} is not UNSET else {code.text})")
         return code, container
 
@@ -215,11 +221,12 @@ class Expressions:
             case nodes.VariableNode():
                 return self._of_variable(first, command.arguments, final)
             case nodes.PipeNode():
-                return self._not_a_function(command.arguments, final) or self.pipe(first)
+                refusal = self._not_a_function(command.arguments, final)
+                return self.pipe(first) if refusal is None else refusal
         self.node = first
-        wrong = self._not_a_function(command.arguments, final)
-        if wrong is not None:
-            return wrong
+        refusal = self._not_a_function(command.arguments, final)
+        if refusal is not None:
+            return refusal
         match first:
             case nodes.DotNode():
                 return Code(self.dot.local, self.dot.static, is_local=True)
@@ -237,7 +244,8 @@ class Expressions:
             value = constant(self.tree, node, target)
         except TemplateError as error:
             return self._raising(error)
-        return Code(self.constant(value), None if value is None else type_of(value), is_constant=True)
+        static = None if value is None else type_of(value)
+        return Code(self.constant(value), static, is_constant=True)
 
     # Fields.
 
@@ -246,14 +254,18 @@ class Expressions:
         value, container = self._variable(node.names[0])
         if len(node.names) > 1:
             return self._chain(node, value, node.names[1:], arguments, final, container)
-        wrong = self._not_a_function(arguments or [node], final)
-        return wrong or replace(value, in_interface=_YES if container else _NO)
+        refusal = self._not_a_function(arguments or [node], final)
+        if refusal is not None:
+            return refusal
+        return replace(value, in_interface=_YES if container else _NO)
 
     def _chained(self, node: nodes.ChainNode, arguments: list[Node], final: Code | None) -> Code:
         self.node = node
         if isinstance(node.node, nodes.NilNode):
             return self._after(final, self.fail(f"indirection through explicit nil in {node}"))
-        final_first, final = (None, None) if final is None else self.saved(final)
+        final_first = None
+        if final is not None:
+            final_first, final = self.saved(final)
         root = self._argument(node.node, VALUE)
         code = self._chain(node, root, node.names, arguments, final, None)
         if final_first is None or final is None or final.text == final_first:
@@ -271,57 +283,64 @@ class Expressions:
     ) -> Code:
         """Return the code for ``root.A.B``, where B may be a method that takes arguments."""
         self.steps += len(names)
-        first, root = (root.text, root) if root.is_local else self._kept(root)
+        first = root.text
+        if not root.is_local:
+            first, root = self._in_temporary(root)
         chain = AccessChain(self.tree, self.node, node, self.meter, names, root.text, container)
         if len(arguments) > 1 or final is not None:
             return self._method(chain, first, root, arguments, final)
         in_interface = _YES if container else f"{root.text} is not None"
         return replace(self._fields_of(chain, first, root, len(names)), in_interface=in_interface)
 
-    def _kept(self, code: Code) -> tuple[str, Code]:
+    def _in_temporary(self, code: Code) -> tuple[str, Code]:
         name = self.temporary()
         return f"({name} := {code.text})", Code(name, code.static, is_local=True)
 
     def _fields_of(self, chain: AccessChain, first: str, root: Code, count: int) -> Code:
         """Return the code for the first ``count`` names of a chain, as fields or methods without arguments."""
         code = Code(first, root.static, is_read=first == root.text)
-        known = 0
-        while known < count and (found := self._known(chain, known, code)) is not None:
-            code, known = found, known + 1
-        if known == count:
+        resolved = 0
+        while resolved < count and (access := self._static_access(chain, resolved, code)) is not None:
+            code = access
+            resolved = resolved + 1
+        if resolved == count:
             return code
-        if known == 0 and count >= _WALKED_MIN:
+        if resolved == 0 and count >= _WALKED_MIN:
             for index in range(count):
                 chain.field(index)
             return Code(f"{self.name('w', chain.walk)}({first})")
         is_checked = root.static is None and count > 1 and chain.container is None
         text = root.text if is_checked else code.text
-        for index in range(known, count):
+        for index in range(resolved, count):
             value = self.temporary() if index else root.text
             held = f"({value} := {text})" if index else text
             text = f"{self._getter(chain, index)}[type({held})]({value})"
-        return Code(f"({text} if {first} is not None else None)" if is_checked else text)
+        if is_checked:
+            return Code(f"({text} if {first} is not None else None)")
+        return Code(text)
 
-    def _known(self, chain: AccessChain, index: int, code: Code) -> Code | None:
+    def _static_access(self, chain: AccessChain, index: int, code: Code) -> Code | None:
         """Return the code for a field, or a method without arguments, of a value whose type is known, or None."""
-        name, owner = chain.names[index], code.static
+        name = chain.names[index]
+        owner = code.static
         if owner is None:
             return None
-        method, field = find_method(owner, name), find_field(owner, name)
+        method = find_method(owner, name)
+        field = find_field(owner, name)
         if method is not None and not wrong_call(name, method, 0, 0):
             getter = self.name("g", chain.field(index).calling(method))
-            return Code(f"{getter}({code.text})", _given(owner, method.result))
+            return Code(f"{getter}({code.text})", _static_result(owner, method.result))
         if method is not None or not owner.is_exact:
             return None
-        known = None
+        access = None
         if field is not None and not is_unexported(field):
-            known = Code(f"{code.text}.{field.attribute}", field.type, is_read=code.is_read)
+            access = Code(f"{code.text}.{field.attribute}", field.type, is_read=code.is_read)
         elif owner.kind is GoKind.MAP and owner.key is owner.elem is STRING:
             text = f"{code.text}.get({self.constant(name)}, {self.constant('')})"
-            known = Code(text, STRING, is_read=code.is_read)
-        if known is not None:
+            access = Code(text, STRING, is_read=code.is_read)
+        if access is not None:
             chain.field(index)
-        return known
+        return access
 
     def _getter(self, chain: AccessChain, index: int) -> str:
         return self.name("g", chain.field(index))
@@ -331,8 +350,10 @@ class Expressions:
     ) -> Code:
         if chain.container is not None or root.static is not None:
             return self._of_receiver(chain, first, root, arguments, final)
-        final_first, final = (None, None) if final is None else self.saved(final)
-        with self._unsure():
+        final_first = None
+        if final is not None:
+            final_first, final = self.saved(final)
+        with self._maybe_skipped():
             call = self._of_receiver(chain, root.text, root, arguments, final)
         text = f"({call.text} if {first} is not None else None)"
         if final_first is None or final is None or final.text == final_first:
@@ -345,10 +366,11 @@ class Expressions:
         name = chain.names[-1]
         receiver = self._fields_of(chain, first, root, len(chain.names) - 1)
         if receiver.static is not None and final is None:
-            known = self._called_on(receiver, chain, arguments[1:])
-            if known is not None:
-                return known
-        place, called = self.place(), ExecutedNode(self.tree, chain.called_at, self.meter)
+            static_call = self._called_on(receiver, chain, arguments[1:])
+            if static_call is not None:
+                return static_call
+        site = self.site()
+        called = ExecutedNode(self.tree, chain.called_at, self.meter)
         specs: list[Argument] = []
         codes: list[Code] = []
         for node in arguments[1:]:
@@ -357,27 +379,31 @@ class Expressions:
             specs.append(spec)
         if final is not None:
             specs.append(Argument(self.node))
-        method = Method(place, called, chain.field(len(chain.names) - 1), name, specs, len(codes))
+        method = Method(site, called, chain.field(len(chain.names) - 1), name, specs, len(codes))
         return self._invoked(f"{self.name('m', method)}({receiver.text})", codes, final, None)
 
     def _called_on(self, receiver: Code, chain: AccessChain, arguments: list[Node]) -> Code | None:
         """Return the code for a method call on a value whose type is known, or None if the call does not fit."""
-        name, owner = chain.names[-1], receiver.static
+        name = chain.names[-1]
+        owner = receiver.static
         method = None if owner is None else find_method(owner, name)
         if owner is None or method is None or wrong_call(name, method, len(arguments), len(arguments)):
             return None
         chain.field(len(chain.names) - 1)
         call = self.name("k", calling(ExecutedNode(self.tree, chain.called_at, self.meter), name, method))
-        codes = [self._argument(one, parameter_type(method, index)) for index, one in enumerate(arguments)]
+        codes = [
+            self._argument(argument, parameter_type(method, index))
+            for index, argument in enumerate(arguments)
+        ]
         text = ", ".join(code.text for code in (receiver, *codes))
-        return Code(f"{call}({text})", _given(owner, method.result))
+        return Code(f"{call}({text})", _static_result(owner, method.result))
 
     @contextmanager
-    def _unsure(self) -> Iterator[None]:
+    def _maybe_skipped(self) -> Iterator[None]:
         """Mark the variables that are declared in the block as possibly unset."""
-        known = len(self.variables)
+        outer_count = len(self.variables)
         yield
-        for variable in self.variables[known:]:
+        for variable in self.variables[outer_count:]:
             variable.may_be_unset = True
             self.unset.append(variable.local)
 
@@ -412,12 +438,15 @@ class Expressions:
             return self._after(final, self.fail(f'"{name}" is not a defined function'))
         written = arguments[1:]
         number = len(written) + (final is not None)
-        wrong = wrong_call(name, function, len(written), number)
-        if wrong:
-            return self._after(final, self.fail(wrong))
+        refusal = wrong_call(name, function, len(written), number)
+        if refusal:
+            return self._after(final, self.fail(refusal))
         if function is AND or function is OR:
             return self._logic("and" if function is AND else "or", written, final)
-        codes = [self._argument(one, parameter_type(function, index)) for index, one in enumerate(written)]
+        codes = [
+            self._argument(argument, parameter_type(function, index))
+            for index, argument in enumerate(written)
+        ]
         final_first = None
         if final is not None:
             if not all(code.is_simple for code in codes) and not final.is_simple:
@@ -437,7 +466,7 @@ class Expressions:
         if function is CALL:
             callee = str(written[0]) if written else "value"
             codes = [Code(self.constant(callee), STRING, is_constant=True), *codes]
-        place = ExecutedNode(self.tree, command, self.meter)
+        site = ExecutedNode(self.tree, command, self.meter)
         compared = self._compared(function, codes)
         if compared is not None:
             return compared
@@ -445,12 +474,10 @@ class Expressions:
             if codes[0].static is not None and codes[0].static.kind in (GoKind.SLICE, GoKind.MAP):
                 return Code(f"len({codes[0].text})", INT)
             codes = [*codes, Code(codes[0].in_interface)]
-        call = self.name("k", calling(place, name, function))
+        call = self.name("k", calling(site, name, function))
         static = function.result if function.result in (STRING, BOOL) else None
-        if function in (EQ, NE) and [one.is_constant and one.static is STRING for one in codes] == [
-            False,
-            True,
-        ]:
+        are_literals = [code.is_constant and code.static is STRING for code in codes]
+        if function in (EQ, NE) and are_literals == [False, True]:
             first, value = self.saved(codes[0])
             constant_name = codes[1].text
             return Code(
@@ -465,9 +492,9 @@ class Expressions:
         if function not in _SIGNS or len(codes) != 2:  # noqa: PLR2004 - a pair
             return None
         first, second = codes
-        if first.static is second.static is INT or (
-            first.static is second.static is STRING and function in (EQ, NE)
-        ):
+        are_integers = first.static is second.static is INT
+        are_strings = first.static is second.static is STRING
+        if are_integers or (are_strings and function in (EQ, NE)):
             return Code(f"({first.text} {_SIGNS[function]} {second.text})", BOOL)
         return None
 
@@ -477,7 +504,9 @@ class Expressions:
             final_first, final = self.saved(final)
         texts = []
         for number, node in enumerate(arguments):
-            with self._unsure() if number else nullcontext():
+            # Only the first operand is sure to be evaluated.
+            scope = self._maybe_skipped() if number else nullcontext()
+            with scope:
                 texts.append(self._argument(node, VALUE).text)
         if final is not None:
             texts.append(final.text)
@@ -522,14 +551,15 @@ class Expressions:
         return Code(f"({value.text} if type({first}) is str else {checked})", STRING)
 
 
-def _given(owner: Type, result: Type) -> Type | None:
+def _static_result(owner: Type, result: Type) -> Type | None:
     """Return the result type of a method if it can be relied on, and otherwise None."""
-    return result if owner.is_exact or result in (STRING, BOOL) else None
+    is_reliable = owner.is_exact or result in (STRING, BOOL)
+    return result if is_reliable else None
 
 
 def _assigned(root: Any) -> frozenset[str]:  # noqa: ANN401 - any part of a tree
     """Return the names of the variables that are set again after their declaration."""
-    found: set[str] = set()
+    names: set[str] = set()
     waiting = [root]
     while waiting:
         part = waiting.pop()
@@ -537,6 +567,6 @@ def _assigned(root: Any) -> frozenset[str]:  # noqa: ANN401 - any part of a tree
             waiting += part
         elif is_dataclass(part):
             if isinstance(part, PipeNode) and part.assigns:
-                found.update(variable.names[0] for variable in part.variables)
+                names.update(variable.names[0] for variable in part.variables)
             waiting += [getattr(part, field.name) for field in fields(part)]
-    return frozenset(found)
+    return frozenset(names)

@@ -21,7 +21,7 @@ Variables = dict[str, Type | None]
 
 
 class _MistakeError(Exception):
-    """A template fails whenever it gets to this place."""
+    """A template fails whenever it gets to this node."""
 
 
 def mistake(tree: nodes.Tree, tree_of: Callable[[str], nodes.Tree | None]) -> str | None:
@@ -49,31 +49,36 @@ class _Check:
         self._tree_of = tree_of
         self._seen = seen
         self._depth = depth
-        self._reassigned = (
-            set(re.findall(r"(\$\w*)\s*(?==|,\s*\$\w*\s*=)", tree.source)) if "$" in tree.source else set()
-        )
+        self._reassigned: set[str] = set()
         """These variables may get a value of another type at any time."""
+        if "$" in tree.source:
+            self._reassigned.update(re.findall(r"(\$\w*)\s*(?==|,\s*\$\w*\s*=)", tree.source))
 
     def run(self, dot: Type | None) -> None:
         self._listing(self._tree.root, dot, {"$": dot})
 
     def _listing(self, listing: nodes.ListNode | None, dot: Type | None, outer: Variables) -> None:
+        if listing is None:
+            return
         variables = dict(outer)
-        for node in listing.nodes if listing else ():
+        for node in listing.nodes:
             if isinstance(node, nodes.ActionNode):
                 self._pipe(node.pipe, dot, variables)
             elif isinstance(node, nodes.CallNode):
-                self._call(node.name, self._pipe(node.pipe, dot, variables) if node.pipe else None)
+                argument = self._pipe(node.pipe, dot, variables) if node.pipe else None
+                self._call(node.name, argument)
             elif isinstance(node, nodes.IfNode | nodes.WithNode | nodes.RangeNode):
                 inner = dict(variables)
                 value = self._pipe(node.pipe, dot, inner)
                 if isinstance(node, nodes.RangeNode):
-                    value = value.elem if value and value.kind in (GoKind.SLICE, GoKind.MAP) else None
-                    inner |= {one.names[0]: None for one in node.pipe.variables}
+                    if value is not None:
+                        value = value.elem if value.kind in (GoKind.SLICE, GoKind.MAP) else None
+                    inner |= {variable.names[0]: None for variable in node.pipe.variables}
                 self._listing(node.otherwise, dot, inner)
                 if isinstance(node, nodes.RangeNode) and node.pipe.variables:
                     inner[node.pipe.variables[-1].names[0]] = value
-                self._listing(node.body, dot if isinstance(node, nodes.IfNode) else value, inner)
+                body_dot = dot if isinstance(node, nodes.IfNode) else value
+                self._listing(node.body, body_dot, inner)
 
     def _call(self, name: str, dot: Type | None) -> None:
         tree = self._tree_of(name)
@@ -84,8 +89,8 @@ class _Check:
     def _pipe(self, pipe: nodes.PipeNode, dot: Type | None, variables: Variables) -> Type | None:
         value = None
         for command in pipe.commands:
-            value, *_ = [self._operand(one, dot, variables) for one in command.arguments]
-        variables |= {one.names[0]: value for one in pipe.variables}
+            value, *_ = [self._operand(argument, dot, variables) for argument in command.arguments]
+        variables |= {variable.names[0]: value for variable in pipe.variables}
         return value
 
     def _operand(self, node: nodes.Node, dot: Type | None, variables: Variables) -> Type | None:
@@ -106,10 +111,10 @@ class _Check:
             owner = DATA if value is POINTER else value
             if owner is None or not (owner.is_exact or owner.kind is GoKind.STRING):
                 return None
-            members = _members(owner)
-            if name not in members and owner.kind is not GoKind.MAP:
+            types = _fields_and_methods(owner)
+            if name not in types and owner.kind is not GoKind.MAP:
                 raise _MistakeError(f"{self._where(node)}{_advice(owner, name)}")
-            value = members.get(name, owner.elem)
+            value = types.get(name, owner.elem)
         return value
 
     def _where(self, node: nodes.Node) -> str:
@@ -121,18 +126,19 @@ class _Check:
         return f"{node} (line {line} of the text) " if "\n" in tree.source.strip() else f"{node} "
 
 
-def _members(owner: Type) -> dict[str, Type]:
-    fields = {one.name: one.type for one in owner.fields}
+def _fields_and_methods(owner: Type) -> dict[str, Type]:
+    fields = {field.name: field.type for field in owner.fields}
     return fields | {name: method.result for name, method in owner.methods.items()}
 
 
 def _advice(owner: Type, name: str) -> str:
     """Say why a name is unknown, and what may have been meant."""
-    if owner is ALERT and name in _members(DATA):
+    if owner is ALERT and name in _fields_and_methods(DATA):
         return f"fails, because one alert has no {name}: inside range, write $.{name} for that of the notification"
-    if (owner is DATA or owner.elem is ALERT) and name in _members(ALERT):
-        common = f", or write .Common{name}" if f"Common{name}" in _members(DATA) else ""
+    if (owner is DATA or owner.elem is ALERT) and name in _fields_and_methods(ALERT):
+        common = f", or write .Common{name}" if f"Common{name}" in _fields_and_methods(DATA) else ""
         return f"fails, because only one alert has {name}: put it inside {{{{ range .Alerts }}}}{common}"
-    known = {one.lower(): one for one in _members(owner)}
-    near = difflib.get_close_matches(name.lower(), known, n=1)
-    return f"fails, because {owner} has no {name}" + (f': did you mean "{known[near[0]]}"?' if near else "")
+    spellings = {spelling.lower(): spelling for spelling in _fields_and_methods(owner)}
+    near = difflib.get_close_matches(name.lower(), spellings, n=1)
+    suggestion = f': did you mean "{spellings[near[0]]}"?' if near else ""
+    return f"fails, because {owner} has no {name}{suggestion}"

@@ -93,27 +93,32 @@ def _parts(value: float, bits: int) -> tuple[int, int]:
 
 def _hexadecimal(value: float, precision: int | None) -> str:
     """Format a mantissa from 1 up to 2 in hexadecimal, and a power of two in decimal. Zero has the exponent zero."""
-    exponent, digits = 0, ""
+    exponent = 0
+    digits = ""
     if value:
         mantissa, exponent = math.frexp(value)
-        fraction, exponent = int(math.ldexp(mantissa, 53)) - 2**52, exponent - 1
+        fraction = int(math.ldexp(mantissa, 53)) - 2**52
+        exponent = exponent - 1
         digits = f"{fraction:013x}".rstrip("0")
         if precision is not None and precision < len(digits):
             return _rounded_hexadecimal(fraction + 2**52, exponent, precision)
     if precision is not None:
         digits = digits.ljust(precision, "0")
     point = "." if digits else ""
-    return f"0x{1 if value else 0}{point}{digits}p{exponent:+03d}"
+    leading = 1 if value else 0
+    return f"0x{leading}{point}{digits}p{exponent:+03d}"
 
 
 def _rounded_hexadecimal(mantissa: int, exponent: int, precision: int) -> str:
     """Format a mantissa of 53 bits with ``precision`` digits after the point, rounding halves to even."""
     shift = 52 - 4 * precision
-    kept, rest = divmod(mantissa, 1 << shift)
+    rounded, rest = divmod(mantissa, 1 << shift)
     half = 1 << (shift - 1)
-    kept += rest > half or (rest == half and kept % 2 == 1)
-    if kept >> (4 * precision + 1):
-        kept >>= 1
+    if rest > half or (rest == half and rounded % 2 == 1):
+        rounded += 1
+    if rounded >> (4 * precision + 1):
+        rounded >>= 1
         exponent += 1
-    digits = f"{kept - (1 << 4 * precision):0{precision}x}" if precision else ""
-    return f"0x1{'.' if digits else ''}{digits}p{exponent:+03d}"
+    digits = f"{rounded - (1 << 4 * precision):0{precision}x}" if precision else ""
+    point = "." if digits else ""
+    return f"0x1{point}{digits}p{exponent:+03d}"

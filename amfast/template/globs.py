@@ -28,12 +28,12 @@ def expand(pattern: str) -> list[str]:
     """
     for part in pattern.split("/"):
         _matcher(part)
-    found: list[str] = []
+    paths: list[str] = []
     for path in _expand(pattern):
-        found.append(path)
-        if len(found) > FILES_MAX:
+        paths.append(path)
+        if len(paths) > FILES_MAX:
             raise GlobError(f"more than {FILES_MAX} files")
-    return found
+    return paths
 
 
 def _expand(pattern: str) -> Iterator[str]:
@@ -44,8 +44,11 @@ def _expand(pattern: str) -> Iterator[str]:
     folder, slash, name = pattern.rpartition("/")
     folder = folder or slash
     match = _matcher(name)
-    for one in _expand(folder) if _META.search(folder) else (folder,):
-        yield from (os.path.join(one, entry) for entry in _entries(one or ".") if match.fullmatch(entry))  # noqa: PTH118 - text is what comes out
+    parents = _expand(folder) if _META.search(folder) else (folder,)
+    for parent in parents:
+        for entry in _entries(parent or "."):
+            if match.fullmatch(entry):
+                yield os.path.join(parent, entry)  # noqa: PTH118 - the result is text
 
 
 def _entries(folder: str) -> list[str]:
@@ -58,7 +61,8 @@ def _entries(folder: str) -> list[str]:
 @lru_cache
 def _matcher(part: str) -> re.Pattern[str]:
     """Return the regular expression for one component of a pattern. Raises GlobError."""
-    chunks, rest = [""], part
+    chunks = [""]
+    rest = part
     while rest:
         char, rest = rest[0], rest[1:]
         if char == "*":
@@ -95,8 +99,10 @@ def _class(rest: str) -> tuple[str, str]:
             ranges.append("")  # The range is reversed, and so matches nothing.
     inner = "".join(ranges)
     if not inner:
-        return ("." if negated else "(?!)"), rest[1:]
-    return f"[{'^' if negated else ''}{inner}]", rest[1:]
+        any_or_nothing = "." if negated else "(?!)"
+        return any_or_nothing, rest[1:]
+    negation = "^" if negated else ""
+    return f"[{negation}{inner}]", rest[1:]
 
 
 def _char(rest: str, special: str = "") -> tuple[str, str]:

@@ -126,19 +126,20 @@ class _Writer:
         if key_type is None or not (key_type.kind is GoKind.STRING or key_type.kind in INTS | UINTS):
             raise FunctionError(f"json: unsupported type: {go_type.name}")
         keys = sorted((bytes_of(str(key)), str(key), key) for key in value)
-        self._members(((text, value[key], elem or type_of(value[key])) for _, text, key in keys), depth)
+        self._object(((text, value[key], elem or type_of(value[key])) for _, text, key in keys), depth)
 
     def _struct(self, value: Value, go_type: Type, depth: int) -> None:
-        members = (
+        fields = (
             (name, getattr(value, attribute), declared) for name, attribute, declared in _shown(go_type)
         )
-        self._members(members, depth)
+        self._object(fields, depth)
 
-    def _members(self, members: Iterable[tuple[str, Value, Type]], depth: int) -> None:
+    def _object(self, fields: Iterable[tuple[str, Value, Type]], depth: int) -> None:
         self._write("{")
-        for position, (name, member, go_type) in enumerate(members):
-            self._write(("," if position else "") + quote(name) + ":")
-            self.value(member, go_type, depth + 1)
+        for position, (name, field_value, go_type) in enumerate(fields):
+            separator = "," if position else ""
+            self._write(separator + quote(name) + ":")
+            self.value(field_value, go_type, depth + 1)
         self._write("}")
 
 
@@ -168,11 +169,15 @@ def _simple(go_type: Type, depth: int = 0) -> Simple | None:  # noqa: PLR0911 - 
     inner = None if go_type.elem is None else _simple(go_type.elem, depth + 1)
     match go_type.kind:
         case GoKind.SLICE if inner is not None:
-            return lambda value: None if is_nil(value, go_type) else [inner(one) for one in value]
+            return lambda value: None if is_nil(value, go_type) else [inner(element) for element in value]
         case GoKind.MAP if go_type.key is go_type.elem is STRING:
-            return lambda value: (
-                None if is_nil(value, go_type) else {key: value[key] for key in sorted(value)}
-            )
+
+            def in_order(pairs: Value) -> dict[str, str] | None:
+                if is_nil(pairs, go_type):
+                    return None
+                return {key: pairs[key] for key in sorted(pairs)}
+
+            return in_order
         case GoKind.POINTER if depth == 0:
             return inner
     return None

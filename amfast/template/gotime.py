@@ -1,6 +1,6 @@
 """Go's ``time.Time``, with everything that templates can call on it.
 
-Unlike Go's, a time has no second reading of a clock that cannot be set, so ``{{now}}`` prints without ``m=+0.1``.
+Unlike Go's, a time has no reading of the monotonic clock, so ``{{now}}`` prints without ``m=+0.1``.
 ``Local`` is the zone of the process.
 """
 
@@ -134,7 +134,7 @@ def _go_string(time: GoTime) -> str:
 def quote(text: str) -> str:
     """Quote as package time does: only ASCII, every other byte by its number."""
     parts = (
-        f"\\x{byte:02x}" if byte >= 0x80 or byte < ord(" ") else chr(byte)  # noqa: PLR2004 - ASCII
+        chr(byte) if ord(" ") <= byte < 0x80 else f"\\x{byte:02x}"  # noqa: PLR2004 - ASCII
         for byte in bytes_of(text.replace("\\", "\\\\").replace('"', '\\"'))
     )
     return f'"{"".join(parts)}"'

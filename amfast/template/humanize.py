@@ -38,7 +38,8 @@ def humanize_duration(value: Value) -> str:
     if seconds == 0:
         return format_float(seconds, "g", _DIGITS) + "s"
     if abs(seconds) >= 1:
-        return ("-" if seconds < 0 else "") + _large(abs(seconds))
+        sign = "-" if seconds < 0 else ""
+        return sign + _large(abs(seconds))
     prefix = ""
     for letter in _SMALL:
         prefix = letter
@@ -68,7 +69,8 @@ def _seconds(value: Value) -> float:
 def _large(seconds: float) -> str:
     """Format a second or more. A number too large for 64 bits becomes the smallest one, as it does in Go."""
     whole = int(seconds) if seconds <= MAX else MIN
-    sign, whole = (-1, -whole) if whole < 0 else (1, whole)
+    sign = -1 if whole < 0 else 1
+    whole = abs(whole)
     parts = [sign * part for part in (whole // 86400, whole // 3600 % 24, whole // 60 % 60, whole % 60)]
     units = "dhms"
     first = next((index for index, part in enumerate(parts[:3]) if part), None)

@@ -12,7 +12,7 @@ from amfast.template.values import FunctionError
 
 TEXT_MAX: Final = 1 << 20
 """A formatted time may have this many characters."""
-_KEPT_CHARS: Final = 100
+_CACHED_CHARS_MAX: Final = 100
 """A layout of up to this length is cached in parsed form."""
 
 _ELEMENT: Final = re.compile(
@@ -52,9 +52,9 @@ Show = Callable[[CivilTime], str]
 def elements(layout: str) -> Iterator[tuple[str, str]]:
     """Yield the elements of a layout, each with the literal text before it. The last element is empty."""
     position = 0
-    for found in _ELEMENT.finditer(layout):
-        yield layout[position : found.start()], found[0]
-        position = found.end()
+    for match in _ELEMENT.finditer(layout):
+        yield layout[position : match.start()], match[0]
+        position = match.end()
     yield layout[position:], ""
 
 
@@ -69,8 +69,8 @@ def fraction_digits(element: str) -> int:
 
 def format_clock(clock: CivilTime, layout: str) -> str:
     """Format ``clock`` by a layout. Raises FunctionError if the result is longer than TEXT_MAX."""
-    if len(layout) <= _KEPT_CHARS:
-        return "".join([literal + show(clock) for literal, show in _kept_pieces(layout)])
+    if len(layout) <= _CACHED_CHARS_MAX:
+        return "".join([literal + show(clock) for literal, show in _cached_pieces(layout)])
     parts: list[str] = []
     size = 0
     for literal, show in _pieces(layout):
@@ -94,7 +94,7 @@ def _pieces(layout: str) -> Iterator[tuple[str, Show]]:
 
 
 @lru_cache(256)
-def _kept_pieces(layout: str) -> tuple[tuple[str, Show], ...]:
+def _cached_pieces(layout: str) -> tuple[tuple[str, Show], ...]:
     return tuple(_pieces(layout))
 
 
@@ -150,14 +150,17 @@ def _offset(offset_s: int, element: str) -> str:
     if element[0] == "Z" and offset_s == 0:
         return "Z"
     minutes = abs(offset_s) // 60
-    sign = "-" if offset_s < 0 and minutes else "+"
+    is_negative = offset_s < 0 and minutes > 0
+    sign = "-" if is_negative else "+"
     separator = ":" if ":" in element else ""
     text = sign + padded(minutes // 60, 2)
     if len(element) > len("-07"):
         text += separator + padded(minutes % 60, 2)
     if element[1:] in ("070000", "07:00:00"):
         seconds = abs(offset_s) % 60
-        text += separator + padded(seconds if minutes or offset_s > 0 else -seconds, 2)
+        if not minutes and offset_s < 0:
+            seconds = -seconds  # Under a minute the sign above is a plus, and Go puts the minus here.
+        text += separator + padded(seconds, 2)
     return text
 
 

@@ -49,7 +49,7 @@ class TokenKind(Enum):
 
 
 _KEYWORDS: Final = {
-    word.value: word for word in TokenKind if isinstance(word.value, str) and word is not TokenKind.DOT
+    kind.value: kind for kind in TokenKind if isinstance(kind.value, str) and kind is not TokenKind.DOT
 }
 _SHOWN_MAX: Final = 10
 
@@ -57,18 +57,18 @@ _SHOWN_MAX: Final = 10
 class Token(NamedTuple):
     """A token, with the offset in characters at which it starts, and its line."""
 
-    word: TokenKind
+    kind: TokenKind
     position: int
     text: str
     line: int
 
     def __str__(self) -> str:
         """Return the token as errors name it."""
-        if self.word is TokenKind.EOF:
+        if self.kind is TokenKind.EOF:
             return "EOF"
-        if self.word is TokenKind.ERROR:
+        if self.kind is TokenKind.ERROR:
             return self.text
-        if isinstance(self.word.value, str):
+        if isinstance(self.kind.value, str):
             return f"<{self.text}>"
         if len(bytes_of(self.text)) > _SHOWN_MAX:
             return f"{quote(self.text[:_SHOWN_MAX])}..."
@@ -132,10 +132,10 @@ class _Lexer:
         except _LexError as error:
             yield self._token(TokenKind.ERROR, self._start, str(error))
 
-    def _token(self, word: TokenKind, start: int, text: str) -> Token:
+    def _token(self, kind: TokenKind, start: int, text: str) -> Token:
         self._line += self._source.count("\n", self._line_known_to, start)
         self._line_known_to = start
-        return Token(word, start, text, self._line)
+        return Token(kind, start, text, self._line)
 
     def _texts(self) -> Iterator[Token]:
         source = self._source
@@ -191,13 +191,14 @@ class _Lexer:
                 self._leave(right)
                 return
             token = self._next()
-            depth += (token.word is TokenKind.LEFT_PAREN) - (token.word is TokenKind.RIGHT_PAREN)
+            depth += (token.kind is TokenKind.LEFT_PAREN) - (token.kind is TokenKind.RIGHT_PAREN)
             if depth < 0:
                 raise _LexError("unexpected right paren")
             yield token
 
-    def _next(self) -> Token:  # noqa: C901, PLR0911 - a case for each kind of word
-        source, start = self._source, self._position
+    def _next(self) -> Token:  # noqa: C901, PLR0911 - a case for each kind of token
+        source = self._source
+        start = self._position
         char = source[start : start + 1]
         if not char:
             raise _LexError("unclosed action")
@@ -208,11 +209,11 @@ class _Lexer:
                 TokenKind.SPACE, spaces.end() - (_RIGHT.match(source, spaces.end() - 1) is not None)
             )
         if char in _QUOTED:
-            word, pattern, error = _QUOTED[char]
+            kind, pattern, error = _QUOTED[char]
             quoted = pattern.match(source, start)
             if quoted is None:
                 raise _LexError(error)
-            return self._taken(word, quoted.end())
+            return self._taken(kind, quoted.end())
         if char in _SINGLE:
             return self._taken(_SINGLE[char], start + 1)
         if char == ":":
@@ -232,11 +233,11 @@ class _Lexer:
             return self._taken(TokenKind.CHAR, start + 1)
         raise _LexError(f"unrecognized character in action: {_named(char)}")
 
-    def _taken(self, word: TokenKind, end: int) -> Token:
+    def _taken(self, kind: TokenKind, end: int) -> Token:
         start, self._position = self._position, end
-        return self._token(word, start, self._source[start:end])
+        return self._token(kind, start, self._source[start:end])
 
-    def _name(self, word: TokenKind, start: int) -> Token:
+    def _name(self, kind: TokenKind, start: int) -> Token:
         """Read a name that continues at ``start``. It may turn out to be a keyword, a boolean or the dot."""
         end = start
         match = _NAME.match(self._source, start)
@@ -246,13 +247,13 @@ class _Lexer:
                 end = next((at for at in range(start, end) if not _is_alphanumeric(self._source[at])), end)
         if not self._ends(end):
             raise _LexError(f"bad character {_named(self._source[end])}")
-        token = self._taken(word, end)
-        if word is TokenKind.FIELD and token.text == ".":
-            return token._replace(word=TokenKind.DOT)
-        if word is TokenKind.IDENTIFIER:
+        token = self._taken(kind, end)
+        if kind is TokenKind.FIELD and token.text == ".":
+            return token._replace(kind=TokenKind.DOT)
+        if kind is TokenKind.IDENTIFIER:
             if token.text in ("true", "false"):
-                return token._replace(word=TokenKind.BOOL)
-            return token._replace(word=_KEYWORDS.get(token.text, word))
+                return token._replace(kind=TokenKind.BOOL)
+            return token._replace(kind=_KEYWORDS.get(token.text, kind))
         return token
 
     def _ends(self, position: int) -> bool:
@@ -270,8 +271,8 @@ class _Lexer:
         return self._taken(TokenKind.NUMBER, end)
 
     def _number_end(self, start: int) -> int:
-        found = _NUMBER.match(self._source, start)
-        end = found.end() if found is not None else start
+        match = _NUMBER.match(self._source, start)
+        end = match.end() if match is not None else start
         following = self._source[end : end + 1]
         if following and _is_alphanumeric(following):
             raise self._bad_number(end + 1)

@@ -20,7 +20,7 @@ _DEFAULTS: Final = tuple(
     ("", resources.files("amfast.template").joinpath("defaults", name).read_text("utf-8"))
     for name in ("text.tmpl", "email.tmpl")
 )
-"""The built-in templates. Their names are empty, so that no file of a user takes the place of one."""
+"""The built-in templates. Their names are empty, so that no file of a user replaces one."""
 
 
 class _File(NamedTuple):
@@ -47,7 +47,7 @@ def load_templates(globs: Sequence[str], now: Callable[[], gotime.GoTime]) -> Re
 
 
 def _files(globs: Sequence[str]) -> Iterator[_File]:
-    left = ALL_BYTES_MAX
+    bytes_left = ALL_BYTES_MAX
     for glob in globs:
         try:
             paths = expand(glob)
@@ -55,10 +55,10 @@ def _files(globs: Sequence[str]) -> Iterator[_File]:
             raise ConfigError(f"templates: {glob}: {error}") from error
         for path in paths:
             content = read_bytes(path, "the template file")
-            left -= len(content)
+            bytes_left -= len(content)
             if len(content) > FILE_BYTES_MAX:
                 raise ConfigError(f"{path}: a template file has at most {FILE_BYTES_MAX} bytes")
-            if left < 0:
+            if bytes_left < 0:
                 raise ConfigError(f"{path}: template files have at most {ALL_BYTES_MAX >> 20} MiB in all")
             yield _File(path, content.decode("utf-8", "surrogateescape"))
 

@@ -21,11 +21,14 @@ DEPTH_MAX: Final = 400
 """Template calls may nest this deeply."""
 
 _CHECK_INTERVAL: Final = 20_000
-"""Steps between two looks at the output."""
+"""The size of the output is checked after this many steps."""
 
 
 class Meter(RenderBudget):
-    """What the rendering that is going on has used, one at a time. When no steps are ``left``, somebody has to look."""
+    """Counts what the current rendering has used.
+
+    Steps are handed out in batches, from ``rest`` to ``left``. Code that finds ``left`` used up calls :meth:`look`.
+    """
 
     __slots__ = ()
 
@@ -33,7 +36,7 @@ class Meter(RenderBudget):
         super().__init__(STEPS_MAX, _CHECK_INTERVAL)
 
     def look(self, tree: Tree, node: Node) -> None:
-        """Take steps from the rest. Raises TemplateError at ``node`` when there are none, or too much was put out."""
+        """Refill ``left``. Raises TemplateError at ``node`` if no steps remain or the output is too long."""
         output = self.output or []
         self.size += sum(map(len, output[self.counted :]))
         self.counted = len(output)

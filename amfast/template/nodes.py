@@ -1,7 +1,7 @@
 """The tree of a parsed template (Go's text/template/parse). ``str(node)`` is Go's text of it, which errors quote.
 
 Every node but a list has ``position``: its offset in characters into the template's text, from which errors compute
-line and column. The HTML escaper rewrites trees in place, so nodes can be changed.
+line and column. Parsed trees are cached and shared, so the HTML escaper rewrites copies of them.
 """
 
 from __future__ import annotations
@@ -157,7 +157,8 @@ class PipeNode(Node):
     def __str__(self) -> str:
         head = ""
         if self.variables:
-            head = ", ".join(map(str, self.variables)) + (" = " if self.assigns else " := ")
+            operator = " = " if self.assigns else " := "
+            head = ", ".join(map(str, self.variables)) + operator
         return head + " | ".join(map(str, self.commands))
 
 
@@ -183,8 +184,8 @@ class _Branch(Node):
     keyword = ""
 
     def __str__(self) -> str:
-        other = "" if self.otherwise is None else f"{{{{else}}}}{self.otherwise}"
-        return f"{{{{{self.keyword} {self.pipe}}}}}{self.body}{other}{{{{end}}}}"
+        else_branch = "" if self.otherwise is None else f"{{{{else}}}}{self.otherwise}"
+        return f"{{{{{self.keyword} {self.pipe}}}}}{self.body}{else_branch}{{{{end}}}}"
 
 
 class IfNode(_Branch):

@@ -72,14 +72,10 @@ def number(position: int, text: str) -> NumberNode:
         return _from_complex(position, text, complex(0, imaginary))
     whole = _integer(text)
     if whole is not None:
-        return NumberNode(
-            position,
-            text,
-            whole if INT_MIN <= whole <= INT_MAX else None,
-            whole if whole >= 0 and (text[0] not in "+-" or whole == 0) else None,
-            float(whole),
-            None,
-        )
+        int_value = whole if INT_MIN <= whole <= INT_MAX else None
+        is_unsigned = whole == 0 or (whole > 0 and text[0] not in "+-")
+        uint_value = whole if is_unsigned else None
+        return NumberNode(position, text, int_value, uint_value, float(whole), None)
     value = _float(text)
     if value is None:
         raise _illegal(text)
@@ -100,24 +96,26 @@ def _from_complex(position: int, text: str, value: complex) -> NumberNode:
 
 def as_int(value: float) -> int | None:
     """Return the number as an ``int64``, if it fits."""
-    return int(value) if value.is_integer() and INT_MIN <= value < -INT_MIN else None
+    fits = value.is_integer() and INT_MIN <= value < -INT_MIN
+    return int(value) if fits else None
 
 
 def as_uint(value: float) -> int | None:
     """Return the number as a ``uint64``, if it fits."""
-    return int(value) if value.is_integer() and 0 <= value < UINT_MAX else None
+    fits = value.is_integer() and 0 <= value < UINT_MAX
+    return int(value) if fits else None
 
 
 def _integer(text: str) -> int | None:
-    found = _INTEGER.fullmatch(text)
-    if found is None or len(text) > _DIGITS_MAX:
+    match = _INTEGER.fullmatch(text)
+    if match is None or len(text) > _DIGITS_MAX:
         return None
-    kind = found.lastgroup or ""
-    value = int(found[kind].replace("_", ""), _BASES[kind])
-    if found["sign"] == "-":
+    kind = match.lastgroup or ""
+    value = int(match[kind].replace("_", ""), _BASES[kind])
+    if match["sign"] == "-":
         value = -value
-    signed = found["sign"] != ""
-    return value if INT_MIN <= value <= (INT_MAX if signed else UINT_MAX) else None
+    highest = INT_MAX if match["sign"] else UINT_MAX
+    return value if INT_MIN <= value <= highest else None
 
 
 def parse_float(text: str) -> float | None:
@@ -129,10 +127,12 @@ def parse_float(text: str) -> float | None:
         try:
             return float.fromhex(plain)
         except OverflowError:
-            return math.copysign(math.inf, -1 if text[0] == "-" else 1)
+            return -math.inf if text[0] == "-" else math.inf
     return float(plain) if _DECIMAL_FLOAT.fullmatch(text) else None
 
 
 def _float(text: str) -> float | None:
     value = parse_float(text)
-    return value if value is not None and math.isfinite(value) else None
+    if value is None or not math.isfinite(value):
+        return None
+    return value

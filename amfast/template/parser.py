@@ -28,8 +28,9 @@ CHAIN_MAX: Final = 100
 
 _OPERANDS: Final = frozenset(
     {
-        TokenKind.BOOL, TokenKind.CHARACTER, TokenKind.COMPLEX, TokenKind.DOT, TokenKind.FIELD, TokenKind.IDENTIFIER, TokenKind.NUMBER, TokenKind.NIL,
-        TokenKind.RAW_STRING, TokenKind.STRING, TokenKind.VARIABLE, TokenKind.LEFT_PAREN,
+        TokenKind.BOOL, TokenKind.CHARACTER, TokenKind.COMPLEX, TokenKind.DOT, TokenKind.FIELD,
+        TokenKind.IDENTIFIER, TokenKind.NUMBER, TokenKind.NIL, TokenKind.RAW_STRING, TokenKind.STRING,
+        TokenKind.VARIABLE, TokenKind.LEFT_PAREN,
     }
 )  # fmt: skip
 _SPACES: Final = " \t\n\v\f\r\x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(
@@ -61,7 +62,7 @@ def is_empty(listing: ListNode) -> bool:
 
 
 @dataclass(slots=True)
-class _Place:
+class _Scope:
     """The state of the parser inside one definition."""
 
     variables: list[str] = field(default_factory=lambda: ["$"])
@@ -80,7 +81,7 @@ class _Parser:
         """This has the consumed tokens, which may be put back, and then those that were only peeked at."""
         self._at = 0
         """This is the index of the next token in ``_seen``."""
-        self._place = _Place()
+        self._scope = _Scope()
         self._trees: dict[str, Tree] = {}
         self._depth = 0
         self._nodes = 0
@@ -89,18 +90,18 @@ class _Parser:
         root = ListNode()
         while True:
             token = self._peek()
-            if token.word is TokenKind.EOF:
+            if token.kind is TokenKind.EOF:
                 break
-            if token.word is TokenKind.LEFT:
+            if token.kind is TokenKind.LEFT:
                 self._next()
-                if self._next_word().word is TokenKind.DEFINE:
+                if self._next_non_space().kind is TokenKind.DEFINE:
                     self._definition()
                     continue
                 self._back_to(token)
-            found = self._text_or_action()
-            if isinstance(found, Token):
-                self._fail(f"unexpected {_shown(found)}")
-            root.nodes.append(found)
+            node = self._text_or_action()
+            if isinstance(node, Token):
+                self._fail(f"unexpected {_shown(node)}")
+            root.nodes.append(node)
         self._add(self._name, root)
         return self._trees
 
@@ -117,15 +118,15 @@ class _Parser:
         self._at += 1
         return token
 
-    def _peek_word(self) -> Token:
+    def _peek_non_space(self) -> Token:
         """Skip spaces, and return the next token without consuming it."""
-        token = self._next_word()
+        token = self._next_non_space()
         self._at -= 1
         return token
 
-    def _next_word(self) -> Token:
+    def _next_non_space(self) -> Token:
         token = self._next()
-        while token.word is TokenKind.SPACE:
+        while token.kind is TokenKind.SPACE:
             token = self._next()
         return token
 
@@ -134,9 +135,9 @@ class _Parser:
             self._at -= 1
         self._at -= 1
 
-    def _expect(self, context: str, *words: TokenKind) -> Token:
-        token = self._next_word()
-        if token.word not in words:
+    def _expect(self, context: str, *kinds: TokenKind) -> Token:
+        token = self._next_non_space()
+        if token.kind not in kinds:
             self._unexpected(token, context)
         return token
 
@@ -147,15 +148,15 @@ class _Parser:
         raise TemplateError(f"template: {self._name}:{line}: {message}")
 
     def _unexpected(self, token: Token, context: str) -> NoReturn:
-        if token.word is not TokenKind.ERROR:
+        if token.kind is not TokenKind.ERROR:
             self._fail(f"unexpected {token} in {context}")
         started = ""
-        if self._place.action_line not in (0, token.line):
-            what = "" if token.text.endswith(" action") else " in action"
-            started = f"{what} started at {self._name}:{self._place.action_line}"
+        if self._scope.action_line not in (0, token.line):
+            in_action = "" if token.text.endswith(" action") else " in action"
+            started = f"{in_action} started at {self._name}:{self._scope.action_line}"
         self._fail(f"{token.text}{started}")
 
-    def _meant(self, quoted: str) -> str:
+    def _unquoted(self, quoted: str) -> str:
         try:
             return unquote(quoted)
         except ValueError as error:
@@ -176,16 +177,16 @@ class _Parser:
             self._fail(f"template: multiple definition of template {quote(name)}")
 
     def _definition(self) -> None:
-        outer, self._place = self._place, _Place()
+        outer, self._scope = self._scope, _Scope()
         token = self._expect("define clause", TokenKind.STRING, TokenKind.RAW_STRING)
-        name = self._meant(token.text)
+        name = self._unquoted(token.text)
         self._expect("define clause", TokenKind.RIGHT)
         self._body_of_definition(name, "define clause")
-        self._place = outer
+        self._scope = outer
 
     def _body_of_definition(self, name: str, context: str) -> None:
         body, end = self._list()
-        if end.word is not TokenKind.END:
+        if end.kind is not TokenKind.END:
             self._fail(f"unexpected {_shown(end)} in {context}")
         self._add(name, body)
 
@@ -193,38 +194,38 @@ class _Parser:
 
     def _list(self) -> tuple[ListNode, Token]:
         """Parse nodes up to ``end`` or ``else``, and return them with that token."""
-        found = ListNode()
-        while self._peek_word().word is not TokenKind.EOF:
+        body = ListNode()
+        while self._peek_non_space().kind is not TokenKind.EOF:
             node = self._text_or_action()
             if isinstance(node, Token):
-                return found, node
-            found.nodes.append(node)
+                return body, node
+            body.nodes.append(node)
         return self._fail("unexpected EOF")
 
     def _text_or_action(self) -> Node | Token:
         """Parse one node, or return the token ``end`` or ``else`` that is there instead."""
         self._count()
-        token = self._next_word()
-        if token.word is TokenKind.TEXT:
+        token = self._next_non_space()
+        if token.kind is TokenKind.TEXT:
             return nodes.TextNode(token.position, token.text)
-        if token.word is not TokenKind.LEFT:
+        if token.kind is not TokenKind.LEFT:
             self._unexpected(token, "input")
-        self._place.action_line = token.line
+        self._scope.action_line = token.line
         node = self._action()
-        self._place.action_line = 0
+        self._scope.action_line = 0
         return node
 
     def _action(self) -> Node | Token:  # noqa: PLR0911 - a case for each kind of action
-        token = self._next_word()
-        if token.word in _CONTROLS:
-            return self._control(token.word)
-        match token.word:
+        token = self._next_non_space()
+        if token.kind in _CONTROLS:
+            return self._control(token.kind)
+        match token.kind:
             case TokenKind.BLOCK:
                 return self._block()
             case TokenKind.BREAK | TokenKind.CONTINUE:
                 return self._jump(token)
             case TokenKind.ELSE:
-                if self._peek_word().word not in (TokenKind.IF, TokenKind.WITH):
+                if self._peek_non_space().kind not in (TokenKind.IF, TokenKind.WITH):
                     self._expect("else", TokenKind.RIGHT)
                 return token
             case TokenKind.END:
@@ -238,75 +239,77 @@ class _Parser:
     def _jump(self, token: Token) -> Node:
         written = f"{{{{{token.text}}}}}"
         self._expect(written, TokenKind.RIGHT)
-        if not self._place.ranges:
+        if not self._scope.ranges:
             self._fail(f"{written} outside {{{{range}}}}")
-        return (nodes.BreakNode if token.word is TokenKind.BREAK else nodes.ContinueNode)(token.position)
+        if token.kind is TokenKind.BREAK:
+            return nodes.BreakNode(token.position)
+        return nodes.ContinueNode(token.position)
 
-    def _control(self, word: TokenKind) -> Node:
+    def _control(self, kind: TokenKind) -> Node:
         """Parse a control structure. Its ``else if`` branches become a tree in its ``else``."""
-        known = len(self._place.variables)
+        outer_count = len(self._scope.variables)
         self._depth += 1
         if self._depth > NESTING_MAX:
             self._fail(f"more than {NESTING_MAX} controls in each other")
-        branches = [self._branch(word)]
+        branches = [self._branch(kind)]
         otherwise: ListNode | None = None
-        while branches[-1][2].word is TokenKind.ELSE:
-            if word is not TokenKind.RANGE and self._peek().word is word:
+        while branches[-1][2].kind is TokenKind.ELSE:
+            if kind is not TokenKind.RANGE and self._peek().kind is kind:
                 self._next()
-                branches.append(self._branch(word))
+                branches.append(self._branch(kind))
                 if len(branches) > CHAIN_MAX:
                     self._fail(f"more than {CHAIN_MAX} branches")
                 continue
             otherwise, end = self._list()
-            if end.word is not TokenKind.END:
+            if end.kind is not TokenKind.END:
                 self._fail(f"expected end; found {_shown(end)}")
             break
         self._depth -= 1
-        del self._place.variables[known:]
+        del self._scope.variables[outer_count:]
         while True:
             pipe, body, _ = branches.pop()
-            node = _CONTROLS[word](pipe.position, pipe, body, otherwise)
+            node = _CONTROLS[kind](pipe.position, pipe, body, otherwise)
             if not branches:
                 return node
             otherwise = ListNode([node])
 
-    def _branch(self, word: TokenKind) -> tuple[PipeNode, ListNode, Token]:
+    def _branch(self, kind: TokenKind) -> tuple[PipeNode, ListNode, Token]:
         """Parse a condition and its body, and return them with the token that ends the body."""
-        pipe = self._pipeline(word.value, TokenKind.RIGHT)
-        in_range = word is TokenKind.RANGE
-        self._place.ranges += in_range
-        if self._place.ranges > RANGES_MAX:
+        pipe = self._pipeline(kind.value, TokenKind.RIGHT)
+        in_range = kind is TokenKind.RANGE
+        self._scope.ranges += in_range
+        if self._scope.ranges > RANGES_MAX:
             self._fail(f"more than {RANGES_MAX} ranges in each other")
         body, end = self._list()
-        self._place.ranges -= in_range
+        self._scope.ranges -= in_range
         return pipe, body, end
 
     def _block(self) -> Node:
-        token = self._next_word()
+        token = self._next_non_space()
         name = self._template_name(token, "block clause")
         pipe = self._pipeline("block clause", TokenKind.RIGHT)
-        outer, self._place = self._place, _Place()
+        outer, self._scope = self._scope, _Scope()
         self._depth += 1
         if self._depth > NESTING_MAX:
             self._fail(f"more than {NESTING_MAX} controls in each other")
         self._body_of_definition(name, "block clause")
         self._depth -= 1
-        self._place = outer
+        self._scope = outer
         return nodes.CallNode(token.position, quote(name), name, pipe)
 
     def _call(self) -> Node:
-        token = self._next_word()
+        token = self._next_non_space()
         name = self._template_name(token, "template clause")
         pipe = None
-        if self._next_word().word is not TokenKind.RIGHT:
+        if self._next_non_space().kind is not TokenKind.RIGHT:
             self._at -= 1
             pipe = self._pipeline("template clause", TokenKind.RIGHT)
         return nodes.CallNode(token.position, quote(name), name, pipe)
 
     def _template_name(self, token: Token, context: str) -> str:
-        if token.word not in (TokenKind.STRING, TokenKind.RAW_STRING):
+        if token.kind not in (TokenKind.STRING, TokenKind.RAW_STRING):
             self._unexpected(token, context)
-        return self._meant(token.text)
+        return self._unquoted(token.text)
 
     # Pipelines.
 
@@ -314,13 +317,13 @@ class _Parser:
         if end is TokenKind.RIGHT:
             del self._seen[: self._at]
             self._at = 0
-        pipe = PipeNode(self._peek_word().position, False, [], [])
+        pipe = PipeNode(self._peek_non_space().position, False, [], [])
         self._declarations(pipe, context)
         while True:
-            token = self._next_word()
-            if token.word is end:
+            token = self._next_non_space()
+            if token.kind is end:
                 break
-            if token.word not in _OPERANDS:
+            if token.kind not in _OPERANDS:
                 self._unexpected(token, context)
             self._at -= 1
             pipe.commands.append(self._command())
@@ -335,37 +338,41 @@ class _Parser:
         return pipe
 
     def _declarations(self, pipe: PipeNode, context: str) -> None:
-        while (token := self._peek_word()).word is TokenKind.VARIABLE:
+        while (token := self._peek_non_space()).kind is TokenKind.VARIABLE:
             self._next()
-            following = self._peek_word()
-            is_first_of_two = following.word is TokenKind.CHAR and following.text == ","
-            if following.word not in (TokenKind.ASSIGN, TokenKind.DECLARE) and not is_first_of_two:
+            following = self._peek_non_space()
+            is_first_of_two = following.kind is TokenKind.CHAR and following.text == ","
+            if following.kind not in (TokenKind.ASSIGN, TokenKind.DECLARE) and not is_first_of_two:
                 self._back_to(token)
                 return
             self._next()
             pipe.variables.append(nodes.VariableNode(token.position, [token.text]))
-            self._place.variables.append(token.text)
+            self._scope.variables.append(token.text)
             if not is_first_of_two:
-                pipe.assigns = following.word is TokenKind.ASSIGN
+                pipe.assigns = following.kind is TokenKind.ASSIGN
                 return
             if context != "range" or len(pipe.variables) > 1:
                 self._fail(f"too many declarations in {context}")
-            if self._peek_word().word not in (TokenKind.VARIABLE, TokenKind.RIGHT, TokenKind.RIGHT_PAREN):
+            if self._peek_non_space().kind not in (
+                TokenKind.VARIABLE,
+                TokenKind.RIGHT,
+                TokenKind.RIGHT_PAREN,
+            ):
                 self._fail("range can only initialize variables")
 
     def _command(self) -> nodes.CommandNode:
-        command = nodes.CommandNode(self._peek_word().position, [])
+        command = nodes.CommandNode(self._peek_non_space().position, [])
         while True:
-            self._peek_word()
+            self._peek_non_space()
             operand = self._operand()
             if operand is not None:
                 command.arguments.append(operand)
             token = self._next()
-            if token.word is TokenKind.SPACE:
+            if token.kind is TokenKind.SPACE:
                 continue
-            if token.word in (TokenKind.RIGHT, TokenKind.RIGHT_PAREN):
+            if token.kind in (TokenKind.RIGHT, TokenKind.RIGHT_PAREN):
                 self._at -= 1
-            elif token.word is not TokenKind.PIPE:
+            elif token.kind is not TokenKind.PIPE:
                 self._unexpected(token, "operand")
             break
         if not command.arguments:
@@ -375,10 +382,10 @@ class _Parser:
     def _operand(self) -> Node | None:
         node = self._term()
         following = self._peek()
-        if node is None or following.word is not TokenKind.FIELD:
+        if node is None or following.kind is not TokenKind.FIELD:
             return node
         names: list[str] = []
-        while self._peek().word is TokenKind.FIELD:
+        while self._peek().kind is TokenKind.FIELD:
             self._count()
             names.append(self._next().text[1:])
         match node:
@@ -392,10 +399,10 @@ class _Parser:
                 self._fail(f"unexpected . after term {quote(str(node))}")
         return nodes.ChainNode(following.position, node, names)
 
-    def _term(self) -> Node | None:  # noqa: C901, PLR0911 - a case for each kind of word
+    def _term(self) -> Node | None:  # noqa: C901, PLR0911 - a case for each kind of token
         self._count()
-        word, position, text, _ = token = self._next_word()
-        match word:
+        kind, position, text, _ = token = self._next_non_space()
+        match kind:
             case TokenKind.IDENTIFIER:
                 if text not in self._functions:
                     self._fail(f"function {quote(text)} not defined")
@@ -405,7 +412,7 @@ class _Parser:
             case TokenKind.NIL:
                 return nodes.NilNode(position)
             case TokenKind.VARIABLE:
-                if text not in self._place.variables:
+                if text not in self._scope.variables:
                     self._fail(f"undefined variable {quote(text)}")
                 return nodes.VariableNode(position, [text])
             case TokenKind.FIELD:
@@ -417,23 +424,23 @@ class _Parser:
             case TokenKind.LEFT_PAREN:
                 return self._parenthesised()
             case TokenKind.STRING | TokenKind.RAW_STRING:
-                return nodes.StringNode(position, text, self._meant(text))
+                return nodes.StringNode(position, text, self._unquoted(text))
         self._at -= 1
         return None
 
     def _constant(self, token: Token) -> Node:
         try:
-            read = character if token.word is TokenKind.CHARACTER else number
+            read = character if token.kind is TokenKind.CHARACTER else number
             return read(token.position, token.text)
         except ValueError as error:
             self._fail(str(error))
 
     def _parenthesised(self) -> Node:
-        if self._place.parentheses >= PARENTHESES_MAX:
+        if self._scope.parentheses >= PARENTHESES_MAX:
             self._fail("max expression depth exceeded")
-        self._place.parentheses += 1
+        self._scope.parentheses += 1
         pipe = self._pipeline("parenthesized pipeline", TokenKind.RIGHT_PAREN)
-        self._place.parentheses -= 1
+        self._scope.parentheses -= 1
         return pipe
 
 

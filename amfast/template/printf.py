@@ -19,7 +19,7 @@ from amfast.template.verbs import Flags
 _SIZE_MAX: Final = 1_000_000
 """No width or precision may be larger."""
 _NUMBER_LENGTH_MAX: Final = 8
-_KEPT_CHARS: Final = 200
+_CACHED_CHARS_MAX: Final = 200
 """A format of up to this length is cached in parsed form."""
 _SIMPLE_VERB: Final = re.compile(
     r"%(?P<flags>[#0+\- ]*)(?P<width>[1-9][0-9]{0,3})?(?:\.(?P<precision>[0-9]{0,4}))?(?P<verb>[a-zA-Z])"
@@ -73,7 +73,7 @@ def sprintln(arguments: Sequence[Value]) -> str:
 
 def sprintf(format: str, arguments: Sequence[Value]) -> str:  # noqa: A002 - Go's name
     """Return the text of ``format`` with its verbs replaced by operands."""
-    parts = _simple_parts(format) if len(format) <= _KEPT_CHARS else None
+    parts = _simple_parts(format) if len(format) <= _CACHED_CHARS_MAX else None
     if parts is None or len(parts) - 1 != len(arguments):
         return _Format(format, arguments).run()
     printer = Printer()
@@ -93,20 +93,20 @@ def _simple_parts(text: str) -> tuple[tuple[str, Flags, str], ...] | None:
     """
     parts: list[tuple[str, Flags, str]] = []
     position = 0
-    for found in _SIMPLE_VERB.finditer(text):
-        before = text[position : found.start()]
+    for match in _SIMPLE_VERB.finditer(text):
+        before = text[position : match.start()]
         if "%" in before:
             return None
-        flags = Flags(width=int(found["width"] or 0))
-        if found["precision"] is not None:
-            flags.precision = int(found["precision"] or 0)
-        for flag in found["flags"]:
+        flags = Flags(width=int(match["width"] or 0))
+        if match["precision"] is not None:
+            flags.precision = int(match["precision"] or 0)
+        for flag in match["flags"]:
             setattr(flags, _FLAGS[flag], True)
-        if found["verb"] in "vw":
+        if match["verb"] in "vw":
             flags.sharp_v, flags.sharp = flags.sharp, False
             flags.plus_v, flags.plus = flags.plus, False
-        parts.append((before, flags, found["verb"]))
-        position = found.end()
+        parts.append((before, flags, match["verb"]))
+        position = match.end()
     rest = text[position:]
     return None if "%" in rest else (*parts, (rest, Flags(), ""))
 
@@ -188,8 +188,10 @@ class _Format:
         for number, argument in enumerate(rest):
             if number:
                 printer.write(", ")
-            printer.write(NIL if argument is None else f"{type_of(argument).name}=")
-            if argument is not None:
+            if argument is None:
+                printer.write(NIL)
+            else:
+                printer.write(f"{type_of(argument).name}=")
                 printer.argument(argument, "v")
         printer.write(")")
 
@@ -202,7 +204,8 @@ class _Format:
                 self._printer.write("%!(BADWIDTH)")
             flags.width = abs(size or 0)
             if size is not None and size < 0:
-                flags.minus, flags.zero = True, False
+                flags.minus = True
+                flags.zero = False
             return False
         width = self._number()
         if after_index and width is not None:
@@ -220,7 +223,8 @@ class _Format:
         if self._peek() == "*":
             self._position += 1
             size = self._size_from_operand()
-            flags.precision = size if size is not None and size >= 0 else None
+            is_valid = size is not None and size >= 0
+            flags.precision = size if is_valid else None
             if flags.precision is None:
                 self._printer.write("%!(BADPREC)")
             return False

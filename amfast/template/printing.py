@@ -51,7 +51,9 @@ def _order(key: Value) -> tuple[str, Value]:
     if isinstance(key, str):
         return name, bytes_of(key)
     if isinstance(key, float):
-        return name, (not math.isnan(key), 0.0 if math.isnan(key) else key)
+        if math.isnan(key):
+            return name, (False, 0.0)
+        return name, (True, key)
     if isinstance(key, complex):
         return name, (key.real, key.imag)
     return (name, key) if isinstance(key, int) else (name, 0)
@@ -255,7 +257,11 @@ class Printer:
         if verb == "w":
             self._bad_verb(value, go_type, verb)
             return True
-        names = ("GoString",) if self.flags.sharp_v else ("Error", "String") if verb in _TEXT_VERBS else ()
+        names: tuple[str, ...] = ()
+        if self.flags.sharp_v:
+            names = ("GoString",)
+        elif verb in _TEXT_VERBS:
+            names = ("Error", "String")
         for name in names:
             method = go_type.methods.get(name)
             if method is not None and not method.parameters:

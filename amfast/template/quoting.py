@@ -12,7 +12,7 @@ RUNE_MAX: Final = 0x10FFFF
 _ESCAPED: Final = {
     "\a": "\\a", "\b": "\\b", "\f": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t", "\v": "\\v",
 }  # fmt: skip
-_MEANT: Final = {escape[1]: char for char, escape in _ESCAPED.items()} | {"\\": "\\"}
+_UNESCAPED: Final = {escape[1]: char for char, escape in _ESCAPED.items()} | {"\\": "\\"}
 _ESCAPES: Final = frozenset('\\\n"')
 """A text without these needs no unquoting."""
 _NO_BACKQUOTE: Final = re.compile("[\0-\x08\n-\x1f`\x7f\ufeff\ud800-\udfff]")
@@ -35,9 +35,8 @@ def bytes_of(text: str) -> bytes:
     try:
         return text.encode("utf-8", "surrogateescape")
     except UnicodeEncodeError:
-        return "".join(char if _is_byte_or_rune(char) else REPLACEMENT for char in text).encode(
-            "utf-8", "surrogateescape"
-        )
+        chars = (char if _is_byte_or_rune(char) else REPLACEMENT for char in text)
+        return "".join(chars).encode("utf-8", "surrogateescape")
 
 
 def text_of(data: bytes) -> str:
@@ -47,7 +46,9 @@ def text_of(data: bytes) -> str:
 
 def whole(text: str) -> str:
     """Return ``text`` with stray bytes joined into characters, which concatenation may have made possible."""
-    return text if text.isascii() or _encodable(text) else text_of(bytes_of(text))
+    if text.isascii() or _encodable(text):
+        return text
+    return text_of(bytes_of(text))
 
 
 def valid(text: str) -> str:
@@ -76,7 +77,8 @@ def is_printable(char: str) -> bool:
 
 def rune(code: int) -> str:
     """Return the character of a code point, U+FFFD if it is none."""
-    return chr(code) if 0 <= code <= RUNE_MAX and code not in _SURROGATES else REPLACEMENT
+    is_character = 0 <= code <= RUNE_MAX and code not in _SURROGATES
+    return chr(code) if is_character else REPLACEMENT
 
 
 def quote(text: str, mark: str = '"', *, ascii_only: bool = False) -> str:
@@ -144,25 +146,25 @@ def _pieces(inner: str, mark: str) -> list[str]:
     pieces: list[str] = []
     position = 0
     while position < len(inner):
-        found = _PIECE.match(inner, position)
-        if found is None or found[0] == mark or (found["letter"] in ("'", '"') and found["letter"] != mark):
+        match = _PIECE.match(inner, position)
+        if match is None or match[0] == mark or (match["letter"] in ("'", '"') and match["letter"] != mark):
             raise ValueError("invalid syntax")
-        pieces.append(_meant(found))
-        position = found.end()
+        pieces.append(_unescaped(match))
+        position = match.end()
     return pieces
 
 
-def _meant(found: re.Match[str]) -> str:
-    if found["plain"]:
-        return valid(found["plain"])
-    if found["letter"]:
-        return _MEANT.get(found["letter"], found["letter"])
-    if found["byte"] or found["octal"]:
-        code = int(found["byte"], 16) if found["byte"] else int(found["octal"], 8)
+def _unescaped(match: re.Match[str]) -> str:
+    if match["plain"]:
+        return valid(match["plain"])
+    if match["letter"]:
+        return _UNESCAPED.get(match["letter"], match["letter"])
+    if match["byte"] or match["octal"]:
+        code = int(match["byte"], 16) if match["byte"] else int(match["octal"], 8)
         if code > 0xFF:  # noqa: PLR2004 - a byte
             raise ValueError("invalid syntax")
         return text_of(bytes([code]))
-    code = int(found["short"] or found["long"], 16)
+    code = int(match["short"] or match["long"], 16)
     if code > RUNE_MAX or code in _SURROGATES:
         raise ValueError("invalid syntax")
     return chr(code)

@@ -47,5 +47,5 @@ def _without_byte_escape(text: str, options: re2.Options) -> str:
 
 def _in_go_words(text: bytes) -> str:
     """Rewrite an error of RE2 in Go's form, such as ``missing closing ): `^(?:a()$` ``."""
-    what, _, where = text.decode("utf-8", "replace").partition(": ")
-    return f"{_GO_WORDS.get(what, what)}: `{where}`"
+    reason, _, fragment = text.decode("utf-8", "replace").partition(": ")
+    return f"{_GO_WORDS.get(reason, reason)}: `{fragment}`"

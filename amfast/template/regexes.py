@@ -65,7 +65,8 @@ def _remembered(function: Callable[..., tuple[T, int]]) -> Callable[..., T]:
     cached = lru_cache(_RESULTS_REMEMBERED)(function)
 
     def call(*texts: str) -> T:
-        result, steps = (cached if sum(map(len, texts)) <= _REMEMBERED_CHARS_MAX else function)(*texts)
+        is_short = sum(map(len, texts)) <= _REMEMBERED_CHARS_MAX
+        result, steps = cached(*texts) if is_short else function(*texts)
         _effort.add(steps)
         return result
 
@@ -76,14 +77,14 @@ def _remembered(function: Callable[..., tuple[T, int]]) -> Callable[..., T]:
 def matches(pattern: str, text: str) -> tuple[bool, int]:
     """Return whether ``pattern`` is found anywhere in ``text``. Raises FunctionError if it is malformed."""
     try:
-        search = _compile(pattern)
+        regexp = _compile(pattern)
     except PatternError as error:
         raise FunctionError(f"error parsing regexp: {error}") from None
     subject = valid(text).encode()
-    work = len(subject) * search.programsize
+    work = len(subject) * regexp.programsize
     if work > WORK_MAX:
         raise FunctionError(f"match: the pattern is too much work for {len(subject)} bytes")
-    return search.search(subject) is not None, work // _WORK_PER_STEP
+    return regexp.search(subject) is not None, work // _WORK_PER_STEP
 
 
 @_remembered
@@ -93,19 +94,19 @@ def replace_all(pattern: str, replacement: str, text: str) -> tuple[str, int]:
     Raises FunctionError if ``pattern`` is malformed, or if the work or the result gets too large.
     """
     try:
-        search = _compile(pattern)
+        regexp = _compile(pattern)
     except PatternError as error:
         name = f"`{pattern}`" if can_backquote(pattern) else quote(pattern)
         raise FunctionError(f"regexp: Compile({name}): error parsing regexp: {error}") from None
-    return _Replacing(search, replacement, text).run()
+    return _Replacing(regexp, replacement, text).run()
 
 
 def _compile(pattern: str) -> re2._Regexp:
     """Return the compiled pattern from the cache. Raises PatternError."""
-    found = _compiled(pattern)
-    if isinstance(found, str):
-        raise PatternError(found)
-    return found
+    regexp_or_error = _compiled(pattern)
+    if isinstance(regexp_or_error, str):
+        raise PatternError(regexp_or_error)
+    return regexp_or_error
 
 
 @lru_cache(PATTERNS_REMEMBERED)
@@ -114,30 +115,31 @@ def _compiled(pattern: str) -> re2._Regexp | str:
     if len(pattern) > PATTERN_MAX:
         return f"expression too large: {len(pattern)} characters (at most {PATTERN_MAX})"
     try:
-        found = compiled(pattern, _OPTIONS)
-        _effort.add(_COMPILING_STEPS + 4 * found.programsize)
+        regexp = compiled(pattern, _OPTIONS)
+        _effort.add(_COMPILING_STEPS + 4 * regexp.programsize)
     except PatternError as error:
         return _lookbehind(pattern, str(error))
-    for name in _names(found):
+    for name in _names(regexp):
         if _GROUP_NAME.fullmatch(name) is None:
             mark = "(?P<" if f"(?P<{name}>" in pattern else "(?<"
             return f"invalid named capture: `{mark}{name}>`"
-    return found
+    return regexp
 
 
-def _names(search: re2._Regexp) -> dict[str, int]:
-    return {name.decode(): index for name, index in search.groupindex.items()}
+def _names(regexp: re2._Regexp) -> dict[str, int]:
+    return {name.decode(): index for name, index in regexp.groupindex.items()}
 
 
 def _lookbehind(pattern: str, error: str) -> str:
     """Rewrite the error for ``(?<=`` and ``(?<!``, which Go reads as the start of a named group."""
-    words, _, where = error.partition(": ")
-    where = where.strip("`")
-    if not where.startswith("(?<") or words != "invalid or unsupported Perl syntax":
+    reason, _, fragment = error.partition(": ")
+    fragment = fragment.strip("`")
+    if not fragment.startswith("(?<") or reason != "invalid or unsupported Perl syntax":
         return error
-    rest = pattern[pattern.index(where) :]
+    rest = pattern[pattern.index(fragment) :]
     end = rest.find(">")
-    return f"invalid named capture: `{rest if end < 0 else rest[: end + 1]}`"
+    capture = rest if end < 0 else rest[: end + 1]
+    return f"invalid named capture: `{capture}`"
 
 
 class _Replacing:
@@ -146,9 +148,9 @@ class _Replacing:
     Bytes that are no UTF-8 count as U+FFFD when the pattern is looked for, and stay as they are otherwise.
     """
 
-    def __init__(self, search: re2._Regexp, replacement: str, text: str) -> None:
-        self._pattern = search
-        self._instructions: int = search.programsize
+    def __init__(self, regexp: re2._Regexp, replacement: str, text: str) -> None:
+        self._pattern = regexp
+        self._instructions: int = regexp.programsize
         self._replacement = replacement
         self._parsed: list[bytes | int] = []
         """The parts of the replacement, from the first match on. Most texts have none."""
@@ -169,14 +171,14 @@ class _Replacing:
                 raise FunctionError(
                     f"reReplaceAll: {count} matches in {len(subject)} bytes are too much work"
                 )
-            found = self._pattern.search(subject, position)
-            if found is None:
+            match = self._pattern.search(subject, position)
+            if match is None:
                 break
             count += 1
-            start, end = found.span()
+            start, end = match.span()
             self._copy(last_end, start)
             if end > last_end or start == 0:
-                self._expand(found)
+                self._expand(match)
             last_end = end
             position = end if end > position else position + _width(subject, position)
         self._copy(last_end, len(subject))
@@ -184,7 +186,8 @@ class _Replacing:
 
     def _copy(self, start: int, end: int) -> None:
         if self._offsets is not None:
-            start, end = self._offsets[start], self._offsets[end]
+            start = self._offsets[start]
+            end = self._offsets[end]
         self._write(self._source[start:end])
 
     def _write(self, data: bytes) -> None:
@@ -193,19 +196,21 @@ class _Replacing:
             raise FunctionError(f"reReplaceAll: the text is too long (at most {OUTPUT_MAX} bytes)")
         self._out.append(data)
 
-    def _expand(self, found: re2._Match) -> None:
-        self._parsed = self._parsed or list(self._parts(self._replacement))
+    def _expand(self, match: re2._Match) -> None:
+        if not self._parsed:
+            self._parsed = list(self._parts(self._replacement))
         for part in self._parsed:
             if isinstance(part, bytes):
                 self._write(part)
             else:
-                start, end = found.span(part)
+                start, end = match.span(part)
                 if start >= 0:
                     self._copy(start, end)
 
     def _parts(self, replacement: str) -> Iterator[bytes | int]:
         """Yield literal text and numbers of groups. A dollar that starts neither a name nor a number is literal."""
-        position, names = 0, _names(self._pattern)
+        position = 0
+        names = _names(self._pattern)
         while (dollar := replacement.find("$", position)) >= 0:
             yield bytes_of(replacement[position:dollar])
             position = dollar + 1

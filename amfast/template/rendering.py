@@ -13,7 +13,7 @@ from typing import Final, TypeVar
 
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.template import builtin, functions, gotime, quoting, templates, values
-from amfast.template import data as seen
+from amfast.template.data import Data
 from amfast.template.errors import TemplateError
 
 T = TypeVar("T")
@@ -23,7 +23,7 @@ NESTED_MAX: Final = 16
 
 
 _ERROR_CHARS_MAX: Final = 1000
-_PLACE: Final = re.compile(r"template: :(\d+):(?:(\d+):)?")
+_LOCATION: Final = re.compile(r"template: :(\d+):(?:(\d+):)?")
 _UNKNOWN: Final = re.compile(r'function "(\w+)" not defined')
 _QUOTED: Final = r"""
     (?P<harmless>
@@ -49,9 +49,10 @@ def brief(error: TemplateError) -> str:
 
 def discreet(error: TemplateError) -> str:
     """Return the error of a secret template without quoting the template."""
-    place = _PLACE.match(str(error))
-    at = f" (line {place[1]}, column {place[2]})" if place and place[2] else ""
-    return f"the template cannot be rendered{at}"
+    location = _LOCATION.match(str(error))
+    if location and location[2]:
+        return f"the template cannot be rendered (line {location[1]}, column {location[2]})"
+    return "the template cannot be rendered"
 
 
 class Renderer:
@@ -72,7 +73,7 @@ class Renderer:
         """This caches the output of texts that do not depend on the data, as many default ones do not."""
         self._sources = (*built_in, *sources)
         self._labels: _RouteLabels | None = None
-        self._rendering: tuple[Callable[[str, seen.Data], str], seen.Data] | None = None
+        self._rendering: tuple[Callable[[str, Data], str], Data] | None = None
         self._thread: Executor | None = None
         self._copy: Renderer | None = None
         """This renderer is used only in the thread of :meth:`aside`."""
@@ -81,15 +82,17 @@ class Renderer:
 
     @cached_property
     def _templates(self) -> templates.Templates:
-        found = templates.Templates.of(self._sources, _functions(self._now, self._route_label))
-        found.fixed = self.fixed
-        return found
+        parsed = templates.Templates.of(self._sources, _functions(self._now, self._route_label))
+        parsed.fixed = self.fixed
+        return parsed
 
     @cached_property
     def digest(self) -> str:
-        """Stands for the names and the content of the user's files; empty if there are none."""
-        own = [source for source in self._sources if source[0]]
-        return hashlib.sha256(ascii(own).encode()).hexdigest()[:_DIGEST_CHARS] if own else ""
+        """A hash of the names and the content of the user's files; empty if there are none."""
+        user_sources = [source for source in self._sources if source[0]]
+        return (
+            hashlib.sha256(ascii(user_sources).encode()).hexdigest()[:_DIGEST_CHARS] if user_sources else ""
+        )
 
     async def aside(self, work: Callable[[Renderer], T]) -> T:
         """Run long work in a thread, with a copy of this renderer. Calls run one after the other."""
@@ -102,22 +105,22 @@ class Renderer:
             self._copy = Renderer(self._sources, self.now)
         return work(self._copy)
 
-    def text(self, text: str, data: seen.Data) -> str:
+    def text(self, text: str, data: Data) -> str:
         """Render a text. Raises TemplateError."""
         if (fixed := self.fixed.get(text)) is not None:
             return fixed
         return self._render(self._templates.text, text, data) if TEMPLATE_MARK in text else text
 
-    def html(self, text: str, data: seen.Data) -> str:
-        """Render HTML: what comes from data is escaped for the place where it stands. Raises TemplateError."""
+    def html(self, text: str, data: Data) -> str:
+        """Render HTML: what comes from data is escaped for the context in which it stands. Raises TemplateError."""
         return "" if not text else self._render(self._templates.html, text, data)
 
     def problem(self, text: str, *, is_html: bool = False) -> str | None:
         """Return why a text can never be rendered: it is malformed, or uses an unknown template or field."""
         if TEMPLATE_MARK not in text:
             return None
-        if found := problem(text):
-            return found
+        if parse_problem := problem(text):
+            return parse_problem
         if names := sorted(set(self._templates.missing(text))):
             return f"no template is named {', '.join(map(quoting.quote, names))}"
         try:
@@ -127,7 +130,7 @@ class Renderer:
             return brief(error)
         return self._templates.mistake(text)
 
-    def route_labels(self, data: seen.Data) -> tuple[dict[str, str], dict[str, TemplateError]]:
+    def route_labels(self, data: Data) -> tuple[dict[str, str], dict[str, TemplateError]]:
         """Render the labels of a route with the data. Return them, and the errors of those that failed."""
         self._labels = labels = _RouteLabels(data, self._templates.text)
         rendered: dict[str, str] = {}
@@ -140,7 +143,7 @@ class Renderer:
         self._labels = None
         return rendered, failed
 
-    def _render(self, run: Callable[[str, seen.Data], str], text: str, data: seen.Data) -> str:
+    def _render(self, run: Callable[[str, Data], str], text: str, data: Data) -> str:
         self._rendering = run, data
         try:
             return run(text, data)
@@ -184,7 +187,8 @@ def problem(text: str) -> str | None:
 
 def _harmless(part: str, text: str) -> str:
     """Return a quotation if it is safe to show: not if the braces may be accidental, or a quote begins the word."""
-    return part if "}}" in text and part[:-1] not in text else ""
+    is_safe = "}}" in text and part[:-1] not in text
+    return part if is_safe else ""
 
 
 def near_function(reason: str) -> str:
@@ -194,9 +198,9 @@ def near_function(reason: str) -> str:
         return ""
     if unknown[1] in _INSTEAD:
         return f", write {_INSTEAD[unknown[1]]}"
-    known = {name.lower(): name for name in (*builtin.BUILTINS, *_functions(lambda: gotime.ZERO, str))}
-    near = difflib.get_close_matches(unknown[1].lower(), known, n=1, cutoff=_NEAR)
-    return f', did you mean "{known[near[0]]}"?' if near else ""
+    spellings = {name.lower(): name for name in (*builtin.BUILTINS, *_functions(lambda: gotime.ZERO, str))}
+    near = difflib.get_close_matches(unknown[1].lower(), spellings, n=1, cutoff=_NEAR)
+    return f', did you mean "{spellings[near[0]]}"?' if near else ""
 
 
 def check(name: str, text: str) -> None:
@@ -215,11 +219,11 @@ def _functions(
 class _RouteLabels:
     """The labels of a route during one rendering: each is rendered once, when it is asked for."""
 
-    def __init__(self, data: seen.Data, run: Callable[[str, seen.Data], str]) -> None:
+    def __init__(self, data: Data, run: Callable[[str, Data], str]) -> None:
         self._data = data
         self._run = run
         self._done: dict[str, str] = {}
-        self._asked: list[str] = []
+        self._in_progress: list[str] = []
         """These labels are being rendered, each on behalf of the one before it."""
 
     def get(self, name: str) -> str:
@@ -228,13 +232,13 @@ class _RouteLabels:
         if self._data.route_labels_rendered or TEMPLATE_MARK not in text:
             return text
         if name not in self._done:
-            if name in self._asked:
-                raise TemplateError(f"route label cycle detected: {' -> '.join([*self._asked, name])}")
-            if len(self._asked) >= NESTED_MAX:
+            if name in self._in_progress:
+                raise TemplateError(f"route label cycle detected: {' -> '.join([*self._in_progress, name])}")
+            if len(self._in_progress) >= NESTED_MAX:
                 raise TemplateError(f"more than {NESTED_MAX} route labels that need one another")
-            self._asked.append(name)
+            self._in_progress.append(name)
             try:
                 self._done[name] = self._run(text, self._data)
             finally:
-                self._asked.pop()
+                self._in_progress.pop()
         return self._done[name]

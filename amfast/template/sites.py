@@ -1,4 +1,4 @@
-"""The helpers that generated code calls: one object for each place of a template, which knows its position."""
+"""The helpers that generated code calls. Each is made for one node of a template, at which it reports errors."""
 
 from __future__ import annotations
 
@@ -68,18 +68,16 @@ def failing(error: TemplateError) -> Callable[[], NoReturn]:
 
 
 def calling(
-    place: ExecutedNode, name: str, function: Function, rate: int | None = None
+    site: ExecutedNode, name: str, function: Function, rate: int | None = None
 ) -> Callable[..., Value]:
     """Return a metered call of a function or method, for arguments that were checked before."""
-    call = function.call if function.work is None else _working(function.call, function.work, place.meter)
+    call = function.call if function.work is None else _working(function.call, function.work, site.meter)
     shows = function.work is None and function.result is STRING and ANY in function.parameters
 
     def failure(error: Exception) -> Exception:
-        return place.error(f"error calling {name}: {error}") if isinstance(error, FunctionError) else error
+        return site.error(f"error calling {name}: {error}") if isinstance(error, FunctionError) else error
 
-    return FunctionCallSite(
-        place.meter, call, place.look, failure, function.cost, rate or function.rate, shows
-    )
+    return FunctionCallSite(site.meter, call, site.look, failure, function.cost, rate or function.rate, shows)
 
 
 def _has_parts(value: Value) -> bool:
@@ -96,31 +94,32 @@ def _working(call: Callable[..., Value], work: Callable[[], int], meter: Meter) 
     return invoke
 
 
-def printing(place: ExecutedNode, action: ActionNode) -> Callable[[Value], str]:
+def printing(site: ExecutedNode, action: ActionNode) -> Callable[[Value], str]:
     """Return a function that prints a value other than a ``string``."""
-    meter = place.meter
+    meter = site.meter
 
     def show(value: Value) -> str:
         if isinstance(value, Function):
-            raise place.error(f"can't print {action} of type {type_of(value)}")
+            raise site.error(f"can't print {action} of type {type_of(value)}")
         try:
             shown = text(value)
         except FunctionError as error:
-            raise place.error(str(error)) from None
-        meter.left -= 50 + len(shown) * (_STEPS_PER_PART if _has_parts(value) else 1)
+            raise site.error(str(error)) from None
+        steps_per_char = _STEPS_PER_PART if _has_parts(value) else 1
+        meter.left -= 50 + len(shown) * steps_per_char
         return shown
 
     return show
 
 
-def entering(place: ExecutedNode, name: str, depth_max: int) -> TemplateCallSite:
+def entering(site: ExecutedNode, name: str, depth_max: int) -> TemplateCallSite:
     """Return a call of a template, which is looked up in the set that is being rendered."""
-    missing = failing(place.error(f"template {quote(name)} not defined"))
-    too_deep = failing(place.error(f"exceeded maximum template depth ({depth_max})"))
-    return TemplateCallSite(place.meter, name, missing, place.look, too_deep, depth_max)
+    missing = failing(site.error(f"template {quote(name)} not defined"))
+    too_deep = failing(site.error(f"exceeded maximum template depth ({depth_max})"))
+    return TemplateCallSite(site.meter, name, missing, site.look, too_deep, depth_max)
 
 
-def looping(place: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[Any] | None]:
+def looping(site: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[Any] | None]:
     """Return a function that gives the items of a range, or None if it is empty.
 
     With ``pairs``, each item comes with its index or key.
@@ -138,18 +137,20 @@ def looping(place: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[A
             return None
         go_type = type_of(value)
         if isinstance(value, list):
-            found = _items(value, go_type)
-            return (enumerate(found) if pairs else found) if value else None
+            elements = _items(value, go_type)
+            entries = enumerate(elements) if pairs else elements
+            return entries if value else None
         if isinstance(value, dict):
-            place.meter.left -= 30 + 8 * len(value)
+            site.meter.left -= 30 + 8 * len(value)
             keys = sorted_keys(value)
             values = _items([value[key] for key in keys], go_type)
-            return (zip(_keys(keys, go_type), values, strict=True) if pairs else values) if value else None
+            entries = zip(_keys(keys, go_type), values, strict=True) if pairs else values
+            return entries if value else None
         if go_type.kind in INTS or go_type.kind in UINTS:
             if pairs:
-                raise place.error(f"can't use {text(value)} to iterate over more than one variable")
+                raise site.error(f"can't use {text(value)} to iterate over more than one variable")
             return _numbers(value, go_type)
-        raise place.error(f"range can't iterate over {text(value)}")
+        raise site.error(f"range can't iterate over {text(value)}")
 
     return items
 
@@ -184,14 +185,14 @@ class Method:
 
     def __init__(
         self,
-        place: ExecutedNode,
+        site: ExecutedNode,
         called: ExecutedNode,
         field: Fields,
         name: str,
         arguments: list[Argument],
         written: int,
     ) -> None:
-        self._place = place
+        self._site = site
         self._called = called
         self._field = field
         self._name = name
@@ -220,13 +221,13 @@ class Method:
         method = find_method(go_type, name)
         if method is None:
             if find_field(go_type, name) is not None:
-                raise self._place.error(f"{name} has arguments but cannot be invoked as function")
+                raise self._site.error(f"{name} has arguments but cannot be invoked as function")
             if is_keyed_by_strings(go_type):
-                raise self._place.error(f"{name} is not a method but has arguments")
+                raise self._site.error(f"{name} is not a method but has arguments")
             raise no_field(self._field)
-        wrong = wrong_call(name, method, self._written, len(self._arguments))
-        if wrong:
-            raise self._place.error(wrong)
+        call_error = wrong_call(name, method, self._written, len(self._arguments))
+        if call_error:
+            raise self._site.error(call_error)
         converters = [
             self._converter(argument, parameter_type(method, index))
             for index, argument in enumerate(self._arguments)
@@ -238,13 +239,15 @@ class Method:
 
         def plan(receiver: Value, *arguments: Value) -> Value:
             return invoke(
-                receiver, *(convert(one) for convert, one in zip(converters, arguments, strict=True))
+                receiver,
+                *(convert(argument) for convert, argument in zip(converters, arguments, strict=True)),
             )
 
         return plan
 
     def _converter(self, argument: Argument, target: Type) -> Callable[[Value], Value]:
-        tree, node = self._place.tree, argument.node
+        tree = self._site.tree
+        node = argument.node
         if argument.is_constant:
             try:
                 value = constant(tree, node, target)
@@ -252,5 +255,6 @@ class Method:
                 fail = failing(error)
                 return lambda _: fail()
             return lambda _: value
-        convert, in_interface = conversion(tree, node, target), argument.in_interface
+        convert = conversion(tree, node, target)
+        in_interface = argument.in_interface
         return lambda value: convert(value, in_interface)

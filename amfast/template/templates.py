@@ -20,11 +20,11 @@ from amfast.template.quoting import whole
 from amfast.template.values import Function, Value
 
 _NOWHERE: Final = DotNode(0)
-_KEPT_MAX: Final = 2_000
+_CACHED_MAX: Final = 2_000
 """The cache holds this many compiled texts, which is more than a configuration has."""
 _FIXED_DEPTH_MAX: Final = 3
 """The depth to which nested templates are searched for fixed text."""
-_SOURCES_KEPT: Final = 4
+_SOURCES_CACHED: Final = 4
 """This many sources stay parsed for the next reload. They include the built-in ones, which usually take longest."""
 
 
@@ -61,7 +61,7 @@ class _Prepared(NamedTuple):
     """This is true if a name may mean another template here than in other texts."""
 
 
-_Known: TypeAlias = dict[str, _Prepared]
+_Cache: TypeAlias = dict[str, _Prepared]
 """Prepared templates by their text."""
 
 
@@ -76,8 +76,8 @@ class Templates:
         """This is true if a template calls the unnamed one, which is the text that uses it."""
         self.fixed: dict[str, str] = {}
         """This caches the output of rendered texts that do not depend on the data."""
-        self._texts: _Known = {}
-        self._pages: _Known = {}
+        self._texts: _Cache = {}
+        self._html_texts: _Cache = {}
 
     @classmethod
     def of(cls, sources: Iterable[tuple[str, str]], functions: Mapping[str, Function]) -> Self:
@@ -94,16 +94,16 @@ class Templates:
         """Return ``text`` rendered with ``data`` as its dot. Raises TemplateError."""
         if not text:
             return ""
-        found = self._texts.get(text)
-        if found is None:
-            found = _keep(self._texts, text, _direct(self._prepared(text)))
-        if found.fixed is None:
-            return self._rendered(found, data)
-        if len(self.fixed) >= _KEPT_MAX:
+        prepared = self._texts.get(text)
+        if prepared is None:
+            prepared = _keep(self._texts, text, _direct(self._prepared(text)))
+        if prepared.fixed is None:
+            return self._rendered(prepared, data)
+        if len(self.fixed) >= _CACHED_MAX:
             self.fixed.clear()
             self.fixed[""] = ""
-        self.fixed[text] = found.fixed
-        return found.fixed
+        self.fixed[text] = prepared.fixed
+        return prepared.fixed
 
     def vary(self) -> None:
         """Record that the output of the current rendering may differ next time, so that it is not reused."""
@@ -111,10 +111,12 @@ class Templates:
 
     def missing(self, text: str) -> Iterator[str]:
         """Yield the names of undefined templates that the text calls, directly or through others."""
-        main, definitions, *_ = self._texts.get(text) or _keep(
-            self._texts, text, _direct(self._prepared(text))
-        )
-        names, seen = list(called(main.tree.root)), set[str]()
+        prepared = self._texts.get(text)
+        if prepared is None:
+            prepared = _keep(self._texts, text, _direct(self._prepared(text)))
+        main, definitions, *_ = prepared
+        names = list(called(main.tree.root))
+        seen = set[str]()
         while names:
             name = names.pop()
             if name not in definitions:
@@ -130,23 +132,24 @@ class Templates:
 
     def check_html(self, text: str) -> None:
         """Raise TemplateError if the text cannot be escaped as HTML."""
-        if text not in self._pages:
-            _keep(self._pages, text, self._escaped(text))
+        if text not in self._html_texts:
+            _keep(self._html_texts, text, self._escaped(text))
 
     def html(self, text: str, data: Value) -> str:
         """Return ``text``, which is HTML, rendered so that no value can be markup or code. Raises TemplateError."""
         if not text:
             return ""
-        found = self._pages.get(text)
-        if found is None:
-            found = _keep(self._pages, text, self._escaped(text))
-        return self._rendered(found, data)
+        prepared = self._html_texts.get(text)
+        if prepared is None:
+            prepared = _keep(self._html_texts, text, self._escaped(text))
+        return self._rendered(prepared, data)
 
     def _add(self, definitions: dict[str, _Definition], trees: Mapping[str, Tree]) -> None:
         for name, tree in trees.items():
             if name not in definitions or not is_empty(tree.root):
                 definitions[name] = _Definition(tree, self._functions, self._meter)
-                self._calls_nameless = self._calls_nameless or (bool(name) and "" in called(tree.root))
+                if name and not self._calls_nameless:
+                    self._calls_nameless = "" in called(tree.root)
 
     def _prepared(self, text: str) -> _Prepared:
         trees = parse("", text, self._functions)
@@ -162,20 +165,23 @@ class Templates:
         main, definitions, *_ = self._prepared(text)
         trees = {"": main.tree} | {name: definition.tree for name, definition in definitions.items()}
         functions = {**self._functions, **html.ESCAPERS}
-        pages = {
+        escaped = {
             name: _Definition(tree, functions, self._meter) for name, tree in html.escape(trees, "").items()
         }
-        return _Prepared(pages[""], pages, is_apart=True)
+        return _Prepared(escaped[""], escaped, is_apart=True)
 
     def _rendered(self, prepared: _Prepared, data: Value) -> str:
         mark = None if prepared.is_apart else getattr(data, "mark", None)
-        main, run, meter = prepared.main, RenderRun(prepared.definitions, data, mark), self._meter
+        main = prepared.main
+        run = RenderRun(prepared.definitions, data, mark)
+        meter = self._meter
         outer = meter.enter(run.output)
         try:
             main[type(data)](run, data)
             text = "".join(run.output)
             if meter.left < 0 or len(text) > OUTPUT_MAX:
-                meter.look(main.tree, main.tree.root.nodes[0] if main.tree.root.nodes else _NOWHERE)
+                first_node = main.tree.root.nodes[0] if main.tree.root.nodes else _NOWHERE
+                meter.look(main.tree, first_node)
         except TemplateError as error:
             error.written = whole("".join(run.output))
             raise
@@ -188,15 +194,15 @@ class Templates:
         return whole(text)
 
 
-@lru_cache(_SOURCES_KEPT)
+@lru_cache(_SOURCES_CACHED)
 def _parsed(name: str, text: str, functions: frozenset[str]) -> Mapping[str, Tree]:
     return parse(name, text, functions)
 
 
-def _keep(known: _Known, text: str, prepared: _Prepared) -> _Prepared:
-    if len(known) >= _KEPT_MAX:
-        known.clear()
-    known[text] = prepared
+def _keep(cache: _Cache, text: str, prepared: _Prepared) -> _Prepared:
+    if len(cache) >= _CACHED_MAX:
+        cache.clear()
+    cache[text] = prepared
     return prepared
 
 

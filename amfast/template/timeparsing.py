@@ -97,10 +97,10 @@ class _Reader:
     def _failure(self, message: str) -> FunctionError:
         return FunctionError(f"parsing time {_quoted(self._value)}{message}")
 
-    def _mismatch(self, position: int, wanted: str) -> FunctionError:
+    def _mismatch(self, position: int, expected: str) -> FunctionError:
         rest = self._value[position:]
         return self._failure(
-            f" as {_quoted(self._layout)}: cannot parse {_quoted(rest)} as {_quoted(wanted)}"
+            f" as {_quoted(self._layout)}: cannot parse {_quoted(rest)} as {_quoted(expected)}"
         )
 
     def _peek(self, size: int) -> str:
@@ -134,17 +134,17 @@ class _Reader:
                 _READERS[element](self, element)
             if element in ("05", "5") and not fraction_follows:
                 self.read_fraction(".9")
-        except _RangeError as what:
-            raise self._failure(f": {what} out of range") from None
+        except _RangeError as field:
+            raise self._failure(f": {field} out of range") from None
         except _BadError:
             raise self._mismatch(before, element) from None
 
     def _take(self, pattern: re.Pattern[str]) -> re.Match[str]:
-        found = pattern.match(self._value, self._at)
-        if found is None:
+        match = pattern.match(self._value, self._at)
+        if match is None:
             raise _BadError
-        self._at = found.end()
-        return found
+        self._at = match.end()
+        return match
 
     def _number(self, element: str) -> int:
         """Read one digit or two. Two are required if the element starts with a zero."""
@@ -155,9 +155,9 @@ class _Reader:
 
     def _name(self, names: tuple[str, ...], letters: int | None) -> int:
         for number, name in enumerate(names):
-            wanted = name[:letters]
-            if self._peek(len(wanted)).lower() == wanted.lower():
-                self._at += len(wanted)
+            expected = name[:letters]
+            if self._peek(len(expected)).lower() == expected.lower():
+                self._at += len(expected)
                 return number
         raise _BadError
 
@@ -170,10 +170,12 @@ class _Reader:
             raise _BadError
         year = _integer(digits)
         self._at += len(digits)
-        self._year = year + (1900 if year >= _PIVOT else 2000)
+        century = 1900 if year >= _PIVOT else 2000
+        self._year = century + year
 
     def read_month_name(self, element: str) -> None:
-        self._month = self._name(MONTHS, 3 if element == "Jan" else None) + 1
+        letters = 3 if element == "Jan" else None
+        self._month = self._name(MONTHS, letters) + 1
 
     def read_month(self, element: str) -> None:
         self._month = self._number(element)
@@ -198,7 +200,8 @@ class _Reader:
 
     def read_hour(self, element: str) -> None:
         self._hour = self._number(element)
-        if self._hour > (23 if element == "15" else _NOON):
+        highest = 23 if element == "15" else _NOON
+        if self._hour > highest:
             raise _RangeError("hour")
 
     def read_minute(self, element: str) -> None:
@@ -213,7 +216,8 @@ class _Reader:
 
     def read_half(self, element: str) -> None:
         half = self._peek(2)
-        if half not in (("AM", "PM") if element == "PM" else ("am", "pm")):
+        halves = ("AM", "PM") if element == "PM" else ("am", "pm")
+        if half not in halves:
             raise _BadError
         self._at += len(half)
         self._half = half.upper()
@@ -221,10 +225,10 @@ class _Reader:
     def read_fraction(self, element: str) -> None:
         """Read a fraction with as many digits as the element has zeros. Nines stand for any number, or none."""
         if element[1] == "9":
-            found = _FRACTION.match(self._value, self._at)
-            if found is None:
+            match = _FRACTION.match(self._value, self._at)
+            if match is None:
                 return
-            digits = found[1]
+            digits = match[1]
         else:
             size = fraction_digits(element)
             text = self._peek(1 + size)
@@ -242,20 +246,20 @@ class _Reader:
             self._at += 1
             self._utc = True
             return
-        found = self._take(_OFFSETS[element[1:]])
-        hours, minutes, seconds = _two_digits(found[2], found[3] or "00", found[4] or "00")
+        match = self._take(_OFFSETS[element[1:]])
+        hours, minutes, seconds = _two_digits(match[2], match[3] or "00", match[4] or "00")
         if seconds > _SIXTY:
             raise _RangeError("time zone offset second")
         if minutes > _SIXTY:
             raise _RangeError("time zone offset minute")
         if hours > _OFFSET_HOURS_MAX:
             raise _RangeError("time zone offset hour")
-        if found[1] not in ("+", "-") or not all(
-            part.isascii() and part.isdigit() for part in found.groups()[1:] if part
+        if match[1] not in ("+", "-") or not all(
+            part.isascii() and part.isdigit() for part in match.groups()[1:] if part
         ):
             raise _BadError
         offset = (hours * 60 + minutes) * 60 + seconds
-        self._offset_s = -offset if found[1] == "-" else offset
+        self._offset_s = -offset if match[1] == "-" else offset
 
     def read_zone_name(self, _: str) -> None:
         if self._peek(3) == "UTC":
@@ -295,16 +299,18 @@ class _Reader:
         if self._year_day is not None:
             if not 1 <= self._year_day <= sum(lengths):
                 raise self._failure(": day-of-year out of range")
-            left, by_year_day = self._year_day, 1
-            while left > lengths[by_year_day - 1]:
-                left -= lengths[by_year_day - 1]
-                by_year_day += 1
-            if month not in (None, by_year_day):
+            day_of_month = self._year_day
+            implied_month = 1
+            while day_of_month > lengths[implied_month - 1]:
+                day_of_month -= lengths[implied_month - 1]
+                implied_month += 1
+            if month not in (None, implied_month):
                 raise self._failure(": day-of-year does not match month")
-            if day not in (None, left):
+            if day not in (None, day_of_month):
                 raise self._failure(": day-of-year does not match day")
-            return by_year_day, left
-        month, day = 1 if month is None else month, 1 if day is None else day
+            return implied_month, day_of_month
+        month = 1 if month is None else month
+        day = 1 if day is None else day
         if not 1 <= day <= lengths[month - 1]:
             raise self._failure(": day out of range")
         return month, day
@@ -329,16 +335,16 @@ _READERS: Final[dict[str, Callable[[_Reader, str], None]]] = {
 def _common_prefix(piece: str, text: str) -> int:
     if text.startswith(piece):
         return len(piece)
-    return next((i for i, char in enumerate(piece) if text[i : i + 1] != char), len(piece))
+    return next((index for index, char in enumerate(piece) if text[index : index + 1] != char), len(piece))
 
 
 def _integer(digits: str) -> int:
     """Parse an integer. Both its sign and its digits may be missing."""
-    found = _INTEGER.fullmatch(digits)
-    if found is None:
+    match = _INTEGER.fullmatch(digits)
+    if match is None:
         raise _BadError
-    number = int(found[2].lstrip("0") or 0)
-    return -number if found[1] == "-" else number
+    number = int(match[2].lstrip("0") or 0)
+    return -number if match[1] == "-" else number
 
 
 def _two_digits(*parts: str) -> list[int]:
@@ -359,10 +365,11 @@ def _zone_end(text: str, start: int) -> int:
     if text[start : start + 1] in ("+", "-"):
         offset = _SIGNED_HOURS.match(text, start) if len(text) - start >= len("+03") else None
         return start if offset is None else offset.end()
-    found = _ZONE.match(text, start)
-    if found is None:
+    match = _ZONE.match(text, start)
+    if match is None:
         return start
-    name = found[0]
+    name = match[0]
     if len(name) == len("MST") or name in ("WITA", "ChST", "MeST"):
-        return found.end()
-    return found.end() if len(name) in (4, 5) and name[-1] == "T" else start
+        return match.end()
+    is_zone = len(name) in (4, 5) and name[-1] == "T"
+    return match.end() if is_zone else start

@@ -11,15 +11,14 @@
 Inside a slice, a map or a struct whose Go type says what is in it, a value needs no type of its own: the items of a
 ``[]uint8`` are ``int``. There ``None`` is a nil slice, map or pointer.
 
-An object with ``go_type`` is an instance of its kind's Python class: an ``Integer`` is an ``int``, a ``Word`` a
-``str``, a ``Sequence`` a ``list``, a ``Mapping`` a ``dict``. A struct is any object whose attributes are its fields,
+An object with ``go_type`` is an instance of its kind's Python class: an ``Integer`` is an ``int``, a ``TypedString`` a
+``str``, a ``TypedSlice`` a ``list``, a ``TypedMap`` a ``dict``. A struct is any object whose attributes are its fields,
 and a pointer to a struct is the struct. So ``isinstance`` gives the kind, and ``type_of`` the Go type.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from collections.abc import Mapping as MappingLike
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 from functools import cache
@@ -213,7 +212,7 @@ class TypedSlice(list[Any]):
 class TypedMap(dict[Any, Any]):
     """A map of another type than ``map[string]interface {}``, or a nil one."""
 
-    def __init__(self, items: MappingLike[Value, Value], go_type: Type, *, nil: bool = False) -> None:
+    def __init__(self, items: Mapping[Value, Value], go_type: Type, *, nil: bool = False) -> None:
         super().__init__(items)
         self.go_type = go_type
         self.nil = nil
@@ -221,8 +220,8 @@ class TypedMap(dict[Any, Any]):
 
 def type_of(value: Value) -> Type:
     """Return the Go type of a value."""
-    found = TYPES.get(type(value))
-    if found is not None:
-        return found
+    class_type = TYPES.get(type(value))
+    if class_type is not None:
+        return class_type
     go_type: Type = value.go_type
     return go_type

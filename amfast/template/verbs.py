@@ -36,7 +36,9 @@ class Flags:
             return text
         if self.minus:
             return text.ljust(self.width)
-        return text.rjust(self.width, "0" if (self.zero if zero is None else zero) else " ")
+        if zero is None:
+            zero = self.zero
+        return text.rjust(self.width, "0" if zero else " ")
 
     def cut(self, text: str) -> str:
         return text if self.precision is None else text[: self.precision]
@@ -48,7 +50,13 @@ def boolean(value: bool, flags: Flags) -> str:
 
 def integer(value: int, base: int, flags: Flags, *, upper: bool = False, letter_o: bool = False) -> str:
     """Format ``%d %b %o %x``, and with ``letter_o`` ``%O``."""
-    sign = "-" if value < 0 else "+" if flags.plus else " " if flags.space else ""
+    sign = ""
+    if value < 0:
+        sign = "-"
+    elif flags.plus:
+        sign = "+"
+    elif flags.space:
+        sign = " "
     least = 0
     if flags.precision is not None:
         if flags.precision == value == 0:
@@ -58,10 +66,13 @@ def integer(value: int, base: int, flags: Flags, *, upper: bool = False, letter_
         least = flags.width - len(sign)
     digits = format(abs(value), _LETTERS[base]).rjust(least, "0")
     if flags.sharp:
-        digits = {2: "0b", 8: "" if digits.startswith("0") else "0", 10: "", 16: "0x"}[base] + digits
+        octal_prefix = "" if digits.startswith("0") else "0"
+        digits = {2: "0b", 8: octal_prefix, 10: "", 16: "0x"}[base] + digits
     if letter_o:
         digits = "0o" + digits
-    return flags.padded(sign + (digits.upper() if upper else digits), zero=False)
+    if upper:
+        digits = digits.upper()
+    return flags.padded(sign + digits, zero=False)
 
 
 def unicode(value: int, flags: Flags) -> str:
@@ -99,9 +110,11 @@ def quoted(text: str, flags: Flags) -> str:
 
 def hexadecimal(text: str, flags: Flags, *, upper: bool) -> str:
     """Format ``%x`` of a string: two digits for each byte, with spaces and ``0x`` if the flags ask for them."""
-    data = bytes_of(text) if flags.precision is None else bytes_of(text[: flags.precision])[: flags.precision]
-    mark = "0x" if flags.sharp and data else ""
-    digits = mark + (data.hex(" ").replace(" ", " " + mark) if flags.space else data.hex())
+    data = bytes_of(text[: flags.precision])[: flags.precision]
+    is_marked = flags.sharp and bool(data)
+    mark = "0x" if is_marked else ""
+    digits = data.hex(" ").replace(" ", " " + mark) if flags.space else data.hex()
+    digits = mark + digits
     return flags.padded(digits.upper() if upper else digits)
 
 
@@ -133,8 +146,9 @@ def _sharp(number: str, verb: str, precision: int | None) -> str:
     missing = 0
     if verb in "gGx":
         missing = _SHARP_DIGITS if precision is None else precision
-    mark = next((letter for letter in ("pP" if verb in "xX" else "eE") if letter in number), "")
-    head, tail = (number[: number.index(mark)], number[number.index(mark) :]) if mark else (number, "")
+    exponent_letters = "pP" if verb in "xX" else "eE"
+    exponent_at = next((number.index(letter) for letter in exponent_letters if letter in number), len(number))
+    head, tail = number[:exponent_at], number[exponent_at:]
     missing -= len(head.replace(".", "").lstrip("0"))
     if "." not in head:
         if head == "0":

@@ -23,40 +23,15 @@ class AttributeKind(Enum):
     """Such an attribute changes how something else is read, fetched or sent, so its name cannot come from a value."""
 
 
-_URLS: Final = frozenset(
-    [
-        *(
-            "action",
-            "archive",
-            "background",
-            "cite",
-            "classid",
-            "codebase",
-            "data",
-            "formaction",
-            "href",
-            "icon",
-        ),
-        *("longdesc", "manifest", "poster", "profile", "src", "usemap", "xmlns"),
-    ]
-)
-_UNSAFE: Final = frozenset(
-    [
-        *(
-            "accept-charset",
-            "async",
-            "challenge",
-            "charset",
-            "content",
-            "crossorigin",
-            "defer",
-            "enctype",
-            "form",
-        ),
-        *("formenctype", "formmethod", "formnovalidate", "http-equiv", "keytype", "language", "method"),
-        *("novalidate", "pattern", "rel", "sandbox", "type", "value"),
-    ]
-)
+_URLS: Final = frozenset({
+    "action", "archive", "background", "cite", "classid", "codebase", "data", "formaction", "href", "icon",
+    "longdesc", "manifest", "poster", "profile", "src", "usemap", "xmlns",
+})  # fmt: skip
+_UNSAFE: Final = frozenset({
+    "accept-charset", "async", "challenge", "charset", "content", "crossorigin", "defer", "enctype", "form",
+    "formenctype", "formmethod", "formnovalidate", "http-equiv", "keytype", "language", "method",
+    "novalidate", "pattern", "rel", "sandbox", "type", "value",
+})  # fmt: skip
 _OTHERS: Final = {
     "srcset": AttributeKind.SRCSET,
     "style": AttributeKind.CSS,
@@ -117,13 +92,15 @@ def attr_of(element: Element, name: str) -> Attr:
 
 def meta_content(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read the content of a ``meta`` element, which may hold the URL of a redirection."""
-    found = _META_URL.search(source, start, end)
-    return (
-        (context, end) if found is None else (replace(context, state=HtmlState.META_CONTENT_URL), found.end())
-    )
+    match = _META_URL.search(source, start, end)
+    if match is None:
+        return context, end
+    return replace(context, state=HtmlState.META_CONTENT_URL), match.end()
 
 
 def meta_content_url(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read the URL in the ``content`` of a ``meta`` element."""
-    found = source.find(";", start, end)
-    return (context, end) if found < 0 else (replace(context, state=HtmlState.META_CONTENT), found + 1)
+    semicolon = source.find(";", start, end)
+    if semicolon < 0:
+        return context, end
+    return replace(context, state=HtmlState.META_CONTENT), semicolon + 1

@@ -128,16 +128,18 @@ VALUE_STATES: Final = {
 
 @dataclass(frozen=True, slots=True)
 class EscapeProblem:
-    """Why a template cannot be escaped, and where: a place (``name:line:column``) or a line, if known."""
+    """Why a template cannot be escaped, and where: a location (``name:line:column``) or a line, if known."""
 
     text: str
-    place: str = ""
+    location: str = ""
     line: int = 0
 
     def message(self, name: str) -> str:
         """Return Go's message for the problem, as an error of the template ``name``."""
-        place = self.place or (f"{name}:{self.line}" if self.line else name)
-        return f"html/template:{place}: {self.text}" if place else f"html/template: {self.text}"
+        location = self.location
+        if not location:
+            location = f"{name}:{self.line}" if self.line else name
+        return f"html/template:{location}: {self.text}" if location else f"html/template: {self.text}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -196,23 +198,23 @@ class Context:
 DEAD: Final = Context(HtmlState.DEAD)
 
 
-def failed(text: str, place: str = "") -> Context:
+def failed(text: str, location: str = "") -> Context:
     """Return the error context for something that cannot be escaped."""
-    return Context(HtmlState.ERROR, problem=EscapeProblem(text, place))
+    return Context(HtmlState.ERROR, problem=EscapeProblem(text, location))
 
 
-def joined(one: Context, other: Context, keyword: str) -> Context:
+def joined(first: Context, second: Context, keyword: str) -> Context:
     """Return the context after two branches, or an error if they would need different escaping afterwards."""
-    for found, missing in ((one, other), (other, one)):
-        if found.state is HtmlState.ERROR or missing.state is HtmlState.DEAD:
-            return found
-    if one == other or replace(one, url=other.url) == other:
-        return one if one == other else replace(one, url=UrlPart.UNKNOWN)
-    if replace(one, slash=other.slash) == other:
-        return replace(one, slash=Slash.UNKNOWN)
-    nudged = one.nudged(), other.nudged()
-    if nudged != (one, other):
+    for branch, sibling in ((first, second), (second, first)):
+        if branch.state is HtmlState.ERROR or sibling.state is HtmlState.DEAD:
+            return branch
+    if first == second or replace(first, url=second.url) == second:
+        return first if first == second else replace(first, url=UrlPart.UNKNOWN)
+    if replace(first, slash=second.slash) == second:
+        return replace(first, slash=Slash.UNKNOWN)
+    nudged = first.nudged(), second.nudged()
+    if nudged != (first, second):
         meeting = joined(*nudged, keyword)
         if meeting.state is not HtmlState.ERROR:
             return meeting
-    return failed(f"{{{{{keyword}}}}} branches end in different contexts: {one}, {other}")
+    return failed(f"{{{{{keyword}}}}} branches end in different contexts: {first}, {second}")

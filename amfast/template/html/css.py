@@ -47,12 +47,12 @@ _PROGRAMS: Final = ("expression", "mozbinding")
 
 def sheet(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read CSS up to and including the start of a string, a URL or a comment."""
-    for found in _TOKEN.finditer(source, start, end):
-        mark = found[0]
+    for match in _TOKEN.finditer(source, start, end):
+        mark = match[0]
         if mark != "(":
-            return replace(context, state=_TOKEN_STATES[mark]), found.end()
-        if _is_after_url(source, start, found.start()):
-            at = skip_space(source, found.end(), end)
+            return replace(context, state=_TOKEN_STATES[mark]), match.end()
+        if _is_after_url(source, start, match.start()):
+            at = skip_space(source, match.end(), end)
             quoted = _QUOTED_URL_STATES.get(source[at : min(at + 1, end)])
             return replace(context, state=quoted or HtmlState.CSS_URL), at + (quoted is not None)
     return context, end
@@ -69,15 +69,15 @@ def _is_after_url(source: str, start: int, end: int) -> bool:
 def literal(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a string or URL. Every string may be a URL, so the part of the URL is tracked."""
     seen = at = start
-    while found := _STRING_ENDS[context.state].search(source, at, end):
-        if found[0] != "\\":
-            return replace(context, state=HtmlState.CSS), found.end()
-        at = found.end() + 1
+    while match := _STRING_ENDS[context.state].search(source, at, end):
+        if match[0] != "\\":
+            return replace(context, state=HtmlState.CSS), match.end()
+        at = match.end() + 1
         if at > end:
             return failed(f"unfinished escape sequence in CSS string: {quote(source[start:end])}"), end
         # Go decodes up to the character after the backslash, even in the middle of an escape, and so do we.
         context = _after_url(context, source[seen:at])
-        seen = found.start()
+        seen = match.start()
     return urls.after(context, source, at, end), end
 
 
@@ -88,14 +88,18 @@ def _after_url(context: Context, text: str) -> Context:
 
 def block_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a comment ``/* … */``."""
-    found = source.find("*/", start, end)
-    return (context, end) if found < 0 else (replace(context, state=HtmlState.CSS), found + 2)
+    closing = source.find("*/", start, end)
+    if closing < 0:
+        return context, end
+    return replace(context, state=HtmlState.CSS), closing + 2
 
 
 def line_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a comment ``// …``, which is in no standard but which browsers accept."""
-    found = _LINE_END.search(source, start, end)
-    return (context, end) if found is None else (replace(context, state=HtmlState.CSS), found.start())
+    match = _LINE_END.search(source, start, end)
+    if match is None:
+        return context, end
+    return replace(context, state=HtmlState.CSS), match.start()
 
 
 def decoded(text: str) -> str:
@@ -103,10 +107,10 @@ def decoded(text: str) -> str:
     return _ESCAPE.sub(_meaning, text) if "\\" in text else text
 
 
-def _meaning(found: re.Match[str]) -> str:
-    if found[1] is None:
-        return found[2] or ""
-    code = int(found[1], 16)
+def _meaning(match: re.Match[str]) -> str:
+    if match[1] is None:
+        return match[2] or ""
+    code = int(match[1], 16)
     return "\ufffd" if code in _SURROGATES else chr(code)
 
 
@@ -115,10 +119,11 @@ def escaped(*values: Value) -> str:
     return _SPECIAL.sub(_escape, printed(values)[0])
 
 
-def _escape(found: re.Match[str]) -> str:
-    if found[1] == "\\":
+def _escape(match: re.Match[str]) -> str:
+    if match[1] == "\\":
         return "\\\\"
-    return f"\\{ord(found[1]):x}" + ("" if found[2] is None else " ")
+    terminator = "" if match[2] is None else " "
+    return f"\\{ord(match[1]):x}{terminator}"
 
 
 def filtered(*values: Value) -> str:

@@ -23,19 +23,20 @@ def unescaped(value: str) -> str:
     return _REFERENCE.sub(_meaning, value) if "&" in value else value
 
 
-def _meaning(found: re.Match[str]) -> str:
-    hexadecimal, decimal, name = found.groups()
+def _meaning(match: re.Match[str]) -> str:
+    hexadecimal, decimal, name = match.groups()
     if name is not None:
         return _named(name)
-    if len(found[0]) < _NUMBER_LENGTH_MIN:
-        return found[0]
+    if len(match[0]) < _NUMBER_LENGTH_MIN:
+        return match[0]
     base, digits = (10, decimal) if hexadecimal is None else (16, hexadecimal)
     code = 0
     for digit in digits:
         code = (code * base + int(digit, 16)) % _INT32
     if code in _OLD_WINDOWS:
         return bytes([code]).decode("cp1252", "replace").replace("\ufffd", chr(code))
-    return chr(_REPLACEMENT if code == 0 or code in _SURROGATES or code > _CODE_MAX else code)
+    is_invalid = code == 0 or code in _SURROGATES or code > _CODE_MAX
+    return chr(_REPLACEMENT if is_invalid else code)
 
 
 def _named(name: str) -> str:

@@ -29,24 +29,10 @@ _QUOTES: Final = "\"'`"
 
 _BEFORE_REGEXP: Final = frozenset(",<>=*%&|^?!~([:;{}")
 """The characters at the end of punctuators that an expression follows."""
-_KEYWORDS_BEFORE_REGEXP: Final = frozenset(
-    [
-        *(
-            "break",
-            "case",
-            "continue",
-            "delete",
-            "do",
-            "else",
-            "finally",
-            "in",
-            "instanceof",
-            "return",
-            "throw",
-        ),
-        *("try", "typeof", "void"),
-    ]
-)
+_KEYWORDS_BEFORE_REGEXP: Final = frozenset({
+    "break", "case", "continue", "delete", "do", "else", "finally", "in", "instanceof", "return", "throw",
+    "try", "typeof", "void",
+})  # fmt: skip
 _KEYWORD_LENGTH_MAX: Final = 10
 _WORD: Final = re.compile("[$0-9A-Z_a-z]*$")
 
@@ -62,15 +48,17 @@ _LINE_END: Final = re.compile("[\n\r\u2028\u2029]")
 
 def script(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a script up to and including the start of a string, a regular expression or a comment."""
-    found = _TOKEN.search(source, start, end)
-    if found is None:
+    match = _TOKEN.search(source, start, end)
+    if match is None:
         return replace(context, slash=slash_after(source[start:end], context.slash)), end
-    mark, at = found[0], found.end()
-    slash = slash_after(source[start : found.start()], context.slash)
+    mark, at = match[0], match.end()
+    slash = slash_after(source[start : match.start()], context.slash)
     if mark in _STATES:
-        return replace(context, state=_STATES[mark], slash=Slash.REGEXP if mark in _QUOTES else slash), at
+        if mark in _QUOTES:
+            slash = Slash.REGEXP
+        return replace(context, state=_STATES[mark], slash=slash), at
     if mark == "/":
-        return _slash(context, slash, source[found.start() : min(end, found.start() + QUOTED_MAX)]), at
+        return _slash(context, slash, source[match.start() : min(end, match.start() + QUOTED_MAX)]), at
     if mark in "{}":
         return _brace(context, mark, slash), at
     return replace(context, slash=slash), at
@@ -91,7 +79,8 @@ def _brace(context: Context, brace: str, slash: Slash) -> Context:
     *outer, depth = context.braces
     if brace == "}" and depth == 0:
         return replace(context, state=HtmlState.JS_LITERAL, braces=tuple(outer), slash=slash)
-    return replace(context, braces=(*outer, depth + (1 if brace == "{" else -1)), slash=Slash.REGEXP)
+    depth += 1 if brace == "{" else -1
+    return replace(context, braces=(*outer, depth), slash=Slash.REGEXP)
 
 
 def slash_after(tokens: str, before: Slash) -> Slash:
@@ -112,16 +101,16 @@ def slash_after(tokens: str, before: Slash) -> Slash:
 
 
 def _last_word(tokens: str) -> str:
-    found = _WORD.search(tokens[-_KEYWORD_LENGTH_MAX - 1 :])
-    return found[0] if found else ""
+    match = _WORD.search(tokens[-_KEYWORD_LENGTH_MAX - 1 :])
+    return match[0] if match else ""
 
 
 def literal(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a string or a regular expression."""
     in_class = False
     at = start
-    while found := _STRING_TOKENS[context.state].search(source, at, end):
-        mark, at = found[0], found.end()
+    while match := _STRING_TOKENS[context.state].search(source, at, end):
+        mark, at = match[0], match.end()
         if mark == "\\":
             if at == end:
                 return _unfinished(source, start, end)
@@ -143,8 +132,8 @@ def _is_end_tag(source: str, start: int, slash: int, end: int) -> bool:
 def template_literal(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a template literal up to its closing backquote or a ``${``."""
     at = start
-    while found := _LITERAL_TOKEN.search(source, at, end):
-        mark, at = found[0], found.end()
+    while match := _LITERAL_TOKEN.search(source, at, end):
+        mark, at = match[0], match.end()
         if mark == "`":
             return replace(context, state=HtmlState.JS), at
         if mark == "${":
@@ -161,11 +150,15 @@ def _unfinished(source: str, start: int, end: int) -> tuple[Context, int]:
 
 def block_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a comment ``/* … */``."""
-    found = source.find("*/", start, end)
-    return (context, end) if found < 0 else (replace(context, state=HtmlState.JS), found + 2)
+    closing = source.find("*/", start, end)
+    if closing < 0:
+        return context, end
+    return replace(context, state=HtmlState.JS), closing + 2
 
 
 def line_comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a line comment, which begins with ``//``, ``<!--``, ``-->`` or ``#!``."""
-    found = _LINE_END.search(source, start, end)
-    return (context, end) if found is None else (replace(context, state=HtmlState.JS), found.start())
+    match = _LINE_END.search(source, start, end)
+    if match is None:
+        return context, end
+    return replace(context, state=HtmlState.JS), match.start()

@@ -35,19 +35,19 @@ _REGEXP: Final = _CONTROLS | {
 
 def value(*values: Value) -> str:
     """Escape a value as an expression. If JSON cannot hold it, return ``null`` with the reason in a comment."""
-    found = values[0] if len(values) == 1 else sprint(values)
-    go_type = type_of(found)
+    operand = values[0] if len(values) == 1 else sprint(values)
+    go_type = type_of(operand)
     if go_type is JS:
-        return str(found)
+        return str(operand)
     if go_type is JS_STR:
-        return f'"{found}"'
+        return f'"{operand}"'
     if "String" in go_type.methods and "MarshalJSON" not in go_type.methods:
-        found = text(found)
+        operand = text(operand)
     try:
-        json = encode(found)
+        json = encode(operand)
     except FunctionError as error:
-        why = _TAG.sub(r"\\x3C\1script", str(error)).replace("*/", "* /").replace("<!--", "\\x3C!--")
-        return f" /* {why} */null "
+        reason = _TAG.sub(r"\\x3C\1script", str(error)).replace("*/", "* /").replace("<!--", "\\x3C!--")
+        return f" /* {reason} */null "
     json = json.replace("\u2028", "\\u2028").replace("\u2029", "\\u2029")
     if not json:
         return " null "
@@ -58,8 +58,8 @@ def value(*values: Value) -> str:
 
 def string(*values: Value) -> str:
     """Escape a value for a JavaScript string."""
-    found, content = printed(values)
-    return found.translate(_KEPT_ESCAPES if content is JS_STR else _STRING)
+    unescaped, content = printed(values)
+    return unescaped.translate(_KEPT_ESCAPES if content is JS_STR else _STRING)
 
 
 def template_literal(*values: Value) -> str:

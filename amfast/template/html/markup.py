@@ -34,39 +34,41 @@ _SAFE_NAME: Final = re.compile("[0-9a-z]+")
 
 def text(*values: Value) -> str:
     """Escape a value for the text between tags."""
-    found, content = printed(values)
-    return found if content is HTML else html_escaped(found)
+    raw, content = printed(values)
+    return raw if content is HTML else html_escaped(raw)
 
 
 def rcdata(*values: Value) -> str:
     """Escape a value for a ``textarea`` or ``title``, where references count but tags do not."""
-    found, content = printed(values)
-    return found.translate(_QUOTING) if content is HTML else html_escaped(found)
+    raw, content = printed(values)
+    return raw.translate(_QUOTING) if content is HTML else html_escaped(raw)
 
 
 def quoted(*values: Value) -> str:
     """Escape a value for a quoted attribute. Of safe HTML, only the text is kept."""
-    found, content = printed(values)
-    return stripped(found).translate(_QUOTING) if content is HTML else html_escaped(found)
+    raw, content = printed(values)
+    return stripped(raw).translate(_QUOTING) if content is HTML else html_escaped(raw)
 
 
 def unquoted(*values: Value) -> str:
     """Escape a value for an attribute without quotes, which must not be empty."""
-    found, content = printed(values)
-    if not found:
+    raw, content = printed(values)
+    if not raw:
         return FAILSAFE
-    return stripped(found).translate(_KEPT_UNQUOTED) if content is HTML else found.translate(_UNQUOTED)
+    if content is HTML:
+        return stripped(raw).translate(_KEPT_UNQUOTED)
+    return raw.translate(_UNQUOTED)
 
 
 def name(*values: Value) -> str:
     """Filter a value for the name of a tag or attribute, allowing only attributes whose value is harmless."""
-    found, content = printed(values)
+    raw, content = printed(values)
     if content is HTML_ATTR:
-        return found
-    found = lowered(found)
-    if not _SAFE_NAME.fullmatch(found) or kind_of(found) is not AttributeKind.PLAIN:
+        return raw
+    raw = lowered(raw)
+    if not _SAFE_NAME.fullmatch(raw) or kind_of(raw) is not AttributeKind.PLAIN:
         return FAILSAFE
-    return found
+    return raw
 
 
 def nothing(*_values: Value) -> str:
@@ -76,8 +78,9 @@ def nothing(*_values: Value) -> str:
 
 def stripped(html: str) -> str:
     """Return the text of HTML, without tags and comments."""
-    kept = []
-    context, at = Context(), 0
+    texts = []
+    context = Context()
+    at = 0
     all_text = True
     while at < len(html):
         if context.delim is not Delim.NONE:
@@ -93,8 +96,9 @@ def stripped(html: str) -> str:
         after, end_at = read(context, html, at, len(html))
         if context.state in (HtmlState.TEXT, HtmlState.RCDATA):
             markup = -1 if after.state is context.state else html.rfind("<", at, end_at)
-            kept.append(html[at : end_at if markup < 0 else markup])
+            text_end = end_at if markup < 0 else markup
+            texts.append(html[at:text_end])
         else:
             all_text = False
         context, at = after, end_at
-    return html if all_text else "".join(kept)
+    return html if all_text else "".join(texts)

@@ -108,12 +108,13 @@ def escaped(pipe: PipeNode, names: tuple[str, ...]) -> PipeNode:
     if not names:
         return pipe
     commands = list(pipe.commands)
-    own = _function(commands[-1])
-    if own in PREDEFINED:
-        if len(commands) == 1 and len(commands[0].arguments) > 1:  # {{html a b}} is {{evaluated a b | html}}
-            commands = [_with_function(commands[0], EVALUATE), _call(own, pipe.position)]
-        if any(_EQUIVALENT.get(name) == own for name in names):
-            names = tuple(own if _EQUIVALENT.get(name) == own else name for name in names)
+    last_function = _function(commands[-1])
+    if last_function in PREDEFINED:
+        # {{html a b}} is rewritten as {{evaluated a b | html}}.
+        if len(commands) == 1 and len(commands[0].arguments) > 1:
+            commands = [_with_function(commands[0], EVALUATE), _call(last_function, pipe.position)]
+        if any(_EQUIVALENT.get(name) == last_function for name in names):
+            names = tuple(last_function if _EQUIVALENT.get(name) == last_function else name for name in names)
             commands.pop()
     present = {_EQUIVALENT.get(name, name) for name in map(_function, commands)}
     for name in names:

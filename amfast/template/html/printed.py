@@ -23,10 +23,14 @@ def printed(values: tuple[Value, ...]) -> tuple[str, Type]:
             return value, STRING
         if isinstance(value, TypedString) and value.go_type in _VOUCHED_FOR:
             return str(value), value.go_type
-        return ("" if value is None else text(value)), STRING
+        if value is None:
+            return "", STRING
+        return text(value), STRING
     return sprint([value for value in values if value is not None]), STRING
 
 
 def evaluated(*values: Value) -> str:
     """Return the text of the arguments of a predefined escaper."""
-    return text(values[0]) if len(values) == 1 and values[0] is not None else sprint(values)
+    if len(values) == 1 and values[0] is not None:
+        return text(values[0])
+    return sprint(values)

@@ -48,37 +48,36 @@ _BODY_STATES: Final = {
     Element.TEXTAREA: HtmlState.RCDATA,
     Element.TITLE: HtmlState.RCDATA,
 }
+_END_TAG_NAMES: Final = {element: name for name, element in _ELEMENTS.items()} | {Element.META: ""}
 _END_TAGS: Final = {
-    element: re.compile(
-        f"</{name if element is not Element.META else ''}(?=[> \t\n\f/])", re.ASCII | re.IGNORECASE
-    )
-    for name, element in _ELEMENTS.items()
+    element: re.compile(f"</{name}(?=[> \t\n\f/])", re.ASCII | re.IGNORECASE)
+    for element, name in _END_TAG_NAMES.items()
 }
 _QUOTES: Final = {'"': Delim.DOUBLE, "'": Delim.SINGLE}
 
 
 def text(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read text between tags, up to a tag's name or the start of a comment."""
-    found = _MARKUP.search(source, start, end)
-    if found is None:
+    match = _MARKUP.search(source, start, end)
+    if match is None:
         return context, end
-    comment, slash, name = found.groups()
+    comment, slash, name = match.groups()
     if comment:
-        return Context(HtmlState.HTML_COMMENT), found.end()
+        return Context(HtmlState.HTML_COMMENT), match.end()
     element = Element.NONE if slash else _ELEMENTS.get(name.lower(), Element.NONE)
-    return Context(HtmlState.TAG, element=element), found.end()
+    return Context(HtmlState.TAG, element=element), match.end()
 
 
 def comment(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read a comment of HTML."""
-    found = source.find("-->", start, end)
-    return (context, end) if found < 0 else (Context(), found + 3)
+    closing = source.find("-->", start, end)
+    return (context, end) if closing < 0 else (Context(), closing + 3)
 
 
 def special_body(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
     """Read the body of a ``textarea``, ``title``, ``script`` or ``style``, up to its end tag."""
-    found = find_end_tag(context.element, source, start, end)
-    return (context, end) if found == end else (Context(), found)
+    end_tag = find_end_tag(context.element, source, start, end)
+    return (context, end) if end_tag == end else (Context(), end_tag)
 
 
 def ends_at_tag(context: Context) -> bool:
@@ -90,14 +89,14 @@ def ends_at_tag(context: Context) -> bool:
 
 def find_end_tag(element: Element, source: str, start: int, end: int) -> int:
     """Return the position of the end tag of a special element, or ``end``."""
-    found = _END_TAGS[element].search(source, start, end)
-    return end if found is None else found.start()
+    match = _END_TAGS[element].search(source, start, end)
+    return end if match is None else match.start()
 
 
 def skip_space(source: str, start: int, end: int) -> int:
     """Return the position of the first character that is not HTML's space."""
-    found = _SPACE_END.search(source, start, end)
-    return end if found is None else found.start()
+    match = _SPACE_END.search(source, start, end)
+    return end if match is None else match.start()
 
 
 def tag(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:
@@ -124,17 +123,19 @@ def attr_name(context: Context, source: str, start: int, end: int) -> tuple[Cont
     name_end, problem = _end_of_name(source, start, end, start)
     if problem is not None:
         return problem, end
-    return (context if name_end == end else replace(context, state=HtmlState.AFTER_NAME)), name_end
+    if name_end == end:
+        return context, end
+    return replace(context, state=HtmlState.AFTER_NAME), name_end
 
 
 def _end_of_name(source: str, at: int, end: int, start: int) -> tuple[int, Context | None]:
-    found = _NAME_END.search(source, at, end)
-    if found is None:
+    match = _NAME_END.search(source, at, end)
+    if match is None:
         return end, None
-    if found[0] in _NAME_QUOTES:
+    if match[0] in _NAME_QUOTES:
         shown = quote(source[start : min(end, start + QUOTED_MAX)])
-        return end, failed(f"{quote(found[0])} in attribute name: {shown}")
-    return found.start(), None
+        return end, failed(f"{quote(match[0])} in attribute name: {shown}")
+    return match.start(), None
 
 
 def after_name(context: Context, source: str, start: int, end: int) -> tuple[Context, int]:

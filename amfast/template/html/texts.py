@@ -25,14 +25,14 @@ _START_LENGTHS: Final = {
 
 def rewritten(context: Context, source: str) -> tuple[Context, str]:
     """Return the context behind a text that starts in ``context``, and what to print of it."""
-    reader, pieces = ContextReader(source), _Pieces(source)
+    reader = ContextReader(source)
+    pieces = _Pieces(source)
     at = 0
     while at < len(source):
         after, end = reader.step(context, at)
         if context.state in (HtmlState.TEXT, HtmlState.RCDATA):
-            pieces.escape_stray(
-                at, _end_of_text(source, at, end) if after.state is not context.state else end
-            )
+            text_end = end if after.state is context.state else _end_of_text(source, at, end)
+            pieces.escape_stray(at, text_end)
         elif _is_dropped(context):
             pieces.replace_to(end, _trace(context, source[pieces.done : end]))
         if context.state is not after.state and _is_dropped(after):
@@ -54,8 +54,8 @@ def _is_dropped(context: Context) -> bool:
 
 
 def _end_of_text(source: str, at: int, end: int) -> int:
-    found = source.rfind("<", at, end)
-    return end if found < 0 else found
+    bracket = source.rfind("<", at, end)
+    return end if bracket < 0 else bracket
 
 
 def _trace(context: Context, comment: str) -> str:
@@ -84,8 +84,8 @@ class _Pieces:
 
     def escape_stray(self, start: int, end: int) -> None:
         """Escape each ``<`` of the span, because it begins no tag."""
-        for found in _STRAY.finditer(self.source, start, end + _STRAY_LENGTH):
-            if found.start() >= end:
+        for match in _STRAY.finditer(self.source, start, end + _STRAY_LENGTH):
+            if match.start() >= end:
                 break
-            self.keep_to(found.start())
-            self.replace_to(found.end(), "&lt;")
+            self.keep_to(match.start())
+            self.replace_to(match.end(), "&lt;")

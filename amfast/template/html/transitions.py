@@ -59,9 +59,9 @@ _TRIMMED: Final = "\t\n\v\f\r \x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + ""
 _SCRIPT_TYPES: Final = frozenset(
     ["", "module", "text/jscript", "text/livescript"]
     + [
-        f"{main}/{x}{name}script"
+        f"{main}/{prefix}{name}script"
         for main in ("application", "text")
-        for x in ("", "x-")
+        for prefix in ("", "x-")
         for name in ("ecma", "java")
     ]
     + ["application/json", "application/ld+json"]
@@ -90,20 +90,21 @@ class ContextReader:
         size = len(self.source)
         if not tags.ends_at_tag(context):
             return size
-        element, known = self._end_tag
-        if element is not context.element or known < at:
-            known = tags.find_end_tag(context.element, self.source, at, size)
-            self._end_tag = context.element, known
-        return known
+        element, position = self._end_tag
+        if element is not context.element or position < at:
+            position = tags.find_end_tag(context.element, self.source, at, size)
+            self._end_tag = context.element, position
+        return position
 
     def _value(self, context: Context, at: int) -> tuple[Context, int]:
         """Read an attribute value up to its end, or to the end of the text."""
-        source, size = self.source, len(self.source)
-        found = DELIM_ENDS[context.delim].search(source, at)
-        end = size if found is None else found.start()
+        source = self.source
+        size = len(self.source)
+        closing = DELIM_ENDS[context.delim].search(source, at)
+        end = size if closing is None else closing.start()
         if context.delim is Delim.SPACE and (doubtful := _DOUBTFUL.search(source, at, end)):
             return failed(f"{quote(doubtful[0])} in unquoted attr: {quote(source[at:end])}"), size
-        if found is None:
+        if closing is None:
             return _read_through(context, unescaped(source[at:])), size
         element = context.element
         if (
@@ -113,7 +114,8 @@ class ContextReader:
             and not _is_script_type(source[at:end])
         ):
             element = Element.NONE
-        return Context(HtmlState.TAG, element=element), end if context.delim is Delim.SPACE else found.end()
+        after_value = end if context.delim is Delim.SPACE else closing.end()
+        return Context(HtmlState.TAG, element=element), after_value
 
 
 def _read_through(context: Context, value: str) -> Context:

@@ -51,7 +51,9 @@ def is_safe(url: str) -> bool:
 def filtered(*values: Value) -> str:
     """Filter a whole URL, replacing it if its scheme may run code."""
     text, content = printed(values)
-    return text if content is URL or is_safe(text) else "#" + FAILSAFE
+    if content is URL or is_safe(text):
+        return text
+    return "#" + FAILSAFE
 
 
 def escaped(*values: Value) -> str:
@@ -69,6 +71,7 @@ def normal(url: str) -> str:
     """Return ``url`` with everything percent-encoded that is neither allowed in a URL nor an encoded byte."""
     if _NORMAL_ALREADY.fullmatch(url):
         return url
+    # Every second piece is an encoded byte, which stays as it is.
     pieces = _PERCENT.split(bytes_of(url))
     return "".join(
         piece.decode() if number % 2 else "".join(map(_NORMAL.__getitem__, piece))
@@ -87,7 +90,7 @@ def srcset(*values: Value) -> str:
 
 
 def _safe_source(source: str) -> str:
-    found = _SOURCE.fullmatch(source)
-    if found is None or not is_safe(found[2]):
+    match = _SOURCE.fullmatch(source)
+    if match is None or not is_safe(match[2]):
         return "#" + FAILSAFE
-    return found[1] + normal(found[2]) + found[3]
+    return match[1] + normal(match[2]) + match[3]

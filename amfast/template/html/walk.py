@@ -54,23 +54,23 @@ class Body:
     tree: Tree
     loop: Loop = field(default_factory=Loop)
 
-    def place(self, node: Node) -> str:
+    def location(self, node: Node) -> str:
         """Return the file, line and column of a node."""
-        return place_at(self.tree, node.position)
+        return location_at(self.tree, node.position)
 
-    def placed(self, context: Context, node: Node, *before: Context) -> Context:
+    def located(self, context: Context, node: Node, *before: Context) -> Context:
         """Return ``context``, with its problem located at ``node`` unless one of ``before`` had it already."""
         problem = context.problem
-        if problem is None or any(problem is known.problem for known in before):
+        if problem is None or any(problem is earlier.problem for earlier in before):
             return context
-        return replace(context, problem=replace(problem, place=self.place(node)))
+        return replace(context, problem=replace(problem, location=self.location(node)))
 
     def line(self, node: Node) -> int:
         """Return the line of a node."""
         return self.tree.source.count("\n", 0, node.position) + 1
 
 
-def place_at(tree: Tree, position: int) -> str:
+def location_at(tree: Tree, position: int) -> str:
     """Return ``name:line:column``, with the column in bytes from 0."""
     line_start = tree.source.rfind("\n", 0, position) + 1
     column = len(bytes_of(tree.source[line_start:position]))
@@ -114,11 +114,13 @@ class Walker:
                 mapping[key] = before
 
     def _listing(self, context: Context, listing: ListNode | None, body: Body) -> Walk:
-        for node in [] if listing is None else listing.nodes:
+        if listing is None:
+            return context
+        for node in listing.nodes:
             self._work += 1
             if self._work > WORK_MAX:
                 raise TemplateError(
-                    f"html/template:{body.place(node)}: too entangled to be escaped; call and loop less deeply"
+                    f"html/template:{body.location(node)}: too entangled to be escaped; call and loop less deeply"
                 )
             if isinstance(node, CallNode):
                 context = yield self._call(context, node, body)
@@ -155,12 +157,12 @@ class Walker:
             return context
         after, names = escapers(context, node)
         self._set(self.edits, (body.name, id(node)), names)
-        return body.placed(after, node, context)
+        return body.located(after, node, context)
 
     def _branch(self, context: Context, node: IfNode | WithNode, body: Body) -> Walk:
-        one = yield self._listing(context, node.body, body)
-        other = yield self._listing(context, node.otherwise, body)
-        return body.placed(joined(one, other, node.keyword), node, one, other)
+        after_body = yield self._listing(context, node.body, body)
+        after_else = yield self._listing(context, node.otherwise, body)
+        return body.located(joined(after_body, after_else, node.keyword), node, after_body, after_else)
 
     def _range(self, context: Context, node: RangeNode, body: Body) -> Walk:
         inner = replace(body, loop=Loop())
@@ -172,14 +174,14 @@ class Walker:
             inner = replace(body, loop=Loop())
             twice = yield self._listing(once, node.body, inner)
             self._undo(mark)
-            once = body.placed(joined(once, twice, node.keyword), node, once, twice)
+            once = body.located(joined(once, twice, node.keyword), node, once, twice)
             if once.problem is not None:
                 return _relined(once.problem, "on range loop re-entry: ", body.line(node))
             once = _loop_joined(once, inner)
         if once.problem is not None:
             return once
         never = yield self._listing(context, node.otherwise, body)
-        return body.placed(joined(once, never, node.keyword), node, once, never)
+        return body.located(joined(once, never, node.keyword), node, once, never)
 
     def _call(self, context: Context, node: CallNode, body: Body) -> Walk:
         name = context.derived(node.name)
@@ -190,7 +192,7 @@ class Walker:
             return self.outputs[name]
         tree = self.trees.get(node.name)
         if tree is None:
-            return failed(f"no such template {quote(node.name)}", body.place(node))
+            return failed(f"no such template {quote(node.name)}", body.location(node))
         end: Context = yield self._template(context, name, self.trees.get(name, tree))
         return end
 
@@ -210,8 +212,8 @@ class Walker:
                 self._set(self.outputs, name, end)
                 return end
             assumed = end
-        place = place_at(tree, _start(tree))
-        return failed(f"cannot compute output context for template {name}", place)
+        location = location_at(tree, _start(tree))
+        return failed(f"cannot compute output context for template {name}", location)
 
 
 def _start(tree: Tree) -> int:
@@ -227,8 +229,8 @@ def _loop_joined(context: Context, body: Body) -> Context:
     if context.problem is not None:
         return context
     leaving: list[tuple[Context, Node]] = [*body.loop.breaks, *body.loop.continues]
-    for number, (other, node) in enumerate(leaving):
-        context = body.placed(joined(context, other, "range"), node, context, other)
+    for number, (at_jump, node) in enumerate(leaving):
+        context = body.located(joined(context, at_jump, "range"), node, context, at_jump)
         if context.problem is not None:
             word = "break" if number < len(body.loop.breaks) else "continue"
             return _relined(context.problem, f"at range loop {word}: ", body.line(node))
