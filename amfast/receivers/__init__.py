@@ -1,1 +1,12 @@
-"""The integrations that deliver notifications, with one module for each kind."""
+"""The integrations that deliver notifications, with one module for each kind.
+
+Begin with ``discord.py``, a small kind, and docs/development/adding-a-receiver.md. ``factory.py`` builds the
+integrations of a receiver. Each call of one is a single attempt: queues and retries are in ``notify/``.
+
+The base classes build on each other. ``notifier.py`` makes the data of templates and masks secrets in errors,
+``sender.py`` adds HTTP, and ``pager.py`` sends what it can when a template fails or the service refuses the content.
+
+``texts.py`` renders templates, ``fallback_texts.py`` replaces those that fail, and ``limits.py`` fits a text to a
+service's size. A parameter ``fallback`` is such a ``FallbackTexts``, and has nothing to do with fallback receivers.
+``requests.py`` builds requests, ``payload.py`` reads answers, and ``hints.py`` adds to an error the key that mends it.
+"""

@@ -86,12 +86,15 @@ class _Library:
         self._region = sigv4.region or os.environ.get("AWS_REGION") or session.get_config_variable("region")
         if not self._region:
             raise ValueError("the region is not known, set sigv4.region")
-        proxy = http.proxy_url.reveal() if http.proxy_url else ""
+        proxies: dict[str, str] | None = None
+        if not http.proxy_from_environment:
+            proxy = http.proxy_url.reveal() if http.proxy_url else ""
+            proxies = {"http": proxy, "https": proxy} if proxy else {}
         client_config = Config(
             connect_timeout=_WAIT_S,
             read_timeout=_WAIT_S,
             retries={"total_max_attempts": 1},
-            proxies=None if http.proxy_from_environment else {"http": proxy, "https": proxy} if proxy else {},
+            proxies=proxies,
         )
         session.set_default_client_config(client_config)
         session.set_config_variable("region", self._region)
@@ -103,8 +106,10 @@ class _Library:
     @property
     def has_credentials(self) -> bool:
         """Whether credentials are at hand that need no renewal yet."""
-        found = vars(self).get("_credentials")
-        return found is not None and not (hasattr(found, "refresh_needed") and found.refresh_needed())
+        credentials = vars(self).get("_credentials")
+        if credentials is None:
+            return False
+        return not (hasattr(credentials, "refresh_needed") and credentials.refresh_needed())
 
     @cached_property
     def _credentials(self) -> Credentials:
@@ -113,16 +118,17 @@ class _Library:
             DeferredRefreshableCredentials,
         )
 
-        sigv4, session = self._sigv4, self._session
+        sigv4 = self._sigv4
+        session = self._session
         if sigv4.access_key and sigv4.secret_key:
             session.set_credentials(sigv4.access_key, sigv4.secret_key.reveal())
-        found = session.get_credentials()
-        if found is None:
+        credentials = session.get_credentials()
+        if credentials is None:
             raise ValueError("there are no credentials, here or where its library looks for them")
         if not sigv4.role_arn:
-            return found
-        more = {"ExternalId": sigv4.external_id} if sigv4.external_id else None
-        role = AssumeRoleCredentialFetcher(session.create_client, found, sigv4.role_arn, more)
+            return credentials
+        role_arguments = {"ExternalId": sigv4.external_id} if sigv4.external_id else None
+        role = AssumeRoleCredentialFetcher(session.create_client, credentials, sigv4.role_arn, role_arguments)
         return DeferredRefreshableCredentials(role.fetch_credentials, "assume-role")
 
     @cached_property
@@ -133,20 +139,22 @@ class _Library:
         from botocore.regions import EndpointResolver  # noqa: PLC0415
 
         session = self._session
-        named = ConfiguredEndpointProvider(session.full_config, session.get_scoped_config(), self._service)
-        if url := named.provide():
+        configured = ConfiguredEndpointProvider(
+            session.full_config, session.get_scoped_config(), self._service
+        )
+        if url := configured.provide():
             return str(url)
-        known = EndpointResolver(create_loader().load_data("endpoints")).construct_endpoint(
+        endpoint = EndpointResolver(create_loader().load_data("endpoints")).construct_endpoint(
             self._service,
             self._region,
             use_dualstack_endpoint=session.get_config_variable("use_dualstack_endpoint"),
             use_fips_endpoint=session.get_config_variable("use_fips_endpoint"),
         )
-        if known is None:
+        if endpoint is None:
             raise ValueError(f"{self._service} has no address in {self._region}")
-        return f"https://{known['hostname']}"
+        return f"https://{endpoint['hostname']}"
 
     def signer(self) -> Signer:
         """Return the current credentials."""
-        found = self._credentials.get_frozen_credentials()
-        return Signer(found.access_key, found.secret_key, found.token, self._region, self._service)
+        frozen = self._credentials.get_frozen_credentials()
+        return Signer(frozen.access_key, frozen.secret_key, frozen.token, self._region, self._service)

@@ -21,7 +21,7 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf, Pace, Rate, TemplatedAddress
 from amfast.receivers.notifier import secrets_of, text_in_file
 from amfast.runtime.slices import completed
-from amfast.template import data as seen
+from amfast.template import data as template_data
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer
 
@@ -31,9 +31,12 @@ _DIGEST_BYTES: Final = 8
 _SECRET_KEYS: Final = ("url", "url_file", "api_key", "routing_key", "service_key", "user_key")
 _TEMPLATED_HOST: Final = re.compile(r"(?:\w+://)?[^/]*\{\{")
 _ALERTS_SEEN: Final = 100
-"""A template that picks its destination by ``.Alerts`` sees only so many here, as this is done without a pause."""
+"""A template that picks its destination by ``.Alerts`` sees only this many, because it is rendered without a pause."""
 _RAISED_FROM: Final = 1.2
-"""A pace must be this much higher than a rate to replace it, as the rate may stay below the documented limit."""
+"""A receiver's pace replaces a service's rate only if it is this many times higher.
+
+The built-in rates may lie somewhat below the limits that the services document.
+"""
 
 
 def destination_of(
@@ -47,8 +50,8 @@ def destination_of(
     make = partial(_destination, config.kind, config.pace(), receiver)
     if not any(TEMPLATE_MARK in text for text in texts):
         return make(texts)
-    own = None if receiver is None else receiver.extra.pace
-    if config.kind == "webhook" and own is not None and own.rates:
+    receiver_pace = None if receiver is None else receiver.extra.pace
+    if config.kind == "webhook" and receiver_pace is not None and receiver_pace.rates:
         return partial(_rendered, partial(_without_query, make), texts, templates)
     return partial(_rendered, make, texts, templates)
 
@@ -70,14 +73,18 @@ def address_of(config: IntegrationConfig, templates: Renderer) -> TemplatedAddre
 
 
 def _without_query(make: Callable[[Sequence[str]], Destination], texts: Sequence[str]) -> Destination:
-    """A gateway may take the text of a message in the query, and a pace for each text would limit nothing."""
+    """Make the destination of URLs without their queries.
+
+    A gateway may take the text of a message in the query, and a pace for each text would limit nothing.
+    """
     return make([text.partition("?")[0] for text in texts])
 
 
 def _value(config: object, path: str) -> object:
     """Return the value of a key such as ``http_config.proxy_url``, or None if a block on the way is not set."""
     for key in path.split("."):
-        config = config and getattr(config, key)
+        if config:
+            config = getattr(config, key)
     return config
 
 
@@ -101,39 +108,50 @@ def _rendered(
     templates: Renderer,
     notification: Notification,
 ) -> T:
-    """Templates that fail count as one destination, which errs on the slow side."""
+    """Call ``make`` with the rendered texts.
 
-    def render(data: seen.Data) -> list[str]:
+    If a template fails, it gets them unrendered. All such notifications then share a pace, which errs on the slow side.
+    """
+
+    def render(data: template_data.Data) -> list[str]:
         data.route_labels_rendered = True
         return [templates.text(text, data) if TEMPLATE_MARK in text else text for text in texts]
 
     with suppress(TemplateError):
-        with suppress(seen.AlertsAsked):
-            return make(render(seen.Outline.of(notification)))
+        with suppress(template_data.AlertsAsked):
+            return make(render(template_data.Outline.of(notification)))
         alerts = notification.alerts
         first = MessageListing(alerts.without(list(range(_ALERTS_SEEN, len(alerts)))), alerts)
-        return make(render(completed(seen.data_in_steps(notification, listing=first))))
+        return make(render(completed(template_data.data_in_steps(notification, listing=first))))
     return make(texts)
 
 
-def _destination(kind: str, of_service: Pace, receiver: Receiver | None, texts: Sequence[str]) -> Destination:
-    service = Destination(kind, _digest(kind, *texts), of_service)
-    if receiver is None or (own := receiver.extra.pace) is None:
+def _destination(
+    kind: str, service_pace: Pace, receiver: Receiver | None, texts: Sequence[str]
+) -> Destination:
+    service = Destination(kind, _digest(kind, *texts), service_pace)
+    if receiver is None or (receiver_pace := receiver.extra.pace) is None:
         return service
-    kept = _rates_kept(of_service, own, receiver)
+    service_rates = _rates_kept(service_pace, receiver_pace, receiver)
     # A pace that raises the service's rate describes the service, and is shared. Any other is the receiver's alone.
-    owner = receiver.name if own.rates and kept == of_service.rates else ""
-    digest = _digest(kind, *texts, owner, " ".join(f"{rate.messages}/{rate.per_s:g}" for rate in own.rates))
-    pace = of_service._replace(rates=own.rates, of_service=kept) if own.rates else own
-    return Destination(kind, digest, pace, service if of_service.rates else None)
+    is_private = bool(receiver_pace.rates) and service_rates == service_pace.rates
+    owner = receiver.name if is_private else ""
+    rates_text = " ".join(f"{rate.messages}/{rate.per_s:g}" for rate in receiver_pace.rates)
+    digest = _digest(kind, *texts, owner, rates_text)
+    pace = receiver_pace
+    if receiver_pace.rates:
+        pace = service_pace._replace(rates=receiver_pace.rates, of_service=service_rates)
+    return Destination(kind, digest, pace, service if service_pace.rates else None)
 
 
-def _rates_kept(of_service: Pace, own: Pace, receiver: Receiver) -> tuple[Rate, ...]:
+def _rates_kept(service_pace: Pace, receiver_pace: Pace, receiver: Receiver) -> tuple[Rate, ...]:
     """The rates of a service that hold beside a receiver's pace."""
-    if own.rates and len({integration.kind for integration in receiver.integrations}) > 1:
-        return of_service.rates  # The pace may be meant for another kind.
-    per_second = min((rate.messages / rate.per_s for rate in own.rates), default=math.inf)
-    return tuple(rate for rate in of_service.rates if per_second < _RAISED_FROM * rate.messages / rate.per_s)
+    if receiver_pace.rates and len({integration.kind for integration in receiver.integrations}) > 1:
+        return service_pace.rates  # The pace may be meant for another kind.
+    per_second = min((rate.messages / rate.per_s for rate in receiver_pace.rates), default=math.inf)
+    return tuple(
+        rate for rate in service_pace.rates if per_second < _RAISED_FROM * rate.messages / rate.per_s
+    )
 
 
 def _digest(*texts: str) -> bytes:

@@ -39,11 +39,12 @@ class Dingtalk(Robot[DingtalkConfig]):
     def request(self, url: str, fallback: FallbackTexts) -> Request:
         config = self.config
         title = self.title(fallback, config.keyword)
-        users, mobiles = mentioned(fallback, config.mentions), mentioned(fallback, config.mention_mobiles)
+        users = mentioned(fallback, config.mentions)
+        mobiles = mentioned(fallback, config.mention_mobiles)
         ids = [user for user in users if user != EVERYBODY]
         numbers = [mobile for mobile in mobiles if mobile != EVERYBODY]
         at = filled(atMobiles=numbers, atUserIds=ids, isAtAll=EVERYBODY in (*users, *mobiles))
-        # Only those whom the text names too are alerted.
+        # DingTalk notifies a mentioned user only if the text has the mention too.
         names = " ".join(f"@{person}" for person in (*numbers, *ids))
 
         def build(text: str) -> bytes:
@@ -53,7 +54,9 @@ class Dingtalk(Robot[DingtalkConfig]):
 
         body = fallback.body(self.message(fallback), _BODY_BYTES, build, MARKDOWN_MESSAGE, note=markdown_note)
         secret = self.signing_secret(config)
-        return Request(_signed(url, secret, fallback.texts) if secret else url, body)
+        if secret:
+            url = _signed(url, secret, fallback.texts)
+        return Request(url, body)
 
 
 def _signed(url: str, secret: str, texts: Texts) -> str:
@@ -62,5 +65,9 @@ def _signed(url: str, secret: str, texts: Texts) -> str:
     sign = signature(secret, f"{now_ms}\n{secret}")
     texts.notification.secrets.add(sign)
     parts = urlsplit(url)
-    kept = [one for one in parts.query.split("&") if one.partition("=")[0] not in ("", "timestamp", "sign")]
-    return urlunsplit(parts._replace(query="&".join([*kept, urlencode({"timestamp": now_ms, "sign": sign})])))
+    query = [
+        pair for pair in parts.query.split("&") if pair.partition("=")[0] not in ("", "timestamp", "sign")
+    ]
+    return urlunsplit(
+        parts._replace(query="&".join([*query, urlencode({"timestamp": now_ms, "sign": sign})]))
+    )

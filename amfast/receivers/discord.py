@@ -44,8 +44,8 @@ class Discord(Pager[DiscordConfig]):
 def _confirmed(url: str) -> str:
     """Add ``wait=true`` to a URL. Without it, Discord reports success also for a message that it does not save."""
     parts = urlsplit(url)
-    others = [one for one in parts.query.split("&") if one and not one.startswith("wait=")]
-    return parts._replace(query="&".join([*others, "wait=true"])).geturl()
+    query = [pair for pair in parts.query.split("&") if pair and not pair.startswith("wait=")]
+    return parts._replace(query="&".join([*query, "wait=true"])).geturl()
 
 
 def message(config: DiscordConfig, fallback: FallbackTexts) -> dict[str, Any]:

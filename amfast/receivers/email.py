@@ -41,29 +41,37 @@ class Email(Notifier[EmailConfig]):
 
         A temporary refusal of a recipient fails the attempt. A permanent one does so only if nobody has the mail.
         """
-        config, delivered = self.config, texts.notification.done
+        config = self.config
+        delivered = texts.notification.done
         sender, recipients, problems = envelope(config, texts)
         draft = _Draft(config, self.index, self._templates, texts, sender)
         refused: dict[str, NotifyError] = {}
-        waiting = {one: key for one, key in recipients.items() if one not in delivered}
+        waiting = {address: key for address, key in recipients.items() if address not in delivered}
         while waiting:
             mail = Mail(sender, waiting, draft.render, self._credentials(sender), self._pause)
             try:
-                left = await self._mail.send(config, mail)
+                rejected = await self._mail.send(config, mail)
             except TooLargeError:
                 if draft.halve():
                     continue
                 raise
-            delivered.update(one for one in waiting if one not in left)
-            refused = {one: error for one, error in {**refused, **left}.items() if one not in delivered}
-            if len(left) == len(waiting):
+            delivered.update(address for address in waiting if address not in rejected)
+            refused = {
+                address: error
+                for address, error in {**refused, **rejected}.items()
+                if address not in delivered
+            }
+            if len(rejected) == len(waiting):
                 break  # The server accepted nobody, so the number of recipients was not the cause.
             waiting = {
-                one: waiting[one] for one, error in left.items() if isinstance(error, RecipientLimitError)
+                address: waiting[address]
+                for address, error in rejected.items()
+                if isinstance(error, RecipientLimitError)
             }
 
         trouble = "; ".join(dict.fromkeys([*map(str, refused.values()), *draft.errors, *problems]))
-        trouble = trouble and cut_to_chars(hidden(trouble, secrets_of(config)), _TROUBLE_CHARS)
+        if trouble:
+            trouble = cut_to_chars(hidden(trouble, secrets_of(config)), _TROUBLE_CHARS)
         if refused:
             soonest = min(refused.values(), key=lambda error: error.after_s)
             if len(refused) == len(recipients):
@@ -91,9 +99,11 @@ class Email(Notifier[EmailConfig]):
         config = self.config
         return self._optional_secret(config.auth_secret, config.auth_secret_file, "auth_secret_file")
 
-    def _optional_secret(self, own: Secret | None, path: str, key: str) -> str:
+    def _optional_secret(self, inline: Secret | None, path: str, key: str) -> str:
         """Return a secret, or "" if none is configured. A file takes precedence over an inline value."""
-        return self.secret(None if path else own, path, key) if path or own else ""
+        if path:
+            return self.secret(None, path, key)
+        return self.secret(inline, path, key) if inline else ""
 
 
 class _Draft:
@@ -138,7 +148,10 @@ class _Draft:
         if len(alerts) > _INLINE_ALERTS_MAX:
             return False
         values = (
-            value for one in alerts for pairs in (one.labels, one.annotations) for value in pairs.values()
+            value
+            for alert in alerts
+            for pairs in (alert.labels, alert.annotations)
+            for value in pairs.values()
         )
         # To fit the default mail to its size, the search renders it about once for each doubling of the alerts.
         return sum(map(len, values)) * len(alerts).bit_length() <= _INLINE_CHARS_MAX

@@ -20,7 +20,9 @@ SUBJECT: Final = '{{ template "__subject" . }}'
 
 
 def _mark_of(texts: Texts) -> str:
-    """What goes before a text. People write templates without a status if they expect only firing alerts.
+    """Return the words that tell of a resolution before a text, or "" if none are needed.
+
+    People write templates without a status if they expect only firing alerts.
 
     A mark has no character that any service's markup reserves.
     """
@@ -106,9 +108,9 @@ class FallbackTexts:
 
     def html(self, template: str, instead: str) -> str:
         """Render HTML for people. If it fails, ``instead`` is rendered, because an unclosed tag could hide the rest."""
-        page, error = self.texts.as_far_as_it_goes(template, html=True)
+        markup, error = self.texts.as_far_as_it_goes(template, html=True)
         if not error:
-            return page
+            return markup
         self.note(error)
         return f"<p>{FAILED}</p>\n{self._attempt(instead, html=True)}"
 
@@ -152,10 +154,15 @@ class FallbackTexts:
 
     def _marked(self, text: str, instead: str) -> str:
         """Mark a text if it is a title or a body. Only those have a default ``instead``."""
-        return self.marked(text) if self._mark and instead else text
+        if self._mark and instead:
+            return self.marked(text)
+        return text
 
     def marked(self, text: str) -> str:
-        """Put a word before a text that would make a resolution read as a failure. JSON is meant for a program."""
+        """Put the mark before a text, so that a resolution does not read as a failure.
+
+        JSON is left alone, because a program reads it, and so is a text that already begins by saying "resolved".
+        """
         if not (self._mark and text.strip()) or text.lstrip()[0] == "{" or _SAYS_RESOLVED.match(text):
             return text
         return self._mark + text
@@ -165,7 +172,8 @@ class FallbackTexts:
             return FallbackTexts(fewer)._unlimited(template, instead, required)  # noqa: SLF001 - the same class
 
         def cut(longer: str, chars: int) -> str:
-            return limit.cut(longer, chars) + (f" {FAILED}" if longer.endswith(FAILED) else "")
+            remark = f" {FAILED}" if longer.endswith(FAILED) else ""
+            return limit.cut(longer, chars) + remark
 
         return fit(self.texts, text, render, limit._replace(cut=cut))
 

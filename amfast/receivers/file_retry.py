@@ -34,12 +34,13 @@ class FileRetry:
         try:
             await self._integration.notify(notification)
         except NotifyError as error:
-            why = self._file_in_flux(before)
-            if why is None or (error.retry and not error.after_s):
+            file_problem = self._file_in_flux(before)
+            if file_problem is None or (error.retry and not error.after_s):
                 raise
-            passing = error.reworded(f"{error} ({why})")
-            passing.retry, passing.after_s = True, 0.0
-            raise passing from None
+            transient = error.reworded(f"{error} ({file_problem})")
+            transient.retry = True
+            transient.after_s = 0.0
+            raise transient from None
 
     def _file_in_flux(self, before: Sequence[_Stamp]) -> str | None:
         """Describe a file that seems to be in the middle of being replaced, or return None."""
@@ -47,15 +48,17 @@ class FileRetry:
             now = stamp_of(file)
             if now != stamp:
                 return f"{file} has changed meanwhile"
-            if now is None or now[1] == 0:
-                return f"{file} is {'empty' if now else 'not there'}"
+            if now is None:
+                return f"{file} is not there"
+            if now[1] == 0:
+                return f"{file} is empty"
         return None
 
 
 def stamp_of(file: str) -> _Stamp:
     """Return a value that changes when the file does."""
     try:
-        found = os.stat(file)  # noqa: PTH116 - pathlib is too slow for every attempt
+        stat = os.stat(file)  # noqa: PTH116 - pathlib is too slow for every attempt
     except OSError:
         return None
-    return found.st_mtime_ns, found.st_size, found.st_ino
+    return stat.st_mtime_ns, stat.st_size, stat.st_ino

@@ -213,16 +213,23 @@ _FAILED_REQUEST: Final = re.compile(r"(^[A-Z]+|webhook) failed: |status code (5|
 
 def hint(config: IntegrationConfig, error: NotifyError) -> str:
     """Return which keys of the configuration mend the error, or ""."""
-    kind, text = _kind(config), str(error)
-    rules = (
-        _SHARED if _FAILED_REQUEST.search(text) else (_SHARED[0], _SHARED[1], *kind.refusals, *_SHARED[2:])
-    )
-    found = next((own for pattern, own in rules if re.search(pattern, text, re.IGNORECASE)), None)
-    if found is None:
-        found = _BY_REASON.get(error.reason, "see {content}")
-    roles = {**kind._asdict(), "timeout": " and timeout" if hasattr(config, "timeout_ns") else ""}
-    found = re.sub(r"\{(\w+)\}", lambda name: roles.get(name[1], name[0]), found)
-    return re.sub(r"\{(\w+)\}", lambda key: key[1] + ("_file" if _has_file(config, key[1]) else ""), found)
+    kind = _kind(config)
+    text = str(error)
+    rules: tuple[tuple[str, str], ...] = _SHARED
+    if not _FAILED_REQUEST.search(text):
+        # The first two shared rules are for errors that need no hint and for those of templates.
+        rules = (*_SHARED[:2], *kind.refusals, *_SHARED[2:])
+    advice = next((remedy for pattern, remedy in rules if re.search(pattern, text, re.IGNORECASE)), None)
+    if advice is None:
+        advice = _BY_REASON.get(error.reason, "see {content}")
+    timeout = " and timeout" if hasattr(config, "timeout_ns") else ""
+    roles = {**kind._asdict(), "timeout": timeout}
+    advice = re.sub(r"\{(\w+)\}", lambda name: roles.get(name[1], name[0]), advice)
+
+    def configured_key(key: re.Match[str]) -> str:
+        return f"{key[1]}_file" if _has_file(config, key[1]) else key[1]
+
+    return re.sub(r"\{(\w+)\}", configured_key, advice)
 
 
 def _kind(config: IntegrationConfig) -> _Kind:
@@ -254,6 +261,6 @@ class Hinted:
         try:
             await self._integration.notify(notification)
         except NotifyError as error:
-            if found := hint(self._config, error):
-                error.args = (f"{error} ({found})",)
+            if advice := hint(self._config, error):
+                error.args = (f"{error} ({advice})",)
             raise

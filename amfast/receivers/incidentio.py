@@ -51,7 +51,9 @@ class Incidentio(Pager[IncidentioConfig]):
     def _fixed_endpoint(self) -> tuple[str, HttpConfig] | None:
         """The URL and the HTTP settings, or None if they depend on files, which are read for each attempt."""
         config = self.config
-        return None if config.url_file or config.alert_source_token_file else self._endpoint()
+        if config.url_file or config.alert_source_token_file:
+            return None
+        return self._endpoint()
 
     def _endpoint(self) -> tuple[str, HttpConfig]:
         config = self.config
@@ -60,11 +62,11 @@ class Incidentio(Pager[IncidentioConfig]):
     async def _message(self, notification: Notification, metadata: Mapping[str, str]) -> bytes:
         """Write the message with as many alerts as fit, but at least one. Its status is that of all alerts."""
         listing = await listing_of(notification, self.config.max_alerts, self._pause)
-        wanted = len(listing.alerts)
+        full_count = len(listing.alerts)
         while True:
             count = len(listing.alerts)
             body = await message(notification, listing, _VERSION, self._pause)
-            if count < wanted:
+            if count < full_count:
                 body = _with_note(body, notification, count)
             if metadata:
                 body = b'%b,"metadata":%b}\n' % (body.removesuffix(b"}\n"), json_body(metadata).rstrip())
@@ -74,7 +76,8 @@ class Incidentio(Pager[IncidentioConfig]):
 
     def _with_token(self) -> HttpConfig:
         """Return the HTTP settings with the token. Basic authentication and OAuth 2 take precedence over it."""
-        config, http = self.config, self._http_config
+        config = self.config
+        http = self._http_config
         if http.oauth2 or not (config.alert_source_token or config.alert_source_token_file):
             return http
         token = self.secret(
@@ -99,5 +102,6 @@ def _with_note(body: bytes, notification: Notification, shown: int) -> bytes:
     note = b'"amfast_omitted":' + json.dumps(f"{omitted(notification, total - shown, total)}: {url}").encode()
     for start in (b'"annotations":{', b'"commonAnnotations":{'):  # Within a text the quotes would be escaped.
         before, _, after = body.partition(start)
-        body = b"".join((before, start, note, b"" if after.startswith(b"}") else b",", after))
+        comma = b"" if after.startswith(b"}") else b","
+        body = b"".join((before, start, note, comma, after))
     return body

@@ -19,7 +19,7 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.jira_fields import DESCRIPTION_UNITS, WrittenFields, changes, description, fields
 from amfast.receivers.jira_search import HEADERS, STATE_FIELDS, Issue, issue_in, matches, search
 from amfast.receivers.pager import Pager, check
-from amfast.receivers.payload import members, shown
+from amfast.receivers.payload import json_object, shown
 from amfast.receivers.requests import Request, below, filled, json_body
 from amfast.receivers.texts import Texts
 
@@ -59,65 +59,67 @@ class Jira(Pager[JiraConfig]):
 
     async def page(self, fallback: FallbackTexts) -> None:
         texts = fallback.texts
-        found = await self._find(texts)
-        if not found:
+        issues = await self._find(texts)
+        if not issues:
             await self._create(fallback)
             return
-        issue, *others = found
-        for other in others:
-            await self._close_duplicate(fallback, other, issue)
+        issue, *duplicates = issues
+        for duplicate in duplicates:
+            await self._close_duplicate(fallback, duplicate, issue)
         self._remember(texts, _Recent(issue.key))
-        name = ""
+        transition = ""
         if issue.is_done == texts.is_firing:
-            name = self.config.reopen_transition if issue.is_done else self.config.resolve_transition
-        if not name:
+            transition = self.config.reopen_transition if issue.is_done else self.config.resolve_transition
+        if not transition:
             if not await self._update(fallback, issue):
                 await self._create(fallback)
             return
         failure = await self._try_update(fallback, issue)
-        await self._transition(issue, name)
+        await self._transition(issue, transition)
         if failure is not None and issue.is_done:  # Many workflows forbid edits of closed issues.
             failure = await self._try_update(fallback, issue)
         if failure is not None:
-            fallback.note(f"{issue.key} was moved by {name!r}, but not updated: {failure}")
+            fallback.note(f"{issue.key} was moved by {transition!r}, but not updated: {failure}")
 
     async def _find(self, texts: Texts) -> list[Issue]:
         """Return the group's issues that are open or can be reopened, the open ones first. Usually there is one."""
-        results = [issue_in(one) for one in await self._list("issues", search(self.config, texts))]
-        searched = min(results, key=lambda issue: issue.is_done, default=None)
-        kept, group = texts.notification.kept, self._group(texts)
+        hits = [issue_in(entry) for entry in await self._list("issues", search(self.config, texts))]
+        best_hit = min(hits, key=lambda issue: issue.is_done, default=None)
+        notes = texts.notification.kept
+        group = self._group(texts)
         recent = self._recent.get(group, _NO_ISSUE)
-        known = kept.get("jira.key", "") if kept.get("jira.group") == group else recent.key
-        open_keys = [issue.key for issue in results if not issue.is_done]
-        if not known and (not open_keys or (len(open_keys) == 1 and not texts.is_firing)):
+        last_key = notes.get("jira.key", "") if notes.get("jira.group") == group else recent.key
+        open_keys = [issue.key for issue in hits if not issue.is_done]
+        needs_check = len(open_keys) > 1 or (len(open_keys) == 1 and texts.is_firing)
+        if not last_key and not needs_check:
             # The search is checked only where it could hide a page, by calling a closed issue open.
-            return [] if searched is None else [searched]
-        found = []
-        for key in dict.fromkeys(filter(None, (known, searched and searched.key, *open_keys))):
+            return [] if best_hit is None else [best_hit]
+        issues = []
+        best_key = best_hit.key if best_hit else ""
+        for key in dict.fromkeys(filter(None, (last_key, best_key, *open_keys))):
             answer = await self._ask(Request(self._url(key, fields=STATE_FIELDS), None, "GET", HEADERS))
             if answer.status == _NOT_FOUND:
-                found += [
-                    one for one in results if one.key == key
-                ]  # The update will show whether it is gone.
+                # The update will show whether it is gone.
+                issues += [hit for hit in hits if hit.key == key]
                 continue
             check(answer)
-            if matches(self.config, texts, reply := members(answer)):
-                found.append(issue_in(reply))
-        return sorted(found, key=lambda issue: issue.is_done)
+            if matches(self.config, texts, reply := json_object(answer)):
+                issues.append(issue_in(reply))
+        return sorted(issues, key=lambda issue: issue.is_done)
 
-    async def _close_duplicate(self, fallback: FallbackTexts, other: Issue, issue: Issue) -> None:
+    async def _close_duplicate(self, fallback: FallbackTexts, duplicate: Issue, issue: Issue) -> None:
         """Warn of a second open issue, and close it with the group's own.
 
         A failed attempt may have opened an issue which the search did not show within a minute.
         """
-        if other.is_done:
+        if duplicate.is_done:
             return
-        fallback.note(f"{other.key} is a second issue for this group, beside {issue.key}")
+        fallback.note(f"{duplicate.key} is a second issue for this group, beside {issue.key}")
         if self.config.resolve_transition and not fallback.texts.is_firing:
             try:
-                await self._transition(other, self.config.resolve_transition)
+                await self._transition(duplicate, self.config.resolve_transition)
             except NotifyError as error:
-                fallback.note(f"{other.key} stays open: {error}")
+                fallback.note(f"{duplicate.key} stays open: {error}")
 
     async def _create(self, fallback: FallbackTexts) -> None:
         texts = fallback.texts
@@ -139,16 +141,16 @@ class Jira(Pager[JiraConfig]):
             answer, left_out = await self._write(fallback, None, values)
         except NotifyError as error:
             if error.retry or error.reason != "other":  # Jira was not reached, or has refused.
-                self._settle(texts)
+                self._clear_unsure(texts)
             raise
         if answer.status not in _UNKNOWN_OUTCOME:
-            self._settle(texts)
+            self._clear_unsure(texts)
         else:
             self._remember(
                 texts, _Recent("", texts.now.ns, f"the last attempt got status code {answer.status}")
             )
         check(answer)
-        if key := members(answer).get("key"):
+        if key := json_object(answer).get("key"):
             self._keep(texts, str(key), values, left_out)
 
     def _unsure_ns(self, texts: Texts) -> list[int]:
@@ -157,9 +159,13 @@ class Jira(Pager[JiraConfig]):
         The integration remembers them when the alerts change, and the notification log for reloads and peers.
         """
         recent = self._recent.get(self._group(texts))
-        return [*map(int, texts.notification.done), *([recent.at_ns] if recent and not recent.key else [])]
+        times_ns = [int(at_ns) for at_ns in texts.notification.done]
+        if recent and not recent.key:
+            times_ns.append(recent.at_ns)
+        return times_ns
 
-    def _settle(self, texts: Texts) -> None:
+    def _clear_unsure(self, texts: Texts) -> None:
+        """Forget that an attempt may have opened an issue, now that its outcome is known."""
         self._recent.pop(self._group(texts), None)
         texts.notification.done.clear()
 
@@ -175,12 +181,14 @@ class Jira(Pager[JiraConfig]):
 
     async def _update(self, fallback: FallbackTexts, issue: Issue) -> bool:
         """Bring the fields of an issue up to date. Return False if it has been deleted."""
-        texts, before = fallback.texts, None
-        if (kept := texts.notification.kept).get("jira.key") == issue.key:
+        texts = fallback.texts
+        before = None
+        if (notes := texts.notification.kept).get("jira.key") == issue.key:
             before = WrittenFields(
-                *(frozenset(kept.get(name, "").split()) for name in ("jira.labels", "jira.fields"))
+                *(frozenset(notes.get(name, "").split()) for name in ("jira.labels", "jira.fields"))
             )
-        values, left_out = fields(self.config, fallback, is_new=False), set[str]()
+        values = fields(self.config, fallback, is_new=False)
+        left_out = set[str]()
         if changed := changes(self.config, values, before):
             answer, left_out = await self._write(fallback, issue, changed)
             if answer.status == _NOT_FOUND:
@@ -190,48 +198,49 @@ class Jira(Pager[JiraConfig]):
         return True
 
     async def _write(
-        self, fallback: FallbackTexts, issue: Issue | None, given: Mapping[str, Any]
+        self, fallback: FallbackTexts, issue: Issue | None, rendered: Mapping[str, Any]
     ) -> tuple[Answer, set[str]]:
         """Create or edit an issue. Return the answer, and the fields that were left out because Jira refuses them."""
-        values, most = dict(given), DESCRIPTION_UNITS
+        values = dict(rendered)
+        most = DESCRIPTION_UNITS
         while True:
             answer = await self._ask(self._request(issue, values))
             refused = {
-                name: why
-                for name, why in _refusals(answer).items()
+                name: reason
+                for name, reason in _refusals(answer).items()
                 if name in values and (issue is not None or name not in _NEEDED)
             }
             for name in sorted(refused):
-                why = shown(str(refused[name]))
-                if name == "description" and _TOO_LONG.search(why) and most > _DESCRIPTION_UNITS_MIN:
+                reason = shown(str(refused[name]))
+                if name == "description" and _TOO_LONG.search(reason) and most > _DESCRIPTION_UNITS_MIN:
                     most //= 4  # An administrator can lower the limit, and markup may count too.
                     values[name] = description(self.config, fallback, most)
-                    fallback.note(f"shortened the description: {why}")
+                    fallback.note(f"shortened the description: {reason}")
                 else:
                     del values[name]
-                    fallback.note(f"left out {name}: {why}")
+                    fallback.note(f"left out {name}: {reason}")
             if not (refused and values):
-                return answer, given.keys() - values.keys()
+                return answer, rendered.keys() - values.keys()
 
     def _request(self, issue: Issue | None, values: Mapping[str, Any]) -> Request:
         if issue is None:  # A lost answer must not lead to a second issue.
             url = below(self.config.api_url, "issue")
             return Request(url, json_body({"fields": values}), "POST", HEADERS, once=True)
-        others = {name: value for name, value in values.items() if name != "labels"}
-        body = filled(fields=others, update=filled(labels=values.get("labels")))
+        plain_fields = {name: value for name, value in values.items() if name != "labels"}
+        body = filled(fields=plain_fields, update=filled(labels=values.get("labels")))
         return Request(self._url(issue.key), json_body(body), "PUT", HEADERS)
 
     async def _transition(self, issue: Issue, name: str) -> None:
         url = self._url(issue.key, "/transitions")
-        known = await self._list("transitions", Request(url, method="GET", headers=HEADERS))
-        body = json_body({"transition": {"id": _id_of(name, known, issue)}})
+        transitions = await self._list("transitions", Request(url, method="GET", headers=HEADERS))
+        body = json_body({"transition": {"id": _id_of(name, transitions, issue)}})
         check(await self._ask(Request(url, body, headers=HEADERS)), _CONFLICT)
 
     async def _list(self, name: str, request: Request) -> Sequence[Any]:
         """Make a request, and return the list called ``name`` in Jira's answer."""
         answer = await self._ask(request)
         check(answer)
-        items = members(answer).get(name)
+        items = json_object(answer).get(name)
         if not isinstance(items, list):  # An empty list instead would open a duplicate issue.
             raise NotifyError("the answer is not Jira's", retry=True)
         return items
@@ -241,18 +250,18 @@ class Jira(Pager[JiraConfig]):
 
         Jira then goes on as with an anonymous user, whose search succeeds and finds nothing.
         """
-        answer, http = await self.ask(request), self._http_config
+        answer = await self.ask(request)
+        http = self._http_config
         login = answer.headers.get("x-seraph-loginreason", "")
         has_credentials = http.basic_auth or http.authorization or http.oauth2
+        is_anonymous = answer.headers.get("x-ausername") == "anonymous"
         if "AUTHENTICATION_DENIED" in login:
-            why = "Jira has locked the account of http_config: sign in with it once in a browser"
-        elif "AUTHENTICATED_FAILED" in login or (
-            has_credentials and answer.headers.get("x-ausername") == "anonymous"
-        ):
-            why = "Jira does not accept the credentials: renew the token in basic_auth or authorization of http_config"
+            text = "Jira has locked the account of http_config: sign in with it once in a browser"
+        elif "AUTHENTICATED_FAILED" in login or (has_credentials and is_anonymous):
+            text = "Jira does not accept the credentials: renew the token in basic_auth or authorization of http_config"
         else:
             return answer
-        raise NotifyError(why, retry=False, reason="authError")
+        raise NotifyError(text, retry=False, reason="authError")
 
     def _url(self, key: str, rest: str = "", **query: str) -> str:
         return below(self.config.api_url, f"issue/{quote(key, safe='', errors='replace')}{rest}", **query)
@@ -281,16 +290,16 @@ class Jira(Pager[JiraConfig]):
 
 def _id_of(name: str, transitions: Sequence[Any], issue: Issue) -> str:
     """Return the id of the transition called ``name``. Raises NotifyError if the issue has no such transition."""
-    known = [one for one in transitions if isinstance(one, dict)]
-    for one in known:
-        if one.get("name") == name:
-            return str(one.get("id"))
-    names = shown(", ".join(str(one.get("name")) for one in known)) or "none"
+    offered = [transition for transition in transitions if isinstance(transition, dict)]
+    for transition in offered:
+        if transition.get("name") == name:
+            return str(transition.get("id"))
+    names = shown(", ".join(str(transition.get("name")) for transition in offered)) or "none"
     key = "reopen_transition" if issue.is_done else "resolve_transition"
     raise NotifyError(f"{key}: issue {issue.key} has no transition {name!r} now, only: {names}", retry=False)
 
 
 def _refusals(answer: Answer) -> Mapping[str, Any]:
     """Return Jira's errors about single fields, by the name of the field."""
-    errors = members(answer).get("errors") if answer.status == _BAD_REQUEST else None
+    errors = json_object(answer).get("errors") if answer.status == _BAD_REQUEST else None
     return errors if isinstance(errors, dict) else {}

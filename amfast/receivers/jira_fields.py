@@ -43,7 +43,9 @@ class WrittenFields(NamedTuple):
     def of(cls, values: Mapping[str, Any]) -> WrittenFields:
         """Summarize the fields of an issue."""
         digests = (
-            _digest(name, one) for name, one in values.items() if name not in (*_TEXTS, *_NEVER_SET_AGAIN)
+            _digest(name, content)
+            for name, content in values.items()
+            if name not in (*_TEXTS, *_NEVER_SET_AGAIN)
         )
         labels = (label for label in values.get("labels", ()) if not label.startswith("ALERT{"))
         return cls(frozenset(labels), frozenset(digests))
@@ -66,15 +68,18 @@ def fields(config: JiraConfig, fallback: FallbackTexts, *, is_new: bool) -> dict
         values |= filled(description=description(config, fallback, DESCRIPTION_UNITS))
     if priority := fallback.word(config.priority):
         values["priority"] = {"name": priority}
-    own = {
+    custom = {
         name: in_order(render_deeply(value, fallback.text)) for name, value in (config.fields or {}).items()
     }
-    more = own.pop("labels", None) or []  # These must not replace the label by which the issue is found.
-    given = [*map(fallback.word, config.labels), *(more if isinstance(more, list) else [more])]
+    # Labels in ``fields`` must not replace the label by which the issue is found.
+    custom_labels = custom.pop("labels", None) or []
+    if not isinstance(custom_labels, list):
+        custom_labels = [custom_labels]
+    raw_labels = [*map(fallback.word, config.labels), *custom_labels]
     # Jira refuses blanks in labels.
-    labels = {_LINE.truncate("_".join(str(label).split())) for label in given if label is not None}
+    labels = {_LINE.truncate("_".join(str(label).split())) for label in raw_labels if label is not None}
     values["labels"] = sorted({*labels, label_of(texts)} - {""})
-    return dict(sorted((values | own).items()))
+    return dict(sorted((values | custom).items()))
 
 
 def changes(config: JiraConfig, values: Mapping[str, Any], before: WrittenFields | None) -> dict[str, Any]:
@@ -87,18 +92,19 @@ def changes(config: JiraConfig, values: Mapping[str, Any], before: WrittenFields
     def is_changed(name: str) -> bool:
         if before is not None:
             return _digest(name, values[name]) not in before.digests
-        return name not in (own := config.fields or {}) or TEMPLATE_MARK in str(own[name])
+        custom = config.fields or {}
+        return name not in custom or TEMPLATE_MARK in str(custom[name])
 
     changed = {
         name: value
         for name, value in values.items()
         if name in _TEXTS or (name not in _NEVER_SET_AGAIN and is_changed(name))
     }
-    new, old = WrittenFields.of(values).labels, before.labels if before else frozenset()
-    steps = [{"add": label} for label in sorted(new - old)] + [
-        {"remove": label} for label in sorted(old - new)
-    ]
-    return changed | filled(labels=steps)
+    new = WrittenFields.of(values).labels
+    old = before.labels if before else frozenset()
+    additions = [{"add": label} for label in sorted(new - old)]
+    removals = [{"remove": label} for label in sorted(old - new)]
+    return changed | filled(labels=additions + removals)
 
 
 def _summary(config: JiraConfig, fallback: FallbackTexts) -> str:
@@ -114,58 +120,66 @@ def description(config: JiraConfig, fallback: FallbackTexts, most: int) -> Any: 
     template = config.description.template
     if not urlsplit(address(config.api_url)).path.rstrip("/").endswith("/3"):
         return fallback.fitted(template, Limit(most, utf16_units, _wiki_note), _DESCRIPTION)
-    given = _given_document(fallback.text(template))
-    if given is not None:
-        if (fitting := _fitted_document(given, template, fallback.texts, most)) is not None:
+    document = _parsed_document(fallback.text(template))
+    if document is not None:
+        if (fitting := _fitted_document(document, template, fallback.texts, most)) is not None:
             return fitting
         fallback.note("the description is too long even for one alert, so the default one is sent")
         template = _DESCRIPTION
     text = fallback.fitted(template, Limit(most, _units_as_document), _DESCRIPTION).strip()
-    return text and _document(text, fallback.texts.alerts_url)
+    return _document(text, fallback.texts.alerts_url) if text else ""
 
 
 def _wiki_note(words: str, url: str) -> str:
     return f"\n\n[{words}|{url}]"
 
 
-def _given_document(text: str) -> dict[str, Any] | None:
+def _parsed_document(text: str) -> dict[str, Any] | None:
     """Return the JSON object that a template has rendered, or None if it has rendered something else."""
     try:
-        given = json.loads(text)
-        json_body(given)  # JSON that could be parsed may be nested too deeply to be written.
+        document = json.loads(text)
+        json_body(document)  # JSON that could be parsed may be nested too deeply to be written.
     except (ValueError, RecursionError, NotifyError):
         return None
-    return given if isinstance(given, dict) else None
+    return document if isinstance(document, dict) else None
 
 
 def _fitted_document(whole: dict[str, Any], template: str, texts: Texts, most: int) -> dict[str, Any] | None:
     """Return a template's document with as many alerts as fit, or None if none does. JSON cannot be truncated."""
-    size, total = _units(whole), len(texts.data.alerts)
+    size = _units(whole)
+    total = len(texts.data.alerts)
     if size <= most:
         return whole
 
     def with_first(count: int) -> dict[str, Any] | None:
-        part = _given_document(texts.of_first(count).as_far_as_it_goes(template)[0])
+        part = _parsed_document(texts.of_first(count).as_far_as_it_goes(template)[0])
         if part is None or not isinstance(part.get("content"), list):
             return None
         note = _paragraph(f"{texts.left_out(count)}: {texts.alerts_url}", texts.alerts_url)
         return part | {"content": [*part["content"], note]}
 
-    count = most_alerts(
-        total, size, most, lambda n: size if (part := with_first(n)) is None else _units(part)
-    )
+    def size_with_first(count: int) -> int:
+        part = with_first(count)
+        return size if part is None else _units(part)
+
+    count = most_alerts(total, size, most, size_with_first)
     return with_first(count) if count else None
 
 
 def _units(document: dict[str, Any]) -> int:
     """Count a document as Jira does: its texts, and two units for each paragraph or other block."""
-    units, nodes = 0, list[object](document["content"] if isinstance(document.get("content"), list) else ())
+    if not isinstance(document.get("content"), list):
+        return 0
+    units = 0
+    nodes = list[object](document["content"])
     while nodes:
         node = nodes.pop()
         if isinstance(node, dict):
-            text, content = node.get("text"), node.get("content")
+            text = node.get("text")
+            content = node.get("content")
             units += utf16_units(text) if isinstance(text, str) else _PARAGRAPH_UNITS
-            nodes += content if isinstance(content, list) else ()
+            if isinstance(content, list):
+                nodes += content
     return units
 
 
@@ -182,4 +196,5 @@ def _document(text: str, url: str) -> dict[str, Any]:
 def _paragraph(line: str, url: str) -> dict[str, Any]:
     """Return a paragraph with a line of text. If that ends with ``url``, it is a link."""
     link = {"marks": [{"type": "link", "attrs": {"href": url}}]} if line.endswith(url) else {}
-    return {"type": "paragraph", "content": [{"type": "text", "text": line, **link}] if line else []}
+    content = [{"type": "text", "text": line, **link}] if line else []
+    return {"type": "paragraph", "content": content}

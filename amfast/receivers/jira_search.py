@@ -73,8 +73,10 @@ def _is_in_cloud(url: str) -> bool:
 
 def matches(config: JiraConfig, texts: Texts, reply: Mapping[str, Any]) -> bool:
     """Return whether :func:`search` will find an issue once Jira's index is up to date. Raises NotifyError."""
-    is_done, state = issue_in(reply).is_done, reply["fields"]
-    labels, resolution = state.get("labels"), state.get("resolution")
+    is_done = issue_in(reply).is_done
+    state = reply["fields"]
+    labels = state.get("labels")
+    resolution = state.get("resolution")
     if isinstance(labels, list) and label_of(texts) not in labels:
         return False
     name = resolution.get("name") if isinstance(resolution, dict) else None
@@ -84,14 +86,14 @@ def matches(config: JiraConfig, texts: Texts, reply: Mapping[str, Any]) -> bool:
         return not is_done
     try:
         resolved_ns = datetime.fromisoformat(state.get("resolutiondate")).timestamp() * 1e9
-    except (
-        TypeError,
-        ValueError,
-    ):  # An open issue has no date, and neither have closed ones in some workflows.
+    except (TypeError, ValueError):
+        # An open issue has no date, and neither have closed ones in some workflows.
         return True
     return resolved_ns >= texts.now.ns - minutes * _NS_PER_MINUTE
 
 
 def _reopen_minutes(config: JiraConfig, texts: Texts) -> int:
     """Return for how long after its end this notification reopens an issue, or 0 if it reopens none."""
-    return config.reopen_duration_ns // _NS_PER_MINUTE if texts.is_firing and config.reopen_transition else 0
+    if texts.is_firing and config.reopen_transition:
+        return config.reopen_duration_ns // _NS_PER_MINUTE
+    return 0

@@ -52,15 +52,17 @@ def cut_html(text: str, most: int) -> str:
     """Cut HTML to at most ``most`` characters, including an ellipsis and the end tags of open elements."""
     if len(text) <= most:
         return text
-    kept, closing, still_open = 0, "", ""
+    cut_at = 0
+    closing = ""
+    still_open = ""
     for piece in _PIECE.finditer(text):
         if tag := piece["tag"]:
             end = f"</{tag.lower()}>"
             still_open = still_open.removeprefix(end) if piece["end"] else end + still_open
         if piece.end() + len("…") + len(still_open) > most:
             break
-        kept, closing = piece.end(), still_open
-    return f"{text[:kept]}…{closing}"
+        cut_at, closing = piece.end(), still_open
+    return f"{text[:cut_at]}…{closing}"
 
 
 class Limit(NamedTuple):
@@ -109,7 +111,9 @@ def fit(texts: Texts, text: str, render: Callable[[Texts], str], limit: Limit) -
     def note(count: int) -> str:
         return limit.note(texts.left_out(count), texts.alerts_url)
 
-    count = most_alerts(total, size, limit.most, lambda n: limit.size(part(n).rstrip() + note(n)))
+    count = most_alerts(
+        total, size, limit.most, lambda listed: limit.size(part(listed).rstrip() + note(listed))
+    )
     shorter = part(max(count, 1))
     if shorter == text:  # The template does not list alerts, so none is left out.
         return limit.truncate(text)
@@ -121,7 +125,8 @@ def most_alerts(total: int, size: int, most: int, size_of: Callable[[int], int])
 
     All ``total`` alerts have the size ``size``, which is too large.
     """
-    low, low_size, high, high_size = 1, size_of(1), total, size
+    low, low_size = 1, size_of(1)
+    high, high_size = total, size
     if low_size > most:
         return 0
     guesses = 0
@@ -130,8 +135,8 @@ def most_alerts(total: int, size: int, most: int, size_of: Callable[[int], int])
         if guesses < _INTERPOLATIONS:
             count = max(low + 1, low + (high - low) * (most - low_size) // (high_size - low_size))
         guesses += 1
-        if (found := size_of(count)) <= most:
-            low, low_size = count, found
+        if (probed_size := size_of(count)) <= most:
+            low, low_size = count, probed_size
         else:
-            high, high_size = count, found
+            high, high_size = count, probed_size
     return low

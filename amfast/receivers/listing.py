@@ -21,22 +21,27 @@ async def listing_of(notification: Notification, most: int, pause: Pause) -> Mes
     if not most or len(alerts) <= most:
         return uncut(notification)
     notification.is_cut = True
-    news, firing, hashes = news_in(notification), set(alerts.firing), alerts.hashes
+    news = news_in(notification)
+    firing = set(alerts.firing)
+    hashes = alerts.hashes
     standings = [
         Standing(alert_hash in news, alert_hash in firing, urgency, notification.need_of(alert_hash))
         for alert_hash, urgency in zip(hashes, await _urgencies(alerts, pause), strict=True)
     ]
-    kept = positions_to_keep(standings, most)
-    kept_hashes = {hashes[position] for position in kept}
-    listed = only(alerts, kept_hashes)
+    positions = positions_to_keep(standings, most)
+    listed_hashes = {hashes[position] for position in positions}
+    listed = only(alerts, listed_hashes)
     if notification.whole_group is not None:
         return MessageListing(listed, notification.whole_group)
     worse = [
         (standing.urgency, position)
         for position, standing in enumerate(standings)
-        if standing.is_firing and standing.urgency < standings[kept[0]].urgency
+        if standing.is_firing and standing.urgency < standings[positions[0]].urgency
     ]
-    return MessageListing(listed, only(alerts, kept_hashes | {hashes[min(worse)[1]]}) if worse else listed)
+    if not worse:
+        return MessageListing(listed, listed)
+    _, worst_position = min(worse)
+    return MessageListing(listed, only(alerts, listed_hashes | {hashes[worst_position]}))
 
 
 async def _urgencies(alerts: Alerts, pause: Pause) -> list[int]:

@@ -10,7 +10,7 @@ from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note
 from amfast.receivers.pager import Pager, check_accepted
-from amfast.receivers.payload import members
+from amfast.receivers.payload import json_object
 from amfast.receivers.requests import Request, filled, json_body
 from amfast.receivers.simplified import resent
 
@@ -50,7 +50,7 @@ class Mattermost(Pager[MattermostConfig]):
             check_accepted(answer)
         except NotifyError as error:
             is_persistent = _PERSISTENT in post.get("priority", ())
-            if not is_persistent or members(answer).get("status_code") != _NOT_POSTED:
+            if not is_persistent or json_object(answer).get("status_code") != _NOT_POSTED:
                 raise
             del post["priority"][_PERSISTENT]
             check_accepted(await self.ask(Request(url, json_body(post))))
@@ -63,13 +63,14 @@ def message(config: MattermostConfig, fallback: FallbackTexts, limit: Limit) -> 
     ``limit`` is that of each attachment's text.
     """
     word = fallback.word
-    own = config.attachments
-    text = fallback.fitted(config.text, _POST, _TEXT) if own else ""
-    attachments = [_attachment(one, fallback, limit) for one in own or (config,)]
+    text = fallback.fitted(config.text, _POST, _TEXT) if config.attachments else ""
+    blocks = config.attachments or (config,)
+    attachments = [_attachment(block, fallback, limit) for block in blocks]
     shown = text or attachments[0].get("title", "")
-    if not (shown.strip() or any(str(one.get(name, "")).strip() for one in attachments for name in _VISIBLE)):
+    visible = (str(attachment.get(name, "")) for attachment in attachments for name in _VISIBLE)
+    if not (shown.strip() or any(map(str.strip, visible))):
         attachments[0]["title"] = fallback.instead_of_blank(_TITLE)
-    found = filled(
+    post = filled(
         text=text,
         channel=word(config.channel),
         username=word(config.username),
@@ -79,21 +80,22 @@ def message(config: MattermostConfig, fallback: FallbackTexts, limit: Limit) -> 
         type=word(config.type),
     )
     if config.props is not None and config.props.card:
-        found["props"] = filled(card=fallback.fitted(config.props.card, _POST))
+        post["props"] = filled(card=fallback.fitted(config.props.card, _POST))
     if config.priority is not None and config.priority.priority:
-        found["priority"] = _priority(config.priority, fallback)
-    return found
+        post["priority"] = _priority(config.priority, fallback)
+    return post
 
 
 def _attachment(
     config: MattermostConfig | MattermostAttachment, fallback: FallbackTexts, limit: Limit
 ) -> dict[str, Any]:
     text, fitted, word = fallback.text, fallback.fitted, fallback.word
-    fields = [
-        filled(title=text(one.title), value=fitted(one.value, _POST))
-        | ({} if one.short is None else {"short": one.short})
-        for one in config.fields
-    ]
+    fields = []
+    for field in config.fields:
+        rendered = filled(title=text(field.title), value=fitted(field.value, _POST))
+        if field.short is not None:
+            rendered["short"] = field.short
+        fields.append(rendered)
     return filled(
         fallback=fitted(config.fallback, _POST),
         color=word(config.color),

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from amfast._ext.messages.webhook import webhook_message
 from amfast.model.flush_alerts import Alerts, AlertsJson
-from amfast.model.news import MessageListing, only, place_in_list
+from amfast.model.news import MessageListing, only, order_in_list
 from amfast.model.notification import Need, Notification, receiver_seen
 from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
@@ -37,11 +37,11 @@ async def message(notification: Notification, listing: MessageListing, version: 
 
 async def _in_order_of_need(alerts: Alerts, notification: Notification, pause: Pause) -> bytes:
     firing = frozenset(alerts.firing)
-    by_place: dict[Need, set[int]] = defaultdict(set)
+    by_rank: dict[Need, set[int]] = defaultdict(set)
     for alert_hash in alerts.hashes:
-        place = place_in_list(notification.need_of(alert_hash), is_firing=alert_hash in firing)
-        by_place[place].add(alert_hash)
-    parts = (only(alerts, by_place[place]) for place in sorted(by_place))
+        rank = order_in_list(notification.need_of(alert_hash), is_firing=alert_hash in firing)
+        by_rank[rank].add(alert_hash)
+    parts = (only(alerts, by_rank[rank]) for rank in sorted(by_rank))
     return b",".join([(await _json_of(part, pause)).alerts for part in parts])
 
 

@@ -19,7 +19,7 @@ from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.payload import Pause
 from amfast.receivers.texts import Texts
 from amfast.runtime.slices import in_steps
-from amfast.template import data as seen
+from amfast.template import data as template_data
 from amfast.template.rendering import Renderer
 
 C = TypeVar("C", bound=IntegrationBlock)
@@ -35,9 +35,9 @@ class Notifier(ABC, Generic[C]):
         self.send_resolved = config.send_resolved
         self._templates = templates
         self._pause = pause
-        self._read: dict[str, str] = {}
+        self._file_secrets: dict[str, str] = {}
         """The secret that was last read from each file, which may have another one by the time of an error."""
-        self._sent: frozenset[str] = frozenset()
+        self._sent_secrets: frozenset[str] = frozenset()
         """The credentials that the client has added to the last request, such as an OAuth 2 token."""
 
     async def notify(self, notification: Notification) -> None:
@@ -52,21 +52,21 @@ class Notifier(ABC, Generic[C]):
 
     def secrets(self) -> frozenset[str]:
         """Return all secrets that a server may have got from this integration."""
-        return secrets_of(self.config).union(self._read.values(), self._sent)
+        return secrets_of(self.config).union(self._file_secrets.values(), self._sent_secrets)
 
-    async def data(self, notification: Notification) -> seen.Data:
+    async def data(self, notification: Notification) -> template_data.Data:
         """Build the data that templates see."""
-        return await in_steps(seen.data_in_steps(notification), self._pause)
+        return await in_steps(template_data.data_in_steps(notification), self._pause)
 
     @abstractmethod
     async def send(self, texts: Texts) -> None:
         """Deliver the notification once. Raises NotifyError."""
 
-    def secret(self, own: Secret | None, path: str, key: str) -> str:
-        """Return the secret ``own``, or else the content of the file that ``key`` configures. Raises NotifyError."""
-        if own is not None:
-            return own.reveal()
-        text = self._read[path] = text_in_file(path, key)
+    def secret(self, inline: Secret | None, path: str, key: str) -> str:
+        """Return the secret ``inline``, or else the content of the file that ``key`` configures. Raises NotifyError."""
+        if inline is not None:
+            return inline.reveal()
+        text = self._file_secrets[path] = text_in_file(path, key)
         return text
 
 
@@ -88,32 +88,38 @@ def hidden(text: str, secrets: Iterable[str]) -> str:
 
 def with_parts(secrets: Iterable[str]) -> set[str]:
     """Return the secrets, and the parts of those that are URLs."""
-    return {part for secret in secrets for part in (parts_of(secret) if "://" in secret else (secret,))}
+    parts: set[str] = set()
+    for secret in secrets:
+        if "://" in secret:
+            parts |= parts_of(secret)
+        else:
+            parts.add(secret)
+    return parts
 
 
 def secrets_of(config: object) -> frozenset[str]:
     """Return all secrets of an integration, including those in files that can be read."""
-    found = set(_secrets(config))
+    secrets = set(_secrets(config))
     for path in files_of(config):
         with contextlib.suppress(NotifyError):
-            found.add(text_in_file(path, ""))
-    return frozenset(found - {""})
+            secrets.add(text_in_file(path, ""))
+    return frozenset(secrets - {""})
 
 
 def files_of(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configuration holds
     """Yield the paths of all files that a part of the configuration takes values from."""
     if isinstance(value, tuple):
-        for one in value:
-            yield from files_of(one)
+        for child in value:
+            yield from files_of(child)
     else:
         for name in _field_names(value.__class__):
-            one = getattr(value, name)
-            if name.endswith("_file") and isinstance(one, str) and one:
-                yield one
+            child = getattr(value, name)
+            if name.endswith("_file") and isinstance(child, str) and child:
+                yield child
             elif isinstance(value, Header) and name == "files":
                 yield from value.files
             else:
-                yield from files_of(one)
+                yield from files_of(child)
 
 
 def _secrets(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configuration holds
@@ -124,8 +130,8 @@ def _secrets(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configur
     elif isinstance(value, Url):
         yield value.password()
     elif isinstance(value, tuple):
-        for one in value:
-            yield from _secrets(one)
+        for child in value:
+            yield from _secrets(child)
     else:
         for name in _field_names(value.__class__):
             yield from _secrets(getattr(value, name))

@@ -42,12 +42,13 @@ class OnlyChanges:
             await self._integration.notify(changes)
         finally:
             # The other notes of an attempt are containers, which the copy shares.
-            notification.trouble, notification.announced_rate = changes.trouble, changes.announced_rate
+            notification.trouble = changes.trouble
+            notification.announced_rate = changes.announced_rate
             notification.is_cut = changes.is_cut
 
     def _changes(self, notification: Notification) -> Notification:
         if not self.send_resolved:
-            # The log has resolutions that were never sent. One that is handed over all the same is news.
+            # The log has resolutions that were never sent, so any resolution that does get here counts as news.
             notification = replace(notification, known_resolved=())
         news = news_in(notification)
         if not (news and notification.known_firing) or notification.is_repeat_due:

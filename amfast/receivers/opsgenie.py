@@ -55,14 +55,17 @@ class Opsgenie(Pager[OpsgenieConfig]):
             )
             check_accepted(await self.ask(close))
             return
-        url, open_alert = below(config.api_url, "v2/alerts"), alert(config, fallback)
+        url = below(config.api_url, "v2/alerts")
+        open_alert = alert(config, fallback)
 
         def simplified() -> Simplified:
             better = acceptable(open_alert, fallback)
             return Simplified(self._request("POST", url, better, key), differences(open_alert, better))
 
         await self.insist(fallback, self._request("POST", url, open_alert, key), simplified)
-        for name in ("message", "description") if config.update_alerts else ():
+        if not config.update_alerts:
+            return
+        for name in ("message", "description"):
             change = filled(**{name: open_alert.get(name)})
             answer = await self.ask(self._request("PUT", self._url(fallback, name), change, key))
             try:
@@ -72,9 +75,9 @@ class Opsgenie(Pager[OpsgenieConfig]):
                     raise
                 fallback.note(f"the {name} of the alert cannot be changed: {error}")
 
-    def _url(self, fallback: FallbackTexts, what: str) -> str:
+    def _url(self, fallback: FallbackTexts, action: str) -> str:
         return below(
-            self.config.api_url, f"v2/alerts/{fallback.texts.group_hash}/{what}", identifierType="alias"
+            self.config.api_url, f"v2/alerts/{fallback.texts.group_hash}/{action}", identifierType="alias"
         )
 
     def _request(self, method: str, url: str, body: Alert, key: str) -> Request:
@@ -85,8 +88,10 @@ class Opsgenie(Pager[OpsgenieConfig]):
 
 def with_key(http: HttpConfig, key: str) -> HttpConfig:
     """Return the HTTP settings with the key as a secret header, which does not follow a redirect to another domain."""
-    who = ("Authorization", Header(secrets=(Secret(f"GenieKey {key}"),)))
-    return replace(http, authorization=None, basic_auth=None, http_headers=(*(http.http_headers or ()), who))
+    authorization = ("Authorization", Header(secrets=(Secret(f"GenieKey {key}"),)))
+    return replace(
+        http, authorization=None, basic_auth=None, http_headers=(*(http.http_headers or ()), authorization)
+    )
 
 
 def alert(config: OpsgenieConfig, fallback: FallbackTexts) -> Alert:
@@ -99,7 +104,9 @@ def alert(config: OpsgenieConfig, fallback: FallbackTexts) -> Alert:
         "details": in_order(_details(config, fallback)),
         "source": text(config.source),
         **filled(
-            responders=[one for responder in config.responders for one in _responders(responder, fallback)],
+            responders=[
+                responder for block in config.responders for responder in _responders(block, fallback)
+            ],
             tags=_items(word(config.tags)),
             note=fallback.fitted(config.note, _NOTE_LIMIT),
             priority=word(config.priority),
@@ -116,14 +123,18 @@ def _message(template: str, fallback: FallbackTexts) -> str:
 def _details(config: OpsgenieConfig, fallback: FallbackTexts) -> dict[str, str]:
     """Build the details. If they are too large, the short ones stay whole and the long ones share what is left."""
     templates = dict(config.details)
-    details = fallback.texts.data.common_labels | {name: fallback.text(one) for name, one in config.details}
+    details = fallback.texts.data.common_labels | {
+        name: fallback.text(template) for name, template in config.details
+    }
     room = _DETAILS_UNITS - utf16_units("".join(details))
     if utf16_units("".join(details.values())) <= room:
         return details
     for number, name in enumerate(sorted(details, key=lambda name: len(details[name]))):
         limit = Limit(max(0, room) // (len(details) - number), utf16_units)
-        is_own = name in templates
-        details[name] = fallback.fitted(templates[name], limit) if is_own else limit.truncate(details[name])
+        is_templated = name in templates
+        details[name] = (
+            fallback.fitted(templates[name], limit) if is_templated else limit.truncate(details[name])
+        )
         room -= utf16_units(details[name])
     return details
 
@@ -131,17 +142,17 @@ def _details(config: OpsgenieConfig, fallback: FallbackTexts) -> dict[str, str]:
 def _responders(responder: OpsgenieResponder, fallback: FallbackTexts) -> Iterator[dict[str, str]]:
     """Yield the responders of one entry: none if its templates are empty, and several for the type ``teams``."""
     word = fallback.word
-    who = filled(id=word(responder.id), name=word(responder.name), username=word(responder.username))
+    identity = filled(id=word(responder.id), name=word(responder.name), username=word(responder.username))
     kind = word(responder.type)
     if kind == "teams":
-        yield from ({"name": name, "type": "team"} for name in _items(who.get("name", "")))
-    elif who or kind:
-        yield who | {"type": kind}
+        yield from ({"name": name, "type": "team"} for name in _items(identity.get("name", "")))
+    elif identity or kind:
+        yield identity | {"type": kind}
 
 
 def _items(text: str) -> list[str]:
     """Split a text at its commas."""
-    return [one for one in text.strip().split(",") if one]
+    return [part for part in text.strip().split(",") if part]
 
 
 def acceptable(alert: Alert, fallback: FallbackTexts) -> Alert:
@@ -150,15 +161,20 @@ def acceptable(alert: Alert, fallback: FallbackTexts) -> Alert:
     The short fields are cut only here, because Alertmanager's default ``source`` may already be too long.
     """
     priority = alert.get("priority", "").strip().upper()
-    responders = [one | {"type": one["type"].lower()} for one in alert.get("responders", ()) if len(one) > 1]
+    responders = [
+        responder | {"type": responder["type"].lower()}
+        for responder in alert.get("responders", ())
+        if len(responder) > 1
+    ]
+    has_message = bool(alert["message"].strip())
     better = {
         **alert,
-        "message": alert["message"] if alert["message"].strip() else _message(_MESSAGE, fallback),
-        "responders": [one for one in responders if one["type"] in _RESPONDERS],
+        "message": alert["message"] if has_message else _message(_MESSAGE, fallback),
+        "responders": [responder for responder in responders if responder["type"] in _RESPONDERS],
         "priority": priority if priority in PRIORITIES else "",
         "source": cut_to_chars(alert["source"], _SOURCE_CHARS),
         "entity": cut_to_chars(alert.get("entity", ""), _ENTITY_CHARS),
-        "tags": [one[:_ITEM_CHARS] for one in alert.get("tags", ())[:_TAGS]],
-        "actions": [one[:_ITEM_CHARS] for one in alert.get("actions", ())[:_ACTIONS]],
+        "tags": [tag[:_ITEM_CHARS] for tag in alert.get("tags", ())[:_TAGS]],
+        "actions": [action[:_ITEM_CHARS] for action in alert.get("actions", ())[:_ACTIONS]],
     }
     return {name: value for name, value in better.items() if value or name in _ALWAYS}

@@ -11,7 +11,7 @@ from amfast.client.answers import Answer
 from amfast.config.receivers.common import HttpIntegration
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
-from amfast.receivers.payload import check_status, members
+from amfast.receivers.payload import check_status, json_object
 from amfast.receivers.requests import Request
 from amfast.receivers.sender import Sender
 from amfast.receivers.simplified import Simplified, resent
@@ -48,7 +48,10 @@ class Pager(Sender[C]):
         try:
             check_accepted(await self.ask(request))
         except NotifyError as error:
-            if error.retry or error.reason != "clientError" or (second := simplified()).request == request:
+            if error.retry or error.reason != "clientError":
+                raise
+            second = simplified()
+            if second.request == request:
                 raise
             check_accepted(await self.ask(second.request))
             fallback.note(resent(error, second.how))
@@ -70,9 +73,9 @@ def check_accepted(answer: Answer) -> None:
 
 def with_error_messages_only(answer: Answer) -> Answer:
     """Reduce the body of an answer to its error messages, if it is JSON that has some."""
-    reply = members(answer)
+    reply = json_object(answer)
     words = [", ".join(_texts(reply.get(name))) for name in ("message", "errorMessages", "errors")]
-    text = ": ".join([one.rstrip(".") for one in words if one])
+    text = ": ".join([message.rstrip(".") for message in words if message])
     return answer._replace(body=text.encode("utf-8", "replace")) if text else answer
 
 
@@ -80,6 +83,8 @@ def _texts(value: Any) -> Iterator[str]:  # noqa: ANN401 - any JSON value
     if isinstance(value, str):
         yield value
     elif isinstance(value, Mapping):
-        yield from (f"{name}: {one}" for name, one in value.items())
+        yield from (f"{name}: {detail}" for name, detail in value.items())
     elif isinstance(value, list):
-        yield from (str(one.get("message", one)) if isinstance(one, Mapping) else str(one) for one in value)
+        for entry in value:
+            message = entry.get("message", entry) if isinstance(entry, Mapping) else entry
+            yield str(message)

@@ -38,13 +38,16 @@ class Pagerduty(Pager[PagerdutyConfig]):
     """Triggers and resolves the incidents of one service."""
 
     async def page(self, fallback: FallbackTexts) -> None:
-        config, secret = self.config, fallback.texts.secret
+        config = self.config
+        secret = fallback.texts.secret
         if config.service_key or config.service_key_file:
             key = self.secret(config.service_key, config.service_key_file, "service_key_file")
-            url, event = _URL_1, event_1(config, fallback, secret(key, "service_key"))
+            url = _URL_1
+            event = event_1(config, fallback, secret(key, "service_key"))
         else:
             key = self.secret(config.routing_key, config.routing_key_file, "routing_key_file")
-            url, event = address(config.url), event_2(config, fallback, secret(key, "routing_key"))
+            url = address(config.url)
+            event = event_2(config, fallback, secret(key, "routing_key"))
 
         def simplified() -> Simplified:
             better = acceptable(event, _summary(_SUMMARY, fallback))
@@ -61,7 +64,7 @@ class Pagerduty(Pager[PagerdutyConfig]):
 
 
 def _fields(event: Event) -> Event:
-    """Return the fields of an event, with those of its payload in the place of that."""
+    """Return the fields of an event and of its payload as one flat mapping."""
     return {**event, **(event["payload"] or {}), "payload": None}
 
 
@@ -93,16 +96,19 @@ def event_2(config: PagerdutyConfig, fallback: FallbackTexts, key: str) -> Event
         "custom_details": _details(config, fallback),
     }
     images = [
-        {"src": word(one.src), "alt": fallback.text(one.alt), "href": word(one.href)} for one in config.images
+        {"src": word(image.src), "alt": fallback.text(image.alt), "href": word(image.href)}
+        for image in config.images
     ]
-    links = [{"href": word(one.href), "text": fallback.text(one.text)} for one in config.links]
+    links = [{"href": word(link.href), "text": fallback.text(link.text)} for link in config.links]
     return {
         "routing_key": key,
         "dedup_key": fallback.texts.group_hash,
         "event_action": "trigger" if fallback.texts.is_firing else "resolve",
         "payload": payload,
         **_client(config, fallback),
-        **filled(images=[one for one in images if one["src"]], links=[one for one in links if one["href"]]),
+        **filled(
+            images=[image for image in images if image["src"]], links=[link for link in links if link["href"]]
+        ),
     }
 
 
@@ -127,10 +133,10 @@ def body(event: Event, config: PagerdutyConfig, fallback: FallbackTexts) -> byte
             text = _with_fewer_alerts(event, len(text), config, fallback) or text
         if len(text) <= _BYTES_MAX:
             return text
-        why = _TOO_LONG
+        reason = _TOO_LONG
     except NotifyError as error:
-        why = str(error)
-    return _with_details(event, {"error": why})
+        reason = str(error)
+    return _with_details(event, {"error": reason})
 
 
 def _with_details(event: Event, details: Mapping[str, Any]) -> bytes:
@@ -141,14 +147,17 @@ def _with_details(event: Event, details: Mapping[str, Any]) -> bytes:
 
 def _with_fewer_alerts(event: Event, size: int, config: PagerdutyConfig, fallback: FallbackTexts) -> bytes:
     """Encode the event with details that list fewer alerts. Return nothing if that does not help."""
-    texts, failed = fallback.texts, FAILED.encode()
+    texts = fallback.texts
+    failed = FAILED.encode()
     total = len(texts.data.alerts)
     details = event["details"] if event["payload"] is None else event["payload"]["custom_details"]
-    encoded = {name: json_body(one) for name, one in (details or {}).items()}
-    if size <= _BYTES_MAX and not any(failed in one for one in encoded.values()):
+    encoded = {name: json_body(detail) for name, detail in (details or {}).items()}
+    if size <= _BYTES_MAX and not any(failed in detail for detail in encoded.values()):
         return b""
     short = {
-        name: details[name] for name, one in encoded.items() if len(one) <= _SHORT_BYTES and failed not in one
+        name: details[name]
+        for name, detail in encoded.items()
+        if len(detail) <= _SHORT_BYTES and failed not in detail
     }
 
     @cache
@@ -156,7 +165,9 @@ def _with_fewer_alerts(event: Event, size: int, config: PagerdutyConfig, fallbac
         fewer = FallbackTexts(texts.of_first(count))
         note = {"truncated": f"{texts.left_out(count)}: {texts.alerts_url}"}
         text = _with_details(event, (_details(config, fewer) or {}) | short | note)
-        return b"" if fewer.errors and size <= _BYTES_MAX else text
+        if fewer.errors and size <= _BYTES_MAX:
+            return b""  # The event was not too large, and fewer alerts have not mended its templates.
+        return text
 
     too_large = size if size > _BYTES_MAX else 2 * _BYTES_MAX
     count = most_alerts(total, too_large, _BYTES_MAX, lambda count: len(part(count)) or too_large)
@@ -173,5 +184,5 @@ def acceptable(event: Event, summary: str) -> Event:
         "source": payload["source"] if payload["source"].strip() else _SOURCE,
         "severity": _NEAREST_SEVERITY.get(payload["severity"].strip().lower(), _SEVERITY),
     }
-    kept = {name: value for name, value in event.items() if name not in ("images", "links")}
-    return {**kept, "payload": {**payload, **changed}}
+    plain = {name: value for name, value in event.items() if name not in ("images", "links")}
+    return {**plain, "payload": {**payload, **changed}}

@@ -51,8 +51,9 @@ def check_status(
         return
     reason = reason_of(status)
     detail = shown(without_url(body_text(quoted or answer), secret_url))
+    text = f"unexpected status code {status}"
     error = NotifyError(
-        f"unexpected status code {status}" + (f": {detail}" if detail else ""),
+        f"{text}: {detail}" if detail else text,
         retry=reason in ("serverError", "rateLimited") or status in retry_also,
         reason=reason,
         after_s=retry_after_s(answer),
@@ -82,7 +83,7 @@ def shown(text: str) -> str:
     return " ".join("".join(char if char.isprintable() else " " for char in text).split())
 
 
-def members(answer: Answer) -> Mapping[str, Any]:
+def json_object(answer: Answer) -> Mapping[str, Any]:
     """Return the JSON object in an answer, or an empty mapping if there is none."""
     try:
         reply = json.loads(answer.body)
@@ -98,10 +99,11 @@ def retry_after_s(answer: Answer) -> float:
     takes messages in Slack's format, only the body counts, because its header may be in milliseconds.
     """
     after = answer.headers.get("retry-after", "").strip()
-    reply = members(answer) if answer.status == _TOO_MANY else {}
+    reply = json_object(answer) if answer.status == _TOO_MANY else {}
     if "global" in reply and "retry_after" in reply:
         # Under a URL without a version Discord gives whole milliseconds, and otherwise seconds with a fraction.
-        return _retry_after_in(reply) / (1000 if isinstance(reply["retry_after"], int) else 1)
+        units_per_s = 1000 if isinstance(reply["retry_after"], int) else 1
+        return _retry_after_in(reply) / units_per_s
     if _SECONDS.fullmatch(after):
         return min(float(after), _SECONDS_MAX)
     if not after:
@@ -126,5 +128,8 @@ def _epoch_s(date: str) -> float:
 
 def _retry_after_in(reply: Mapping[str, Any]) -> float:
     parameters = reply.get("parameters")
-    after = (parameters if isinstance(parameters, dict) else reply).get("retry_after")
-    return float(min(after, _SECONDS_MAX)) if isinstance(after, int | float) and after > 0 else 0.0
+    holder = parameters if isinstance(parameters, dict) else reply
+    after = holder.get("retry_after")
+    if isinstance(after, int | float) and after > 0:
+        return float(min(after, _SECONDS_MAX))
+    return 0.0

@@ -15,7 +15,7 @@ from amfast.model.version import USER_AGENT
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, cut_html, fit, html_note
 from amfast.receivers.pager import Pager, with_error_messages_only
-from amfast.receivers.payload import body_text, members, shown
+from amfast.receivers.payload import body_text, json_object, shown
 from amfast.receivers.requests import Request, cut_to_chars, form_of
 from amfast.receivers.simplified import Simplified, differences
 from amfast.template.quoting import bytes_of
@@ -45,7 +45,8 @@ class Pushover(Pager[PushoverConfig]):
     """Notifies one user or group."""
 
     async def page(self, fallback: FallbackTexts) -> None:
-        config, secret = self.config, fallback.texts.secret
+        config = self.config
+        secret = fallback.texts.secret
         token = secret(self.secret(config.token, config.token_file, "token_file"), "token")
         user = secret(self.secret(config.user_key, config.user_key_file, "user_key_file"), "user_key")
         message = {"token": token, "user": user, **fields(config, fallback)}
@@ -67,13 +68,13 @@ class Pushover(Pager[PushoverConfig]):
         answer = await super().ask(request)
         if answer.status != 200 or not _MAY_REFUSE.search(answer.body):  # noqa: PLR2004 - other codes are clear
             return answer
-        reply = members(answer)
+        reply = json_object(answer)
         if _NO_DEVICES in str(reply.get("info")):
             text = f"Pushover has {_NO_DEVICES} for user_key: sign in to its app, or renew the licence"
             raise NotifyError(text, retry=False, reason="clientError")
         if reply.get("status", 1) != 1:
-            why = shown(body_text(with_error_messages_only(answer)))
-            raise NotifyError(f"Pushover refused the message: {why}", retry=False, reason="clientError")
+            reason = shown(body_text(with_error_messages_only(answer)))
+            raise NotifyError(f"Pushover refused the message: {reason}", retry=False, reason="clientError")
         return answer
 
 
@@ -88,7 +89,7 @@ def _headers(content_type: str) -> Mapping[str, str]:
 def fields(config: PushoverConfig, fallback: FallbackTexts) -> Fields:
     """Build the fields of the message, except the token and the user key."""
     word = fallback.word
-    found = {
+    message = {
         "title": fallback.line(config.title, _TITLE_CHARS),
         "message": _message(config, fallback).strip() or "(no details)",
         "url": cut_to_chars(word(config.url), _URL_CHARS),
@@ -100,20 +101,20 @@ def fields(config: PushoverConfig, fallback: FallbackTexts) -> Fields:
         "sound": fallback.loudness(config.sound),
     }
     if config.html:
-        found["html"] = "1"
+        message["html"] = "1"
     if config.monospace:
-        found["monospace"] = "1"
+        message["monospace"] = "1"
     if config.ttl_ns >= _NS_PER_S:
-        found["ttl"] = str(config.ttl_ns // _NS_PER_S)
-    return found
+        message["ttl"] = str(config.ttl_ns // _NS_PER_S)
+    return message
 
 
 def _message(config: PushoverConfig, fallback: FallbackTexts) -> str:
     if not config.html:
         return fallback.fitted(config.message, _TEXT, _MESSAGE)
     try:
-        page = fallback.texts.html(config.message)
-        return fit(fallback.texts, page, lambda fewer: fewer.html(config.message), _HTML)
+        markup = fallback.texts.html(config.message)
+        return fit(fallback.texts, markup, lambda fewer: fewer.html(config.message), _HTML)
     except NotifyError as error:
         fallback.note(str(error))
         return html.escape(fallback.fitted(config.message, _ESCAPED, _MESSAGE))

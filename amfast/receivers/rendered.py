@@ -44,9 +44,9 @@ def render_deeply(value: Any, text: Callable[[str], str]) -> Any:  # noqa: ANN40
     if isinstance(value, str):
         return _meaning(text(value))
     if isinstance(value, tuple):
-        return [render_deeply(one, text) for one in value]
+        return [render_deeply(child, text) for child in value]
     if isinstance(value, Mapping):
-        return {text(key): render_deeply(one, text) for key, one in value.items() if isinstance(key, str)}
+        return {text(key): render_deeply(child, text) for key, child in value.items() if isinstance(key, str)}
     return value
 
 
@@ -77,37 +77,37 @@ class _Meanings:
     """Converts YAML nodes to values, up to ``VALUES_MAX`` of them."""
 
     def __init__(self) -> None:
-        self._left = VALUES_MAX
+        self._values_left = VALUES_MAX
 
     def of(self, node: Node) -> Any:  # noqa: ANN401 - any JSON value
-        self._left -= 1
-        if self._left < 0:
+        self._values_left -= 1
+        if self._values_left < 0:
             raise YamlError(f"more than {VALUES_MAX} values", node.line, node.column)
         if isinstance(node, Scalar):
             return resolve(node.text) if node.plain else node.text
         if isinstance(node, Sequence):
-            return [self.of(one) for one in node.items]
-        found: dict[str, Any] = {}
-        own: set[str] = set()
-        for key, one in node.entries:
+            return [self.of(child) for child in node.items]
+        mapping: dict[str, Any] = {}
+        written_keys: set[str] = set()
+        for key, child in node.entries:
             if not isinstance(key, Scalar):
                 raise YamlError("a key must be a single value", key.line, key.column)
             name = resolve(key.text) if key.plain else key.text
             if key.plain and key.text == MERGE:
-                self._merge(found, one)
-            elif (
-                name in own
-            ):  # A list of alerts in plain text repeats its keys, and only the last would be left.
+                self._merge(mapping, child)
+            elif name in written_keys:
+                # A list of alerts in plain text repeats its keys, and only the last would be left.
                 raise YamlError("a key is repeated", key.line, key.column)
             elif isinstance(name, str):
-                own.add(name)
-                found[name] = self.of(one)
-        return found
+                written_keys.add(name)
+                mapping[name] = self.of(child)
+        return mapping
 
-    def _merge(self, found: dict[str, Any], node: Node) -> None:
+    def _merge(self, mapping: dict[str, Any], node: Node) -> None:
         """Add the entries of one mapping or of several, among which the first takes precedence."""
-        for one in reversed(node.items) if isinstance(node, Sequence) else [node]:
-            value = self.of(one)
+        sources = reversed(node.items) if isinstance(node, Sequence) else [node]
+        for source in sources:
+            value = self.of(source)
             if not isinstance(value, dict):
-                raise YamlError("expected a mapping to merge", one.line, one.column)
-            found.update(value)
+                raise YamlError("expected a mapping to merge", source.line, source.column)
+            mapping.update(value)

@@ -54,8 +54,8 @@ def below(url: Url | None, path: str, **query: str) -> str:
 def _below(url: str, path: str, **query: str) -> str:
     parts = urlsplit(url)
     if query:
-        own = dict(parse_qsl(parts.query, keep_blank_values=True))
-        parts = parts._replace(query=urlencode(sorted((own | query).items())))
+        configured = dict(parse_qsl(parts.query, keep_blank_values=True))
+        parts = parts._replace(query=urlencode(sorted((configured | query).items())))
     return urlunsplit(parts._replace(path=f"{parts.path.rstrip('/')}/{path}", fragment=""))
 
 
@@ -65,7 +65,7 @@ def form_of(fields: Mapping[str, bytes]) -> str:
 
 
 def json_body(value: Any) -> bytes:  # noqa: ANN401 - any JSON value
-    """Encode a value as Go's JSON encoder does, with a newline. The members of objects keep their order.
+    """Encode a value as Go's JSON encoder does, with a newline. The fields of objects keep their order.
 
     Raises NotifyError for NaN, infinity, and a value that is nested too deeply.
     """
@@ -76,20 +76,21 @@ def json_body(value: Any) -> bytes:  # noqa: ANN401 - any JSON value
 
 
 def in_order(value: Any) -> Any:  # noqa: ANN401 - any JSON value
-    """Return the value with the members of all objects sorted by name, as Go writes maps."""
+    """Return the value with the fields of all objects sorted by name, as Go writes maps."""
     if isinstance(value, str):
         return value
     if isinstance(value, dict | Mapping):  # The test for dict comes first, because it is faster.
         names = sorted(value) if "".join(value).isascii() else sorted(value, key=bytes_of)
-        return {name: one if type(one := value[name]) is str else in_order(one) for name in names}
+        # Most values are strings, which are spared the call.
+        return {name: child if type(child := value[name]) is str else in_order(child) for name in names}
     if isinstance(value, float) and value.is_integer() and abs(value) < _WITH_EXPONENT:
         return int(value)
-    return [in_order(one) for one in value] if isinstance(value, list | tuple) else value
+    return [in_order(child) for child in value] if isinstance(value, list | tuple) else value
 
 
-def filled(**members: Any) -> dict[str, Any]:  # noqa: ANN401 - any JSON value
-    """Return the members that are neither empty nor false."""
-    return {name: value for name, value in members.items() if value}
+def filled(**fields: Any) -> dict[str, Any]:  # noqa: ANN401 - any JSON value
+    """Return the fields that are neither empty nor false."""
+    return {name: value for name, value in fields.items() if value}
 
 
 def cut_to_chars(text: str, most: int) -> str:
@@ -104,5 +105,7 @@ def cut_to_bytes(text: str, most: int) -> str:
     encoded = bytes_of(text)
     if len(encoded) <= most:
         return text
-    room = most if most <= _SHORT else most - len(_ELLIPSIS.encode())
-    return encoded[:room].decode("utf-8", "ignore") + (_ELLIPSIS if most > _SHORT else "")
+    if most <= _SHORT:
+        return encoded[:most].decode("utf-8", "ignore")
+    room = most - len(_ELLIPSIS.encode())
+    return encoded[:room].decode("utf-8", "ignore") + _ELLIPSIS

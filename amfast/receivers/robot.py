@@ -15,7 +15,7 @@ from amfast.config.receivers.robots import EVERYBODY, ProtectedRobotConfig, Robo
 from amfast.model.notification import FailureReason, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.pager import Pager
-from amfast.receivers.payload import check_status, members, retry_after_s, shown
+from amfast.receivers.payload import check_status, json_object, retry_after_s, shown
 from amfast.receivers.requests import Request, cut_to_chars
 
 _WITHOUT_USER: Final = "without the mention of "
@@ -93,30 +93,36 @@ class Robot(Pager[C]):
 
     def _check(self, answer: Answer, url: str, fallback: FallbackTexts) -> None:
         """Raise NotifyError unless the body confirms the delivery, and note what a retry has to leave out."""
-        code, why = self.verdict(members(answer))
+        code, reply_text = self.verdict(json_object(answer))
         if not code or not isinstance(code, int):
             check_status(answer)
             if code != 0:
                 raise NotifyError(f"the answer is not {self.service}'s: {WRONG_URL}", retry=True)
             return
-        why = str(why or "no reason given")
-        known = next((one for one in self.refusals if _fits(one, code, why.lower())), None)
-        text = f"refused by {self.service}: {shown(why)} (code {code})"
-        if known is None:
+        reply_text = str(reply_text or "no reason given")
+        refusal = next(
+            (candidate for candidate in self.refusals if _fits(candidate, code, reply_text.lower())), None
+        )
+        text = f"refused by {self.service}: {shown(reply_text)} (code {code})"
+        if refusal is None:
             check_status(answer._replace(body=text.encode("utf-8", "replace")))
             raise NotifyError(text, retry=False, reason="clientError")
-        retry = known.reason in ("rateLimited", "serverError")
-        if part := self._leave_out_more(known, why, url, fallback):
-            retry, text = True, f"{text}, so a retry goes {part}"
-        after_s = retry_after_s(answer) or known.after_s
-        raise NotifyError(f"{text}: {known.advice}", retry=retry, reason=known.reason, after_s=after_s)
+        retry = refusal.reason in ("rateLimited", "serverError")
+        if part := self._leave_out_more(refusal, reply_text, url, fallback):
+            retry = True
+            text = f"{text}, so a retry goes {part}"
+        after_s = retry_after_s(answer) or refusal.after_s
+        raise NotifyError(f"{text}: {refusal.advice}", retry=retry, reason=refusal.reason, after_s=after_s)
 
-    def _leave_out_more(self, refusal: RobotRefusal, why: str, url: str, fallback: FallbackTexts) -> str:
+    def _leave_out_more(
+        self, refusal: RobotRefusal, reply_text: str, url: str, fallback: FallbackTexts
+    ) -> str:
         """Choose and return the part that the next attempt leaves out, or "" if the message has none of them."""
-        left_out, parts = fallback.texts.notification.kept, list(refusal.leave_out)
+        left_out = fallback.texts.notification.kept
+        parts = list(refusal.leave_out)
         if not parts:
             return ""
-        named = refusal.named_user and re.search(refusal.named_user, why)
+        named = re.search(refusal.named_user, reply_text) if refusal.named_user else None
         if named and sum(part.startswith(_WITHOUT_USER) for part in left_out) < _NAMED_MAX:
             parts.insert(0, _WITHOUT_USER + named[1])
         refused = self.request(url, fallback).body
@@ -144,9 +150,9 @@ class Robot(Pager[C]):
         return self.secret(config.secret, config.secret_file, "secret_file") if is_set else ""
 
 
-def _fits(refusal: RobotRefusal, code: int, why: str) -> bool:
+def _fits(refusal: RobotRefusal, code: int, reply_text: str) -> bool:
     has_code = not refusal.codes or code in refusal.codes
-    return has_code and (not refusal.words or any(word in why for word in refusal.words))
+    return has_code and (not refusal.words or any(word in reply_text for word in refusal.words))
 
 
 def mentioned(fallback: FallbackTexts, templates: Sequence[str]) -> list[str]:

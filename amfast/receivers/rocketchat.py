@@ -19,7 +19,7 @@ from amfast.model.rate import Rate
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note, utf16_units
 from amfast.receivers.pager import Pager
-from amfast.receivers.payload import body_text, check_status, members, server_time_s, shown
+from amfast.receivers.payload import body_text, check_status, json_object, server_time_s, shown
 from amfast.receivers.requests import Request, address, cut_to_chars, filled, json_body
 
 _TITLE: Final = default("rocketchat.default.title")
@@ -42,19 +42,20 @@ class Rocketchat(Pager[RocketchatConfig]):
 
     async def page(self, fallback: FallbackTexts) -> None:
         url, http = self._endpoint
-        whole = message(self.config, fallback)
-        answer = await self.ask(Request(url, json_body(whole), config=http))
+        post = message(self.config, fallback)
+        answer = await self.ask(Request(url, json_body(post), config=http))
         if answer.status == _TOO_LARGE or (answer.status == _BAD_REQUEST and _SIZE_EXCEEDED in answer.body):
-            whole["attachments"][0]["text"] = fallback.fitted(self.config.text, _MESSAGE)
+            post["attachments"][0]["text"] = fallback.fitted(self.config.text, _MESSAGE)
             fallback.note(f"refused at first as too large, with status {answer.status}")
-            answer = await self.ask(Request(url, json_body(whole), config=http))
+            answer = await self.ask(Request(url, json_body(post), config=http))
         fallback.texts.notification.announced_rate = _announced_rate(answer)
         check(answer)
 
     @cached_property
     def _endpoint(self) -> tuple[str, HttpConfig]:
         """The URL and the HTTP settings with the credentials."""
-        config, http = self.config, self._http_config
+        config = self.config
+        http = self._http_config
         # As secret headers of http_config, the credentials do not follow a redirect to another domain.
         credentials = (
             ("X-Auth-Token", _header(config.token, config.token_file)),
@@ -65,14 +66,15 @@ class Rocketchat(Pager[RocketchatConfig]):
 
 
 def _announced_rate(answer: Answer) -> Rate | None:
-    """The server names its limit in every answer to a user who has one.
+    """Return the rate limit that the server names in every answer to a user who has one.
 
     Only the first answer of a period shows the period's length. The others have 0 for it.
     """
     limit = _LIMIT.fullmatch(answer.headers.get("x-ratelimit-limit", ""))
     if limit is None:
         return None
-    messages, now_s = int(limit[0]), server_time_s(answer)
+    messages = int(limit[0])
+    now_s = server_time_s(answer)
     reset_ms = _RESET_MS.fullmatch(answer.headers.get("x-ratelimit-reset", ""))
     if reset_ms and now_s and answer.headers.get("x-ratelimit-remaining") == str(messages - 1):
         return Rate(messages, max(int(reset_ms[0]) // 1000 - now_s, 0))
@@ -93,17 +95,17 @@ def message(config: RocketchatConfig, fallback: FallbackTexts) -> dict[str, Any]
     """Build the message in the format of the API."""
     text, word = fallback.text, fallback.word
     fields = [
-        {"short": config.short_fields if one.short is None else one.short}
-        | filled(title=text(one.title), value=text(one.value))
-        for one in config.fields
+        {"short": config.short_fields if field.short is None else field.short}
+        | filled(title=text(field.title), value=text(field.value))
+        for field in config.fields
     ]
     actions = [
         {"type": "button"}
-        | filled(text=text(one.text), url=word(one.url))
+        | filled(text=text(action.text), url=word(action.url))
         | {"is_webview": False}
-        | filled(msg=text(one.msg))
+        | filled(msg=text(action.msg))
         | {"msg_in_chat_window": False}
-        for one in config.actions
+        for action in config.actions
     ]
     attachment = filled(
         title=fallback.line(config.title, _TITLE_CHARS, _TITLE),
@@ -135,9 +137,9 @@ def check(answer: Answer) -> None:
     if answer.status == _TOO_MANY and (wait := _WAIT.search(answer.body)):
         answer = answer._replace(headers={"retry-after": wait[1].decode(), **answer.headers})
     check_status(answer)
-    reply = members(answer)
+    reply = json_object(answer)
     # The answer repeats the message before "success", which may therefore be lost when the answer is truncated.
     if reply.get("success") or (not reply and b'"message":{' in answer.body):
         return
-    why = shown(str(reply.get("error")) if reply else body_text(answer))
-    raise NotifyError(f"Rocket.Chat refused the message: {why}", retry=not reply, reason="clientError")
+    reason = shown(str(reply.get("error")) if reply else body_text(answer))
+    raise NotifyError(f"Rocket.Chat refused the message: {reason}", retry=not reply, reason="clientError")

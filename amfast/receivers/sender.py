@@ -54,7 +54,7 @@ class Sender(Notifier[C]):
             raise NotifyError(
                 f"{request.method} failed: {error}", retry=retry, is_unanswered=error.lost
             ) from None
-        self._sent = answer.secrets
+        self._sent_secrets = answer.secrets
         if answer.doubt:  # No service of a known kind takes a message and then redirects.
             raise NotifyError(f"{request.method} failed: {answer.doubt}", retry=False)
         if answer.status // 100 == 2:  # noqa: PLR2004 - the 2xx answers
@@ -62,10 +62,10 @@ class Sender(Notifier[C]):
         # An error quotes only the start of the body, so secrets must be masked before it is cut.
         return answer._replace(secrets=answer.secrets | with_parts(self.secrets()))
 
-    def secret_url(self, own: Secret | None, path: str, key: str) -> str:
+    def secret_url(self, inline: Secret | None, path: str, key: str) -> str:
         """Return a secret URL from the configuration or from a file. Raises NotifyError if it is invalid."""
-        url = self.secret(own, path, key)
-        if own is None and (problem := url_problem(url)):
+        url = self.secret(inline, path, key)
+        if inline is None and (problem := url_problem(url)):
             raise NotifyError(f"{key} {path}: {problem}", retry=False)
         return url
 

@@ -86,8 +86,8 @@ def _canonical_url(url: str) -> tuple[str, str, str]:
     """Return the host, the path and the query in the form in which they are signed."""
     from botocore.utils import normalize_url_path  # noqa: PLC0415 - 13 MB for the few with AWS
 
-    place, raw_query = in_parts(url)
-    target = target_of(place)
+    base_url, raw_query = in_parts(url)
+    target = target_of(base_url)
     pairs = sorted(part.partition("=")[::2] for part in raw_query.removeprefix("?").split("&") if part)
     query = "&".join(f"{name}={value}" for name, value in pairs)
     return target.host_header, quote(normalize_url_path(target.path), safe="/~"), query

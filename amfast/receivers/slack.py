@@ -14,7 +14,7 @@ from amfast.model.notification import FailureReason, Notification, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.notifier import hidden
-from amfast.receivers.payload import body_text, check_status, members, shown
+from amfast.receivers.payload import body_text, check_status, json_object, shown
 from amfast.receivers.requests import Request, cut_to_chars, filled, json_body
 from amfast.receivers.sender import Sender
 from amfast.receivers.simplified import differences, resent
@@ -73,7 +73,8 @@ class Slack(Sender[SlackConfig]):
     """Posts through one webhook or app."""
 
     async def send(self, texts: Texts) -> None:
-        config, notification = self.config, texts.notification
+        config = self.config
+        notification = texts.notification
         url = self.secret_url(config.api_url, config.api_url_file, "api_url_file")
         fallback = FallbackTexts(texts)
         body = message(config, fallback)
@@ -86,11 +87,14 @@ class Slack(Sender[SlackConfig]):
             await self._close_earlier(notification)
         if config.update_message or config.post_updates_to_thread:
             ids = {"threadTs": answer.get("ts"), "channelId": answer.get("channel")}
-            notification.kept |= {name: one for name, one in ids.items() if isinstance(one, str)}
+            notification.kept |= {
+                name: slack_id for name, slack_id in ids.items() if isinstance(slack_id, str)
+            }
 
     async def _close_earlier(self, notification: Notification) -> None:
         """Have the message that was changed so far point to the new one, or it would say "firing" for ever."""
-        channel, earlier = notification.kept.get("channelId"), notification.kept.get("threadTs")
+        channel = notification.kept.get("channelId")
+        earlier = notification.kept.get("threadTs")
         if not (channel and earlier):
             return
         body = {"channel": channel, "ts": earlier, "text": _CONTINUED, "attachments": []}
@@ -105,21 +109,23 @@ class Slack(Sender[SlackConfig]):
 
         The reply comes last, because a retry repeats everything and only an update can be repeated unnoticed.
         """
-        config, kept = self.config, notification.kept
-        channel, first = kept.get("channelId"), kept.get("threadTs")
+        config = self.config
+        notes = notification.kept
+        channel = notes.get("channelId")
+        first = notes.get("threadTs")
         if not (channel and first and (config.update_message or config.post_updates_to_thread)):
             return False
         try:
             if config.update_message:
-                which = {"channel": channel, "ts": first}
-                await self._insist(notification, _UPDATE_URL, which | body | which)
+                target = {"channel": channel, "ts": first}
+                await self._insist(notification, _UPDATE_URL, target | body | target)
             if config.post_updates_to_thread:
                 await self._insist(notification, url, body | {"channel": channel, "thread_ts": first})
         except NotifyError as error:
             if error.retry:
                 raise
             self._warn(notification, "The first message cannot be followed up, posting a new one", str(error))
-            kept.clear()
+            notes.clear()
             return False
         return True
 
@@ -144,17 +150,19 @@ class Slack(Sender[SlackConfig]):
         try:
             return checked_reply(answer)
         except NotifyError as error:
-            where = f"channel {body['channel']}: " if "channel" in body else ""
-            meaning = next((f" ({why})" for word, why in _MEANINGS.items() if word in str(error)), "")
-            text = f"{where}{error}{meaning}"
+            prefix = f"channel {body['channel']}: " if "channel" in body else ""
+            meaning = next(
+                (f" ({explanation})" for code, explanation in _MEANINGS.items() if code in str(error)), ""
+            )
+            text = f"{prefix}{error}{meaning}"
             raise error.reworded(text) from None
 
-    def _warn(self, notification: Notification, text: str, why: str) -> None:
+    def _warn(self, notification: Notification, text: str, reason: str) -> None:
         attrs = {
             "receiver": notification.receiver,
             "integration": f"{self.kind}[{self.index}]",
             "aggrGroup": notification.group_key,
-            "err": hidden(why, self.secrets()),
+            "err": hidden(reason, self.secrets()),
         }
         _log.warning(text, extra={"attrs": attrs})
 
@@ -163,9 +171,9 @@ def message(config: SlackConfig, fallback: FallbackTexts) -> dict[str, Any]:
     """Build the message in the format of Slack's API."""
     text, word = fallback.text, fallback.word
     fields = [
-        filled(title=text(one.title), value=fallback.fitted(one.value, _FIELD))
-        | {"short": config.short_fields if one.short is None else one.short}
-        for one in config.fields
+        filled(title=text(field.title), value=fallback.fitted(field.value, _FIELD))
+        | {"short": config.short_fields if field.short is None else field.short}
+        for field in config.fields
     ]
     attachment = (
         filled(
@@ -180,7 +188,7 @@ def message(config: SlackConfig, fallback: FallbackTexts) -> dict[str, Any]:
         }
         | filled(
             fields=fields,
-            actions=[_action(one, fallback) for one in config.actions],
+            actions=[_action(action, fallback) for action in config.actions],
             image_url=word(config.image_url),
             thumb_url=word(config.thumb_url),
         )
@@ -243,13 +251,15 @@ def checked_reply(answer: Answer) -> Mapping[str, Any]:
         raise NotifyError(f"refused: {shown(body_text(answer))}", retry=False, reason="clientError")
     # The answer repeats the message at its end, so it may have been truncated.
     head = answer.body.partition(b',"message":')[0] + b"}"
-    reply = members(answer) or members(answer._replace(body=head))
+    reply = json_object(answer) or json_object(answer._replace(body=head))
     if not reply:
         text = f"the answer cannot be read: {shown(body_text(answer))}"
         raise NotifyError(text, retry=True, reason="clientError")
     if not (reply.get("ok") or reply.get("success")):
-        why = str(reply.get("error"))
+        reason = str(reply.get("error"))
         raise NotifyError(
-            f"refused: {shown(why)}", retry=why in _TRANSIENT, reason=_TRANSIENT.get(why, "clientError")
+            f"refused: {shown(reason)}",
+            retry=reason in _TRANSIENT,
+            reason=_TRANSIENT.get(reason, "clientError"),
         )
     return reply

@@ -63,15 +63,12 @@ class Sns(Pager[SnsConfig]):
         try:
             await self._publish(url, message)
         except NotifyError as error:
-            other = acceptable(message)
-            if error.retry or error.reason != "clientError" or other == message:
+            simplified = acceptable(message)
+            if error.retry or error.reason != "clientError" or simplified == message:
                 raise
-            await self._publish(url, other)
-            fallback.note(
-                resent(
-                    error, differences(message.fields | message.attributes, other.fields | other.attributes)
-                )
-            )
+            await self._publish(url, simplified)
+            how = differences(message.fields | message.attributes, simplified.fields | simplified.attributes)
+            fallback.note(resent(error, how))
 
     async def _publish(self, url: str, message: SnsMessage) -> None:
         answer = await self.ask(Request(url, form(message), headers=_HEADERS, sign=self._aws.sign))
@@ -126,7 +123,7 @@ def _room(config: SnsConfig, attributes: dict[str, str]) -> int:
 
 def deduplication_id(texts: Texts) -> str:
     """Return an id that changes with the alerts, because AWS drops a message whose id it saw within five minutes."""
-    alerts = [f"{one.fingerprint} {one.status} {one.starts_at.ns}" for one in texts.data.alerts]
+    alerts = [f"{alert.fingerprint} {alert.status} {alert.starts_at.ns}" for alert in texts.data.alerts]
     return hashlib.sha256("\n".join([texts.group_hash, *alerts]).encode()).hexdigest()
 
 
@@ -154,8 +151,10 @@ def check(answer: Answer) -> None:
     """Raise NotifyError unless the message was accepted."""
     if error := _ERROR.search(answer.body):
         answer = answer._replace(body=b": ".join(error.groups()))
+    is_transient = error and _TRANSIENT.search(error[1])
+    retry_also = [answer.status] if is_transient else []
     try:
-        check_status(answer, [answer.status] if error and _TRANSIENT.search(error[1]) else [])
+        check_status(answer, retry_also)
     except NotifyError as refusal:
         if error and _THROTTLED in error[1]:
             refusal.reason = "rateLimited"

@@ -18,7 +18,7 @@ from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, cut_html, fit, html_note, markdown_note, utf8_bytes, utf16_units
 from amfast.receivers.notifier import text_in_file
 from amfast.receivers.pager import Pager
-from amfast.receivers.payload import members, reason_of, retry_after_s, shown
+from amfast.receivers.payload import json_object, reason_of, retry_after_s, shown
 from amfast.receivers.requests import Request, address, filled, json_body
 from amfast.receivers.simplified import differences, resent
 
@@ -58,8 +58,8 @@ class Telegram(Pager[TelegramConfig]):
                 return
             if config.parse_mode and not count_markup and _TOO_LONG.search(answer.body):
                 count_markup = True  # Links have a limit of their own, which Telegram does not publish.
-            elif (other := accepted(config, members(answer))) != config:
-                config = other
+            elif (adjusted := accepted(config, json_object(answer))) != config:
+                config = adjusted
             else:
                 break
             refused, body = body, message(config, fallback, count_markup=count_markup)
@@ -84,11 +84,9 @@ def _limit(parse_mode: str, *, count_markup: bool) -> Limit:
     if not parse_mode:
         return Limit(_CHARS, utf16_units)
     size = utf16_units if count_markup else lambda text: _visible(text, parse_mode)
-    return (
-        Limit(_CHARS, size, html_note, cut_html)
-        if parse_mode == "HTML"
-        else Limit(_CHARS, size, markdown_note)
-    )
+    if parse_mode == "HTML":
+        return Limit(_CHARS, size, html_note, cut_html)
+    return Limit(_CHARS, size, markdown_note)
 
 
 def message(config: TelegramConfig, fallback: FallbackTexts, *, count_markup: bool = False) -> dict[str, str]:
@@ -96,8 +94,10 @@ def message(config: TelegramConfig, fallback: FallbackTexts, *, count_markup: bo
     limit = _limit(config.parse_mode, count_markup=count_markup)
     if config.parse_mode == "HTML":
         try:
-            page = fallback.marked(fallback.texts.html(config.message))
-            text = fit(fallback.texts, page, lambda fewer: fallback.marked(fewer.html(config.message)), limit)
+            markup = fallback.marked(fallback.texts.html(config.message))
+            text = fit(
+                fallback.texts, markup, lambda fewer: fallback.marked(fewer.html(config.message)), limit
+            )
         except NotifyError as error:
             fallback.note(str(error))
             text = ""
@@ -117,17 +117,18 @@ def message(config: TelegramConfig, fallback: FallbackTexts, *, count_markup: bo
 
 def is_delivered(answer: Answer) -> bool:
     """Return whether Telegram confirms the delivery. Its answer repeats the message, and so may be truncated."""
-    return members(answer).get("ok") is True or _BEGINS_OK.match(answer.body) is not None
+    return json_object(answer).get("ok") is True or _BEGINS_OK.match(answer.body) is not None
 
 
 def accepted(config: TelegramConfig, refused: Mapping[str, Any]) -> TelegramConfig:
     """Return settings under which a refused message may be accepted, or the same settings if there are none."""
-    why = str(refused.get("description"))
-    if _BAD_MARKUP.search(why):
+    description = str(refused.get("description"))
+    if _BAD_MARKUP.search(description):
         return replace(config, parse_mode="")
-    if "text is empty" in why or "must be non-empty" in why:  # The text has nothing but markup.
+    if "text is empty" in description or "must be non-empty" in description:
+        # The text has nothing but markup.
         return replace(config, parse_mode="", message="")
-    if _NO_TOPIC.search(why):
+    if _NO_TOPIC.search(description):
         return replace(config, message_thread_id=0)
     moved = _parameter(refused, "migrate_to_chat_id")
     return replace(config, chat_id=moved) if moved else config
@@ -135,14 +136,16 @@ def accepted(config: TelegramConfig, refused: Mapping[str, Any]) -> TelegramConf
 
 def refusal(answer: Answer) -> NotifyError:
     """Return the error for a refusal. It always allows a retry, because an operator may fix the cause meanwhile."""
-    reply = members(answer)
+    reply = json_object(answer)
     code = reply.get("error_code", answer.status)
-    why = shown(str(reply.get("description", f"status code {answer.status}, without a reason")))
+    description = shown(str(reply.get("description", f"status code {answer.status}, without a reason")))
     if code in _WRONG_TOKEN:
-        why = f"{why} (is the bot's token right?)"
+        description = f"{description} (is the bot's token right?)"
     reason = reason_of(code) if isinstance(code, int) else "other"
     after_s = _parameter(reply, "retry_after") or retry_after_s(answer)
-    error = NotifyError(f"Telegram refused the message: {why}", retry=True, reason=reason, after_s=after_s)
+    error = NotifyError(
+        f"Telegram refused the message: {description}", retry=True, reason=reason, after_s=after_s
+    )
     error.is_ambiguous &= code != HTTPStatus.SERVICE_UNAVAILABLE
     return error
 
@@ -151,7 +154,9 @@ def _parameter(refused: Mapping[str, Any], name: str) -> int:
     """Return a numeric parameter of a refusal, or 0 if it is missing."""
     parameters = refused.get("parameters")
     value = parameters.get(name) if isinstance(parameters, dict) else None
-    return value if isinstance(value, int) and value.bit_length() < _BITS else 0
+    if isinstance(value, int) and value.bit_length() < _BITS:
+        return value
+    return 0
 
 
 def _chat_in_file(path: str) -> int:

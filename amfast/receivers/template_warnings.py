@@ -12,6 +12,6 @@ from amfast.template.rendering import Renderer
 def typos(config: Config, templates: Renderer) -> Iterator[str]:
     """Yield file, line, column, key and problem of each template that cannot be rendered."""
     problem_of = cache(templates.problem)
-    for one in config.placed_templates:
-        if problem := problem_of(one.text, is_html=one.is_html):
-            yield f"{one.place}: {problem}"
+    for template in config.located_templates:
+        if problem := problem_of(template.text, is_html=template.is_html):
+            yield f"{template.position}: {problem}"

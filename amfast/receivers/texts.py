@@ -13,7 +13,7 @@ from amfast.model.labels import Labels
 from amfast.model.news import Standing, news_counted, positions_to_keep
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.rendered import render_deeply
-from amfast.template import data as seen
+from amfast.template import data as template_data
 from amfast.template import gotime
 from amfast.template.errors import TemplateError
 from amfast.template.quoting import bytes_of
@@ -21,14 +21,15 @@ from amfast.template.rendering import Renderer, brief, discreet
 
 
 def alerts_url(external_url: str, receiver: str) -> str:
-    """Return the address at which the page lists the alerts of a receiver, whose name is quoted as templates see it."""
+    """Return the address at which the web UI lists a receiver's alerts. The name is quoted as templates see it."""
     return f"{external_url}/#/alerts?receiver={query_escaped(bytes_of(receiver))}"
 
 
 def omitted(notification: Notification, count: int, total: int) -> str:
     """Return the words that say how many alerts are left out, after those that count the news."""
     words = f"{count} of {total} alerts not shown"
-    return f"{news}; {words}" if (news := news_counted(notification)) else words
+    news = news_counted(notification)
+    return f"{news}; {words}" if news else words
 
 
 def firing_labels(alerts: Alerts) -> dict[str, str]:
@@ -44,7 +45,7 @@ def firing_labels(alerts: Alerts) -> dict[str, str]:
 class Texts:
     """The texts of one notification. A template that fails ends the attempt without a retry."""
 
-    def __init__(self, templates: Renderer, data: seen.Data, notification: Notification) -> None:
+    def __init__(self, templates: Renderer, data: template_data.Data, notification: Notification) -> None:
         self.data = data
         self.notification = notification
         self.templates = templates
@@ -71,21 +72,25 @@ class Texts:
 
     @property
     def alerts_url(self) -> str:
-        """The address at which the page lists the receiver's alerts."""
+        """The address at which the web UI lists the receiver's alerts."""
         return alerts_url(self.data.external_url, self.data.receiver)
 
     def of_first(self, count: int, more_route_labels: Labels | None = None) -> Texts:
         """Return the texts for at most ``count`` of the alerts, those that matter most first."""
         alerts = self.data.alerts
-        kept = seen.TemplateAlerts(alerts[position] for position in positions_to_keep(self._standings, count))
-        if isinstance(alerts, seen.RecoveredAlerts):
-            kept = seen.RecoveredAlerts(kept, alerts.worst_firing)
-        elif kept and not seen.firing_of(kept) and (firing := seen.firing_of(alerts)):
-            # There is room only for an alert that has ended unheard, and the group must not seem to be over.
-            kept = seen.RecoveredAlerts(kept, min(firing, key=lambda alert: alert.urgency))
-        data = replace(self.data, alerts=kept)
+        listed = template_data.TemplateAlerts(
+            alerts[position] for position in positions_to_keep(self._standings, count)
+        )
+        if isinstance(alerts, template_data.RecoveredAlerts):
+            listed = template_data.RecoveredAlerts(listed, alerts.worst_firing)
+        elif listed and not template_data.firing_of(listed) and (firing := template_data.firing_of(alerts)):
+            # The only room went to an alert that ended before it was notified, but the group must not seem to be over.
+            listed = template_data.RecoveredAlerts(listed, min(firing, key=lambda alert: alert.urgency))
+        data = replace(self.data, alerts=listed)
         if more_route_labels:
-            data = replace(data, route_labels=seen.KeyValues({**data.route_labels, **more_route_labels}))
+            data = replace(
+                data, route_labels=template_data.KeyValues({**data.route_labels, **more_route_labels})
+            )
         return Texts(self.templates, data, self.notification)
 
     @cached_property
@@ -96,10 +101,10 @@ class Texts:
         ]
 
     def as_listed(self) -> Texts:
-        """Return the texts for what decides how loud a message is. To them, one of recoveries alone is resolved."""
+        """Return the texts for priorities, sounds and mentions, to which a message of only recoveries is resolved."""
         if not self.notification.lists_only_recoveries:
             return self
-        data = replace(self.data, status="resolved", alerts=seen.TemplateAlerts(self.data.alerts))
+        data = replace(self.data, status="resolved", alerts=template_data.TemplateAlerts(self.data.alerts))
         return Texts(self.templates, data, self.notification)
 
     def left_out(self, shown: int) -> str:
@@ -113,11 +118,12 @@ class Texts:
 
         A headline such as ``[FIRING:3]`` must give the size of the outage, also if only some alerts are listed.
         """
-        text = (self.templates.html if html else self.templates.text)(template, self.data)
+        render = self.templates.html if html else self.templates.text
+        text = render(template, self.data)
         group = self.notification.group_alerts
         if len(self.data.alerts) >= len(group):
             return text
-        listed = len(seen.firing_of(self.data.alerts))
+        listed = len(template_data.firing_of(self.data.alerts))
         return text.replace(f"FIRING:{listed}]", f"FIRING:{len(group.firing)}]")
 
     def text(self, template: str) -> str:

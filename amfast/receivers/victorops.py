@@ -12,7 +12,7 @@ from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
 from amfast.receivers.pager import Pager, with_error_messages_only
-from amfast.receivers.payload import body_text, members, shown
+from amfast.receivers.payload import body_text, json_object, shown
 from amfast.receivers.requests import Request, below, in_order, json_body
 from amfast.receivers.simplified import Simplified
 from amfast.template.quoting import bytes_of
@@ -30,7 +30,8 @@ class Victorops(Pager[VictoropsConfig]):
     """Notifies one team."""
 
     async def page(self, fallback: FallbackTexts) -> None:
-        config, team = self.config, fallback.word(self.config.routing_key)
+        config = self.config
+        team = fallback.word(self.config.routing_key)
         key = self.secret(config.api_key, config.api_key_file, "api_key_file")
         body = json_body(in_order(message(config, fallback)))
 
@@ -38,7 +39,8 @@ class Victorops(Pager[VictoropsConfig]):
             return Request(below(config.api_url, quote(bytes_of(f"{key}/{team}"), safe=_IN_PATH)), body)
 
         def simplified() -> Simplified:
-            return Simplified(request(team if team.strip() else _NO_TEAM), f"with the routing_key {_NO_TEAM}")
+            routing_key = team if team.strip() else _NO_TEAM
+            return Simplified(request(routing_key), f"with the routing_key {_NO_TEAM}")
 
         await self.insist(fallback, request(team), simplified)
 
@@ -49,9 +51,9 @@ class Victorops(Pager[VictoropsConfig]):
         again.
         """
         answer = await super().ask(request)
-        if answer.status == 200 and members(answer).get("result") == "failure":  # noqa: PLR2004 - other codes speak for themselves
-            why = shown(body_text(with_error_messages_only(answer)))
-            raise NotifyError(f"not taken: {why}", retry=True, reason="serverError")
+        if answer.status == 200 and json_object(answer).get("result") == "failure":  # noqa: PLR2004 - other codes speak for themselves
+            reason = shown(body_text(with_error_messages_only(answer)))
+            raise NotifyError(f"not taken: {reason}", retry=True, reason="serverError")
         return answer
 
 

@@ -21,11 +21,11 @@ from amfast.receivers.fallback_texts import SUBJECT, FallbackTexts
 from amfast.receivers.listing import listing_of
 from amfast.receivers.message import message
 from amfast.receivers.notifier import hidden, secrets_of, text_in_file, with_parts
-from amfast.receivers.payload import JSON_HEADERS, Pause, body_text, check_status, members, shown
+from amfast.receivers.payload import JSON_HEADERS, Pause, body_text, check_status, json_object, shown
 from amfast.receivers.rendered import render_deeply
 from amfast.receivers.texts import Texts, firing_labels
 from amfast.runtime.slices import in_steps
-from amfast.template import data as seen
+from amfast.template import data as template_data
 from amfast.template import gojson, values
 from amfast.template.errors import TemplateError
 from amfast.template.rendering import Renderer, discreet
@@ -60,16 +60,17 @@ class Webhook:
         config = self._config
         listing = await listing_of(notification, config.max_alerts, self._pause)
         template = self._url_in_file() if self._url is None else self._url
-        data: seen.Data | None = None  # Only templates need this, and it is costly to build.
+        data: template_data.Data | None = None  # Only templates need this, and it is costly to build.
         if config.payload is not None or TEMPLATE_MARK in template:
             data = await in_steps(
-                seen.data_in_steps(_counted(notification, listing), listing=listing), self._pause
+                template_data.data_in_steps(_counted(notification, listing), listing=listing), self._pause
             )
         if config.payload is None or data is None:
             body = await message(notification, listing, _VERSION, self._pause)
         else:
             body = self._payload(Texts(self._templates, data, notification))
-        url = self._checked(template if data is None else self._rendered(template, data), template)
+        url = template if data is None else self._rendered(template, data)
+        url = self._checked(url, template)
         CALLER.set(self.kind)
         try:
             answer = await self._http.request(
@@ -86,7 +87,7 @@ class Webhook:
         if answer.status // 100 != 2:  # noqa: PLR2004 - the 2xx answers
             check_status(self._with_secrets(answer, url))
         doubt = answer.doubt
-        if _MAY_REFUSE.search(answer.body) and _is_refusal(members(answer)):
+        if _MAY_REFUSE.search(answer.body) and _is_refusal(json_object(answer)):
             excerpt = shown(body_text(self._with_secrets(answer, url)))
             doubt = f"the answer has status {answer.status}, but reads like a refusal: {excerpt}"
         if doubt:
@@ -97,38 +98,36 @@ class Webhook:
 
     def _payload(self, texts: Texts) -> bytes:
         """Render the payload. A text that fails gets a remark, unless it is the whole payload and so its structure."""
-        payload, fallback = self._config.payload, FallbackTexts(texts, is_for_people=False)
+        payload = self._config.payload
+        fallback = FallbackTexts(texts, is_for_people=False)
         render = texts.text if isinstance(payload, str) else lambda text: fallback.text(text, SUBJECT)
         try:
             value = render_deeply(payload, render)
             body = f"{gojson.encode(value)}\n".encode("utf-8", "replace")
         except (NotifyError, values.FunctionError) as error:
             raise NotifyError(f"payload: {error}", retry=False) from None
-        if (
-            isinstance(payload, str)
-            and TEMPLATE_MARK in payload
-            and not str("" if value is None else value).strip()
-        ):
+        is_one_template = isinstance(payload, str) and TEMPLATE_MARK in payload
+        if is_one_template and (value is None or not str(value).strip()):
             raise NotifyError("payload: the template renders nothing", retry=False)
         if fallback.errors:
             texts.notification.trouble = hidden("; ".join(fallback.errors), secrets_of(self._config))
         return body
 
     @property
-    def _where(self) -> str:
+    def _url_key(self) -> str:
         return "url" if self._url is not None else f"url_file {self._config.url_file}"
 
-    def _rendered(self, template: str, data: seen.Data) -> str:
+    def _rendered(self, template: str, data: template_data.Data) -> str:
         try:
             return self._templates.text(template, data).strip()
         except TemplateError as error:
-            raise NotifyError(f"{self._where}: {discreet(error)}", retry=False) from None
+            raise NotifyError(f"{self._url_key}: {discreet(error)}", retry=False) from None
 
     def _checked(self, url: str, template: str) -> str:
         if not url:
-            raise NotifyError(f"{self._where} is empty", retry=False)
+            raise NotifyError(f"{self._url_key} is empty", retry=False)
         if (self._url is None or TEMPLATE_MARK in template) and (problem := url_problem(url)):
-            raise NotifyError(f"{self._where}: {problem}", retry=False)
+            raise NotifyError(f"{self._url_key}: {problem}", retry=False)
         return url
 
     def _url_in_file(self) -> str:
@@ -149,6 +148,7 @@ def _is_refusal(reply: Mapping[str, Any]) -> bool:
     DingTalk and WeCom set ``errcode``, Feishu ``code`` beside ``msg``, Slack ``ok`` and Rocket.Chat ``success``. Other
     servers may mean something else by these names, so this is only a reason for a warning.
     """
-    code = reply.get("errcode", reply.get("code") if "msg" in reply else None)
+    feishu_code = reply.get("code") if "msg" in reply else None
+    code = reply.get("errcode", feishu_code)
     is_good_code = not code or re.fullmatch(r"0+|2\d\d|ok|success", str(code), re.IGNORECASE)
     return not is_good_code or reply.get("ok") is False or reply.get("success") is False

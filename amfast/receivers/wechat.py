@@ -13,14 +13,14 @@ from amfast.model.version import USER_AGENT
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note, utf8_bytes
 from amfast.receivers.pager import Pager
-from amfast.receivers.payload import check_status, members, shown
+from amfast.receivers.payload import check_status, json_object, shown
 from amfast.receivers.requests import Request, below, filled, json_body
 from amfast.receivers.texts import Texts
 
 _MESSAGE: Final = default("wechat.default.message")
 _TOKEN_NS: Final = 2 * 3600 * 10**9
 _TOKEN_SHARED_S: Final = 2.0
-"""A request for a token that is older may hang, so a further notification makes one of its own."""
+"""Notifications share a request for a token for this long. An older one may hang, so the next makes its own."""
 _TEXT: Final = Limit(2048, utf8_bytes)
 _MARKDOWN: Final = Limit(2048, utf8_bytes, markdown_note)
 _RECIPIENTS: Final = {
@@ -34,7 +34,7 @@ _INVALID: Final = [name for _, lists in _RECIPIENTS.values() for name in lists]
 _TOO_OFTEN: Final = 45009
 _TOO_OFTEN_S: Final = 60.0
 _BAD_TOKEN: Final = (40001, 40014, 42001)
-_PASSING: Final[Mapping[int, FailureReason]] = {
+_TRANSIENT: Final[Mapping[int, FailureReason]] = {
     -1: "serverError",
     _TOO_OFTEN: "rateLimited",
     45033: "rateLimited",
@@ -54,9 +54,11 @@ class Wechat(Pager[WechatConfig]):
 
     async def _renew_token(self, texts: Texts) -> None:
         """Ask for a token. The groups of an outage share one request, because WeChat blocks those who ask too often."""
-        now_ns, now_s = texts.notification.now_ns, asyncio.get_running_loop().time()
+        now_ns = texts.notification.now_ns
+        now_s = asyncio.get_running_loop().time()
         if self._token_lock is None or now_s > self._token_asked_s + _TOKEN_SHARED_S:
-            self._token_lock, self._token_asked_s = asyncio.Lock(), now_s
+            self._token_lock = asyncio.Lock()
+            self._token_asked_s = now_s
         is_being_fetched = self._token_lock.locked()
         async with self._token_lock:
             if now_ns < self._token_ends_ns:
@@ -69,7 +71,8 @@ class Wechat(Pager[WechatConfig]):
             self._token_ends_ns = now_ns + _TOKEN_NS
 
     async def page(self, fallback: FallbackTexts) -> None:
-        config, notification = self.config, fallback.texts.notification
+        config = self.config
+        notification = fallback.texts.notification
         if notification.now_ns >= self._token_ends_ns:
             await self._renew_token(fallback.texts)
         notification.secrets.add(self._token)
@@ -104,7 +107,7 @@ class Wechat(Pager[WechatConfig]):
         check_status(answer, range(300, 500), secret_url=request.url)
         if not answer.body.lstrip().startswith(b"{"):
             raise NotifyError("the answer is not WeChat's", retry=True)
-        return members(answer)
+        return json_object(answer)
 
 
 def message(config: WechatConfig, fallback: FallbackTexts) -> dict[str, Any]:
@@ -128,14 +131,20 @@ def message(config: WechatConfig, fallback: FallbackTexts) -> dict[str, Any]:
 
 def _check_recipients(body: Mapping[str, Any], reply: Mapping[str, Any], fallback: FallbackTexts) -> None:
     """Note the recipients who get nothing although WeChat reports success. Raises NotifyError if that is all."""
-    missed, is_delivered = [], False
+    missed = []
+    is_delivered = False
     for key, (field, lists) in _RECIPIENTS.items():
         invalid = [
-            name for one in lists if (names := reply.get(one)) for name in str(names).lower().split("|")
+            name
+            for list_name in lists
+            if (names := reply.get(list_name))
+            for name in str(names).lower().split("|")
         ]
         if invalid:
             missed.append(f"{key} {shown('|'.join(invalid))}")
-        is_delivered = is_delivered or bool(set(body.get(field, "").lower().split("|")) - {"", *invalid})
+        addressed = set(body.get(field, "").lower().split("|"))
+        if addressed - {"", *invalid}:
+            is_delivered = True
     text = (
         f"WeChat does not deliver to {', '.join(missed)}: unknown, unlicensed or hidden from the application"
     )
@@ -146,11 +155,13 @@ def _check_recipients(body: Mapping[str, Any], reply: Mapping[str, Any], fallbac
 
 def refusal(reply: Mapping[str, Any], retry_also: Collection[int] = ()) -> NotifyError:
     """Convert an error reply of WeChat to a NotifyError."""
-    code, why = reply.get("errcode"), shown(str(reply.get("errmsg", "no reason given")))
-    passing = _PASSING.get(code) if isinstance(code, int) else None
+    code = reply.get("errcode")
+    description = shown(str(reply.get("errmsg", "no reason given")))
+    transient = _TRANSIENT.get(code) if isinstance(code, int) else None
+    lasting: FailureReason = "authError" if code in _BAD_TOKEN else "clientError"
     return NotifyError(
-        f"refused by WeChat: {why} (errcode {code})",
-        retry=passing is not None or code in retry_also,
-        reason=passing or ("authError" if code in _BAD_TOKEN else "clientError"),
+        f"refused by WeChat: {description} (errcode {code})",
+        retry=transient is not None or code in retry_also,
+        reason=transient or lasting,
         after_s=_TOO_OFTEN_S if code == _TOO_OFTEN else 0.0,
     )

@@ -29,16 +29,19 @@ class Wecom(Robot[WecomConfig]):
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:
         kind = self.config.message_type
-        title, users = without_tags(self.title(fallback)), mentioned(fallback, self.config.mentions)
-        content = (self._text if kind == "text" else self._markdown)(title, users, fallback)
+        title = without_tags(self.title(fallback))
+        users = mentioned(fallback, self.config.mentions)
+        build = self._text if kind == "text" else self._markdown
+        content = build(title, users, fallback)
         return Request(url, json_body({"msgtype": kind, kind: content}))
 
     def _markdown(self, title: str, users: list[str], fallback: FallbackTexts) -> dict[str, Any]:
         if EVERYBODY in users:
             fallback.note("mentions: WeCom mentions all only with message_type: text")
-        head = f'### <font color="{"warning" if fallback.texts.is_firing else "info"}">{title}</font>\n'
+        color = "warning" if fallback.texts.is_firing else "info"
+        head = f'### <font color="{color}">{title}</font>\n'
         names = "".join(f"<@{user}>" for user in users if user != EVERYBODY)
-        tail = names and f"\n{names}"
+        tail = f"\n{names}" if names else ""
         limit = Limit(_MARKDOWN_BYTES - utf8_bytes(head + tail), utf8_bytes, markdown_note)
         return {"content": head + fallback.fitted(self.message(fallback), limit, MARKDOWN_MESSAGE) + tail}
 

@@ -129,8 +129,9 @@ class SmtpConnection:
         is_implicit = self.config.force_implicit_tls
         if is_implicit is None:
             is_implicit = self._server.port == _IMPLICIT_TLS_PORT
+        uses_tls = is_implicit or self.config.require_tls
         try:
-            context = contexts.get(self._tls) if is_implicit or self.config.require_tls else None
+            context = contexts.get(self._tls) if uses_tls else None
         except HttpError as error:
             raise NotifyError(str(error), retry=error.retry) from None
         with self._host_name_checked():
@@ -160,10 +161,11 @@ class SmtpConnection:
         Raises UnconfirmedError if the server may have the mail, and otherwise NotifyError.
         """
         is_reused, self.is_reusable = self.is_reusable, False
-        addresses = [_ascii_if_possible(one) for one in (mail.sender, *mail.recipients)]
+        addresses = [_ascii_if_possible(address) for address in (mail.sender, *mail.recipients)]
         has_utf8 = "smtputf8" in self._extensions and not "".join(addresses).isascii()
-        size_max = self._extensions.get("size", "")[:_SIZE_DIGITS_MAX]
-        message = await mail.render(Format(int(size_max) if size_max.isdecimal() else 0, has_utf8))
+        announced_size = self._extensions.get("size", "")[:_SIZE_DIGITS_MAX]
+        size_max = int(announced_size) if announced_size.isdecimal() else 0
+        message = await mail.render(Format(size_max, has_utf8))
         loop = asyncio.get_running_loop()
         started_s = loop.time()
         first_reply_s = REUSED_REPLY_S if is_reused else REPLY_S
@@ -207,11 +209,14 @@ class SmtpConnection:
     @asynccontextmanager
     async def _handshake_limited(self) -> AsyncIterator[None]:
         """Limit the TLS handshake alone. The library does it in one call with the greeting, which may take longer."""
+
+        def expire() -> None:
+            if not self._smtp.is_connected:
+                limit.reschedule(0)
+
         try:
             async with asyncio.timeout(None) as limit:
-                timer = asyncio.get_running_loop().call_later(
-                    HANDSHAKE_S, lambda: None if self._smtp.is_connected else limit.reschedule(0)
-                )
+                timer = asyncio.get_running_loop().call_later(HANDSHAKE_S, expire)
                 try:
                     yield
                 finally:
@@ -250,14 +255,15 @@ class SmtpConnection:
 
         ``SMTP.login`` would use its own order, and repeat a wrong password with each mechanism.
         """
-        user, mechanisms = credentials.user, self._smtp.server_auth_methods
+        user = credentials.user
+        mechanisms = self._smtp.server_auth_methods
         for mechanism in mechanisms:
             if mechanism == "cram-md5" and (secret := credentials.secret()):
                 with self._step(_CREDENTIALS, REPLY_S, "see auth_username and auth_secret"):
                     await self._smtp.auth_crammd5(_bytes(user), _bytes(secret))
                 return
             if mechanism == "plain" and (password := credentials.password()):
-                self._keep_secret("password", is_encrypted=is_encrypted)
+                self._refuse_clear_text("password", is_encrypted=is_encrypted)
                 await self._authenticate(
                     b"AUTH PLAIN " + _base64(f"{credentials.identity}\0{user}\0{password}")
                 )
@@ -273,16 +279,16 @@ class SmtpConnection:
         self, user: str, oauth2: OAuth2, tokens: Tokens, *, is_encrypted: bool
     ) -> None:
         """Authenticate by XOAUTH2. The token has a line of its own, as it may be too long for that of a command."""
-        self._keep_secret("token", is_encrypted=is_encrypted)
+        self._refuse_clear_text("token", is_encrypted=is_encrypted)
         CALLER.set(self.config.kind)
         try:
             header = await tokens.authorization(oauth2, USER_AGENT)
         except HttpError as error:
-            is_passing = error.retry and not isinstance(error, CredentialsRefusedError)
+            is_transient = error.retry and not isinstance(error, CredentialsRefusedError)
             raise NotifyError(
                 f"{error} (see smtp_oauth2 in amfast.yml)",
                 retry=error.retry,
-                reason="serverError" if is_passing else "authError",
+                reason="serverError" if is_transient else "authError",
             ) from None
         token = header.partition(" ")[2]
         response = _base64(f"user={user}\1auth=Bearer {token}\1\1")
@@ -292,17 +298,17 @@ class SmtpConnection:
                 if reply.code == SMTPStatus.auth_continue:
                     reply = await self._smtp.execute_command(line)
         if reply.code != SMTPStatus.auth_successful:
-            said = _without_responses(reply.message, [response]).replace(token, "<secret>")
+            reply_text = _without_responses(reply.message, [response]).replace(token, "<secret>")
             failure = refusal(
-                self._server, "the token", SMTPAuthenticationError(reply.code, said), _XOAUTH2_HINT
+                self._server, "the token", SMTPAuthenticationError(reply.code, reply_text), _XOAUTH2_HINT
             )
             if failure.after_s and tokens.refused(oauth2, [header]):
                 failure.after_s = 0.0  # The token may have been revoked, so a new one is tried soon.
             raise failure
 
-    def _keep_secret(self, what: str, *, is_encrypted: bool) -> None:
+    def _refuse_clear_text(self, secret_kind: str, *, is_encrypted: bool) -> None:
         if not is_encrypted and self._server.host not in _LOOPBACK:
-            text = f"the {what} would go to {self._server} in the clear: set require_tls: true"
+            text = f"the {secret_kind} would go to {self._server} in the clear: set require_tls: true"
             raise NotifyError(text, retry=False, reason="authError")
 
     def _login_advice(self, *, is_encrypted: bool) -> str:
@@ -340,28 +346,28 @@ class SmtpConnection:
         """Send MAIL and RCPT, and return the error of each refused recipient. ``addresses`` has SMTP's spelling."""
         sender, *recipients = addresses
         encoding, options = ("utf-8", [b"SMTPUTF8"]) if has_utf8 else ("ascii", [])
-        what = f"the sender {mail.sender}"
-        with self._step(what, first_reply_s):
+        step_name = f"the sender {mail.sender}"
+        with self._step(step_name, first_reply_s):
             try:
                 await self._name_sender(sender, encoding, options)
             except SMTPSenderRefused as reply:
-                raise refusal(self._server, what, reply, self._address_hint(reply, "from")) from None
+                raise refusal(self._server, step_name, reply, self._address_hint(reply, "from")) from None
             except ValueError as error:
-                raise refusal(self._server, what, _unsendable(error), "see from") from None
+                raise refusal(self._server, step_name, _unsendable(error), "see from") from None
         refused = {}
         for recipient, address in zip(mail.recipients, recipients, strict=True):
-            what = f"the recipient {recipient}"
-            with self._step(what, REPLY_S):
+            step_name = f"the recipient {recipient}"
+            with self._step(step_name, REPLY_S):
                 try:
                     await self._name_recipient(address, encoding)
                 except SMTPRecipientRefused as reply:
                     if reply.code == SMTPStatus.domain_unavailable:
                         raise
                     hint = self._address_hint(reply, mail.recipients[recipient])
-                    refused[recipient] = recipient_refusal(self._server, what, reply, hint)
+                    refused[recipient] = recipient_refusal(self._server, step_name, reply, hint)
                 except ValueError as error:
                     hint = f"see {mail.recipients[recipient]}"
-                    refused[recipient] = refusal(self._server, what, _unsendable(error), hint)
+                    refused[recipient] = refusal(self._server, step_name, _unsendable(error), hint)
         return refused
 
     async def _name_sender(self, address: str, encoding: str, options: Sequence[bytes]) -> None:
@@ -405,15 +411,16 @@ class SmtpConnection:
 
     @contextmanager
     def _step(
-        self, what: str, timeout_s: float, hint: str = "", *, may_deliver: bool = False
+        self, step_name: str, timeout_s: float, hint: str = "", *, may_deliver: bool = False
     ) -> Iterator[None]:
         """Limit the time of one step of the conversation, and turn the library's errors into NotifyError.
 
         ``hint`` is added to a permanent refusal. ``may_deliver`` marks the step after which the server may have the
         mail although its reply is lost.
         """
-        server, transport = self._server, cast("asyncio.Transport | None", self._smtp.transport)
-        lost = UnconfirmedError if may_deliver else NotifyError
+        server = self._server
+        transport = cast("asyncio.Transport | None", self._smtp.transport)
+        error_class = UnconfirmedError if may_deliver else NotifyError
         is_in_order = False
         try:
             with Timeout(self._timeouts, timeout_s):
@@ -424,15 +431,15 @@ class SmtpConnection:
             raise
         except SMTPResponseException as reply:
             is_in_order = reply.code >= SMTPStatus.domain_unavailable and not may_deliver
-            raise (
-                message_refusal(server, reply) if may_deliver else refusal(server, what, reply, hint)
-            ) from None
+            if may_deliver:
+                raise message_refusal(server, reply) from None
+            raise refusal(server, step_name, reply, hint) from None
         except TimeoutError:
-            raise lost(f"{server} does not answer to {what}", retry=True) from None
+            raise error_class(f"{server} does not answer to {step_name}", retry=True) from None
         except SMTPServerDisconnected:
-            raise lost(f"{server} closed the connection on {what}", retry=True) from None
+            raise error_class(f"{server} closed the connection on {step_name}", retry=True) from None
         except OSError as error:
-            raise lost(str(connect_failure(server, error)), retry=True) from None
+            raise error_class(str(connect_failure(server, error)), retry=True) from None
         finally:
             if not is_in_order and transport is not None:
                 transport.abort()  # A graceful close would send the rest of the message, and so deliver it.
@@ -453,7 +460,8 @@ async def _write(protocol: SMTPProtocol, message: bytes, pause: Pause) -> None:
         while start < len(message):
             if start:
                 await pause()
-            end = message.find(b"\n", start + STEP_BYTES) + 1 or len(message)
+            newline = message.find(b"\n", start + STEP_BYTES)
+            end = len(message) if newline < 0 else newline + 1
             lines = (b"\n" + message[start:end]).replace(b"\n.", b"\n..")[1:]
             protocol.write(lines if end < len(message) else lines + b".\r\n")
             start = end

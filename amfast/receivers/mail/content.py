@@ -65,7 +65,8 @@ class Content:
 
     def message(self) -> bytes:
         """Render the message. If all alerts are too many for a template or the server, it lists the first ones."""
-        count, size_max = self._total, self._form.size_max
+        count = self._total
+        size_max = self._form.size_max
         parts = self._parts(self._fallback)
         if self.errors and count > SHORTENED_ALERTS:
             count = SHORTENED_ALERTS
@@ -77,7 +78,10 @@ class Content:
             self.errors.append(
                 f"the mail would have {len(message)} bytes, and is cut to {size_max} for the server"
             )
-            count = count > 1 and most_alerts(count, len(message), room, lambda n: len(self._of_first(n)))
+            if count > 1:
+                count = most_alerts(count, len(message), room, lambda listed: len(self._of_first(listed)))
+            else:
+                count = 0
             message = self._of_first(count) if count else self._truncated(room)
         if (count or 1) < self._total:
             self.errors.append(self._texts.left_out(count or 1))
@@ -86,12 +90,14 @@ class Content:
     def _of_first(self, count: int) -> bytes:
         """Render some alerts. The note about the others comes first, because mail programs clip long mails."""
         parts = self._parts(FallbackTexts(self._texts_of_first(count)))
-        words, url = self._texts.left_out(count), self._texts.alerts_url
+        words = self._texts.left_out(count)
+        url = self._texts.alerts_url
         if "plain" in parts:
             parts["plain"] = f"{words}: {url}\n\n{parts['plain']}"
-        if (page := parts.get("html")) and _DEFAULT_MARK not in page:
-            at = tag.end() if (tag := _BODY_TAG.search(page)) else 0
-            parts["html"] = f'{page[:at]}<p><a href="{html.escape(url)}">{words}</a></p>\n{page[at:]}'
+        if (markup := parts.get("html")) and _DEFAULT_MARK not in markup:
+            body_tag = _BODY_TAG.search(markup)
+            at = body_tag.end() if body_tag else 0
+            parts["html"] = f'{markup[:at]}<p><a href="{html.escape(url)}">{words}</a></p>\n{markup[at:]}'
         return self._encoded(parts, f" ({words})") if parts else self._truncated(DEFAULT_BYTES_MAX)
 
     def _texts_of_first(self, count: int) -> Texts:
@@ -110,45 +116,51 @@ class Content:
         if not (config.text or config.html):
             return {"plain": ""}  # The subject says it all, and a multipart body needs at least one part.
         text = fallback.text(config.text, "" if config.html else _TEXT)
-        page = self._html(fallback) if config.html else ""
+        markup = self._html(fallback) if config.html else ""
         parts = {
             subtype: part
-            for subtype, part in (("plain", text), ("html", page))
+            for subtype, part in (("plain", text), ("html", markup))
             if part and not part.isspace()
         }
-        if parts or page is None:
+        if parts or markup is None:
             return parts
         return {"plain": fallback.instead_of_blank(_TEXT)}
 
     def _html(self, fallback: FallbackTexts) -> str | None:
         """Render the HTML. The default one has as many alerts as fit its size, and is None if not even one does."""
-        template, count = self._config.html, len(fallback.texts.data.alerts)
+        template = self._config.html
+        count = len(fallback.texts.data.alerts)
         if count <= _ROWS_MAX:
-            page, error = fallback.texts.as_far_as_it_goes(template, html=True)
-            if not error and (_DEFAULT_MARK not in page or self._size_with(page) <= DEFAULT_BYTES_MAX):
-                return page
+            markup, error = fallback.texts.as_far_as_it_goes(template, html=True)
+            if not error and (_DEFAULT_MARK not in markup or self._size_with(markup) <= DEFAULT_BYTES_MAX):
+                return markup
             shortened = fallback.texts.of_first(count, {"amfast_shortened": "true"})
-            page, error = shortened.as_far_as_it_goes(template, html=True)
-            if not error and _DEFAULT_MARK in page and self._size_with(page) <= DEFAULT_BYTES_MAX:
-                return page
+            markup, error = shortened.as_far_as_it_goes(template, html=True)
+            if not error and _DEFAULT_MARK in markup and self._size_with(markup) <= DEFAULT_BYTES_MAX:
+                return markup
 
         @cache
         def default_of_first(listed: int) -> str:
-            page, error = self._texts_of_first(listed).as_far_as_it_goes(template, html=True)
-            return page if _DEFAULT_MARK in page and not error else ""
+            markup, error = self._texts_of_first(listed).as_far_as_it_goes(template, html=True)
+            if error or _DEFAULT_MARK not in markup:
+                return ""
+            return markup
 
         def size(listed: int) -> int:
-            return self._size_with(page) if (page := default_of_first(listed)) else too_large
+            markup = default_of_first(listed)
+            return self._size_with(markup) if markup else too_large
 
         if not default_of_first(1):
             return fallback.html(template, _HTML)
         too_large = 2 * DEFAULT_BYTES_MAX
-        listed = count > 1 and most_alerts(min(count, _ROWS_MAX + 1), too_large, DEFAULT_BYTES_MAX, size)
+        listed = 0
+        if count > 1:
+            listed = most_alerts(min(count, _ROWS_MAX + 1), too_large, DEFAULT_BYTES_MAX, size)
         self._texts.notification.is_cut |= 0 < listed < count
         return default_of_first(listed) if listed else None
 
-    def _size_with(self, page: str) -> int:
-        return len(self._encoded({"html": page}))
+    def _size_with(self, markup: str) -> int:
+        return len(self._encoded({"html": markup}))
 
     def _truncated(self, room: int) -> bytes:
         """Render the start of one alert as plain text, for when even that alert is too large."""
@@ -174,37 +186,45 @@ class Content:
 def _headers(config: EmailConfig, fallback: FallbackTexts, index: int) -> dict[str, str]:
     """Render all headers except those of MIME, and except ``Bcc``, which no recipient may see."""
     now = fallback.texts.now
-    own = {name: text for name, text in config.headers if name not in MIME_HEADERS and name != "Bcc"}
-    subject = fallback.text(template := own.pop("Subject", _SUBJECT), _SUBJECT).rstrip()
-    found = {
-        "Subject": fallback.instead_of_blank(_SUBJECT) if template and not subject else subject,
+    configured = {name: text for name, text in config.headers if name not in MIME_HEADERS and name != "Bcc"}
+    template = configured.pop("Subject", _SUBJECT)
+    subject = fallback.text(template, _SUBJECT).rstrip()
+    if template and not subject:
+        subject = fallback.instead_of_blank(_SUBJECT)
+    headers = {
+        "Subject": subject,
         "Message-Id": _message_id(fallback.texts, index),
         "Date": _date(now.ns // NS, now.zone),
     }
     if config.threading.enabled:
         day = "" if config.threading.thread_by_date == "none" else now.format(_DAY)
         thread = f"<alert-{fallback.texts.group_hash[:_HASH_CHARS]}-{day}@alertmanager>"
-        found |= {"References": thread, "In-Reply-To": thread}
-    for name, text in {"To": config.to, "From": config.sender, **own}.items():
+        headers |= {"References": thread, "In-Reply-To": thread}
+    for name, text in {"To": config.to, "From": config.sender, **configured}.items():
         if value := fallback.word(text).strip():
-            found[name] = value
-    return found
+            headers[name] = value
+    return headers
 
 
 def _with_address(value: str, sender: str, *, has_utf8: bool) -> str:
-    """Return the value of ``From``, as the name of the sender if it has no address: servers refuse such a mail."""
+    """Return the value of ``From``. Servers refuse one without an address, so that becomes the name of ``sender``."""
     boxes = mailboxes(value)[0]
     if any(header_address(box.address, has_utf8=has_utf8) for box in boxes):
         return value
-    name = re.sub(r'([\\"])', r"\\\1", boxes[0].name or boxes[0].address if boxes else value)
+    name = value
+    if boxes:
+        name = boxes[0].name or boxes[0].address
+    name = re.sub(r'([\\"])', r"\\\1", name)
     return f'"{name}" <{sender}>' if name else sender
 
 
 def _message_id(texts: Texts, index: int) -> str:
     """Return an ID that is the same in each attempt, so that mail programs deduplicate a mail whose reply was lost."""
     notification = texts.notification
-    which = f"{notification.receiver}\0{index}\0{notification.group_key}".encode("utf-8", "surrogateescape")
-    number = xxh3_64_intdigest(which)
+    identity = f"{notification.receiver}\0{index}\0{notification.group_key}".encode(
+        "utf-8", "surrogateescape"
+    )
+    number = xxh3_64_intdigest(identity)
     return f"<{notification.now_ns}.{number}@{_host(socket.gethostname())}>"
 
 

@@ -96,62 +96,70 @@ def quoted(reply: SMTPResponseException) -> str:
     words = "".join(char if char.isprintable() else " " for char in text).split()
     if reply.code >= 0:
         return " ".join([str(reply.code), *words])
-    is_line = words and reply.message.startswith(_MALFORMED)
-    return "what it answers is not SMTP" + (f": {' '.join(words)}" if is_line else "")
+    if words and reply.message.startswith(_MALFORMED):
+        return f"what it answers is not SMTP: {' '.join(words)}"
+    return "what it answers is not SMTP"
 
 
 def _decoded(message: str) -> str:
     """Decode a reply that is not UTF-8. SMTP names no encoding, and Chinese providers answer in GBK."""
     raw = message.encode("utf-8", "surrogateescape")
-    for encoding in ("utf-8", "gb18030" if _CHINESE.search(raw) else "latin-1"):
+    legacy_encoding = "gb18030" if _CHINESE.search(raw) else "latin-1"
+    for encoding in ("utf-8", legacy_encoding):
         with suppress(UnicodeDecodeError):
             return raw.decode(encoding)
     return raw.decode("ascii", "backslashreplace")
 
 
-def _explained(server: HostPort, what: str, said: str, hint: str) -> str:
+def _explained(server: HostPort, step_name: str, reply_text: str, hint: str) -> str:
     """Quote a refusal with the hint that its words call for, or else with the given one."""
-    hint = next((own for pattern, own in _HINTS if re.search(pattern, said, re.IGNORECASE)), hint)
-    return f"{server} refuses {what}: {said}{hint and f' ({hint})'}"
+    hint = next((advice for pattern, advice in _HINTS if re.search(pattern, reply_text, re.IGNORECASE)), hint)
+    text = f"{server} refuses {step_name}: {reply_text}"
+    return f"{text} ({hint})" if hint else text
 
 
-def refusal(server: HostPort, what: str, reply: SMTPResponseException, hint: str = "") -> NotifyError:
+def refusal(server: HostPort, step_name: str, reply: SMTPResponseException, hint: str = "") -> NotifyError:
     """Return the error for a negative reply. ``hint`` is for a permanent one whose words do not show its cause."""
-    said, lasts = quoted(reply), is_permanent(reply)
-    reason: FailureReason = (
-        "authError" if reply.code in _AUTH_CODES else "clientError" if lasts else "serverError"
-    )
-    if not lasts and _THROTTLED.search(said):
+    reply_text = quoted(reply)
+    is_lasting = is_permanent(reply)
+    reason: FailureReason = "clientError" if is_lasting else "serverError"
+    if reply.code in _AUTH_CODES:
+        reason = "authError"
+    if not is_lasting and _THROTTLED.search(reply_text):
         reason = "rateLimited"
-    kind = CrowdedError if _CROWDED.search(said) else NotifyError
-    text = _explained(server, what, said, hint if lasts else "")
-    return kind(text, retry=True, reason=reason, after_s=PERMANENT_RETRY_S if lasts else 0.0)
+    kind = CrowdedError if _CROWDED.search(reply_text) else NotifyError
+    text = _explained(server, step_name, reply_text, hint if is_lasting else "")
+    return kind(text, retry=True, reason=reason, after_s=PERMANENT_RETRY_S if is_lasting else 0.0)
 
 
 def message_refusal(server: HostPort, reply: SMTPResponseException) -> NotifyError:
     """Return the error for the reply to a message."""
-    said = quoted(reply)
-    if _TOO_LARGE.search(said):
-        text = f"{server} refuses the mail: {said} ({SIZE_HINT})"
+    reply_text = quoted(reply)
+    if _TOO_LARGE.search(reply_text):
+        text = f"{server} refuses the mail: {reply_text} ({SIZE_HINT})"
         return TooLargeError(text, retry=True, reason="clientError", after_s=PERMANENT_RETRY_S)
     error = refusal(server, "the mail", reply, "see from, headers, html and text")
     is_refusal = reply.code >= SMTPStatus.domain_unavailable
     return error if is_refusal else UnconfirmedError(str(error), retry=True, reason=error.reason)
 
 
-def recipient_refusal(server: HostPort, what: str, reply: SMTPResponseException, hint: str) -> NotifyError:
+def recipient_refusal(
+    server: HostPort, step_name: str, reply: SMTPResponseException, hint: str
+) -> NotifyError:
     """Return the error for a refused recipient. "Too many recipients" is temporary, whatever its code."""
     names_limit = _RECIPIENT_LIMIT_TEXT.search(reply.message) is not None
     if not names_limit and reply.code not in _RECIPIENT_LIMIT_CODES:
-        error = refusal(server, what, reply, hint)
+        error = refusal(server, step_name, reply, hint)
         if error.is_too_many:
             # The limit may be this recipient's alone, and must not pause the mails to others.
             error.reason = "serverError"
         return error
     if is_permanent(reply) and not names_limit:
-        text = _explained(server, what, quoted(reply), hint)
+        text = _explained(server, step_name, quoted(reply), hint)
         return RecipientLimitError(text, retry=True, reason="clientError", after_s=PERMANENT_RETRY_S)
-    return RecipientLimitError(_explained(server, what, quoted(reply), ""), retry=True, reason="serverError")
+    return RecipientLimitError(
+        _explained(server, step_name, quoted(reply), ""), retry=True, reason="serverError"
+    )
 
 
 def greeting_refusal(server: HostPort, reply: SMTPResponseException) -> NotifyError:
@@ -159,29 +167,29 @@ def greeting_refusal(server: HostPort, reply: SMTPResponseException) -> NotifyEr
 
     Even a code from 500 is retried soon, because another address of the host may accept connections.
     """
-    said = quoted(reply)
+    reply_text = quoted(reply)
     if reply.code < 0:
         line = reply.message.removeprefix(_MALFORMED)
         spoken = [
             f"it speaks {name}: " for start, name in _MAILBOX_PROTOCOLS.items() if line.startswith(start)
         ]
         hint = f"{''.join(spoken)}set smarthost to a port for sending mail, usually 587, 465 or 25"
-        return NotifyError(f"{server} refuses connections: {said} ({hint})", retry=True)
-    is_busy = reply.code == SMTPStatus.domain_unavailable and not _SAYS_UNAVAILABLE.search(said)
-    is_crowded = is_busy or _CROWDED.search(said)
-    text = _explained(server, "connections", said, "" if is_crowded else "see smarthost")
-    return (CrowdedError if is_crowded else NotifyError)(text, retry=True)
+        return NotifyError(f"{server} refuses connections: {reply_text} ({hint})", retry=True)
+    is_busy = reply.code == SMTPStatus.domain_unavailable and not _SAYS_UNAVAILABLE.search(reply_text)
+    is_crowded = is_busy or _CROWDED.search(reply_text)
+    text = _explained(server, "connections", reply_text, "" if is_crowded else "see smarthost")
+    kind = CrowdedError if is_crowded else NotifyError
+    return kind(text, retry=True)
 
 
 def connect_failure(server: HostPort, error: OSError) -> NotifyError:
     """Return the error for a failed connection or TLS handshake, with a hint."""
     hint = "see smarthost"
     if isinstance(error, ssl.SSLCertVerificationError):
-        hint = (
-            "set tls_config.server_name to a name in the certificate"
-            if error.verify_code in _NAME_MISMATCHES
-            else "set tls_config.ca_file to the authority that signed it"
-        )
+        if error.verify_code in _NAME_MISMATCHES:
+            hint = "set tls_config.server_name to a name in the certificate"
+        else:
+            hint = "set tls_config.ca_file to the authority that signed it"
     elif isinstance(error, ssl.SSLError) and error.reason == "WRONG_VERSION_NUMBER":
         hint = "it does not begin with TLS: set force_implicit_tls: false"
     elif isinstance(error, ssl.SSLError):

@@ -37,7 +37,7 @@ def header(name: str, value: str, *, has_utf8: bool = False) -> bytes:
     Line breaks in the value become spaces, so it cannot inject a header.
     """
     is_printable = value.isascii() and value.isprintable()
-    text = (value if is_printable else _CONTROLS.sub(" ", value)).strip()
+    text = value.strip() if is_printable else _CONTROLS.sub(" ", value).strip()
     if text.isascii() and len(name) + len(text) < _LINE_CHARS - 2:
         return f"{name}: {text}\r\n".encode("ascii")
     if _PRINTABLE.fullmatch(text):
@@ -65,15 +65,23 @@ def _folded(words: Iterable[str], used: int) -> str:
 
 def _encoded(text: str) -> list[str]:
     """Return the text as encoded words (RFC 2047), without splitting a character between two of them."""
-    pieces, length = [""], 0
+    pieces = [""]
+    length = 0
     for char in cut_to_chars(text, _VALUE_CHARS_MAX):
-        code = "_" if char == " " else char if char in _UNESCAPED else _hexadecimal(char)
+        if char == " ":
+            code = "_"
+        elif char in _UNESCAPED:
+            code = char
+        else:
+            code = _hexadecimal(char)
         if length + len(code) > _ENCODED_CHARS:
             pieces.append("")
             length = 0
         pieces[-1] += code
         length += len(code)
-    return [f"{' ' if number else ''}=?utf-8?q?{piece}?=" for number, piece in enumerate(pieces)]
+    words = [f" =?utf-8?q?{piece}?=" for piece in pieces]
+    words[0] = words[0].removeprefix(" ")
+    return words
 
 
 def _hexadecimal(char: str) -> str:
@@ -86,18 +94,16 @@ def _encoded_addresses(text: str, *, has_utf8: bool) -> list[str]:
     for box in mailboxes(text)[0]:
         address = header_address(box.address, has_utf8=has_utf8)
         if not address:  # RFC 6857 shows such an address as the name of an empty group.
-            own = [*_encoded(f"{box.name} {box.address}".strip()), " :;"]
+            box_words = [*_encoded(f"{box.name} {box.address}".strip()), " :;"]
         elif box.name:
-            own = [
-                *([_quoted(box.name)] if _PRINTABLE.fullmatch(box.name) else _encoded(box.name)),
-                f" <{address}>",
-            ]
+            name = [_quoted(box.name)] if _PRINTABLE.fullmatch(box.name) else _encoded(box.name)
+            box_words = [*name, f" <{address}>"]
         else:
-            own = [address]
+            box_words = [address]
         if words:
             words[-1] += ","
-            own[0] = f" {own[0]}"
-        words += own
+            box_words[0] = f" {box_words[0]}"
+        words += box_words
     return words or _encoded(text)
 
 

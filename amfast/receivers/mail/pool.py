@@ -79,7 +79,8 @@ class SmtpPool:
                     if await self._made_room(server):
                         continue
                     if server.mails > 1:
-                        error.reason, error.after_s = "rateLimited", 0.0
+                        error.reason = "rateLimited"
+                        error.after_s = 0.0
                     raise
         finally:
             server.mails -= 1
@@ -113,7 +114,7 @@ class SmtpPool:
         return None
 
     async def _made_room(self, server: _Server) -> bool:
-        """After a refusal as one connection too many: end those that carry no mail. False if there were none."""
+        """End the idle connections to a server that has refused one more. Return whether there were any."""
         idle = [connection for connection in self._idle if connection in server.connections]
         for connection in idle:
             self._evict(connection)

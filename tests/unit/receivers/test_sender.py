@@ -22,7 +22,7 @@ from amfast.model.notification import NotifyError
 from amfast.receivers.discord import Discord
 from amfast.receivers.notifier import secrets_of
 from amfast.receivers.pager import check
-from amfast.receivers.payload import check_status, members, reason_of, shown
+from amfast.receivers.payload import check_status, json_object, reason_of, shown
 from amfast.receivers.requests import cut_to_bytes, cut_to_chars, in_order, json_body
 from amfast.receivers.webex import Webex
 from amfast.template.gojson import escaped
@@ -150,7 +150,7 @@ def test_a_file_without_an_address_is_named(content: bytes | None, why: str, tmp
 
 @pytest.mark.parametrize("body", [b"", b"<html>", b"[1]", b'{"a": 1', b"\xff", b"[" * 60_000, b"1" * 60_000])
 def test_an_answer_that_is_no_json_object_has_no_members(body: bytes) -> None:
-    assert members(Answer(200, body, {})) == {}
+    assert json_object(Answer(200, body, {})) == {}
 
 
 def test_a_text_from_outside_is_shown_in_short_and_on_one_line() -> None:
