@@ -47,7 +47,16 @@ class _Head(NamedTuple):
 class AnswerParser:
     """Takes the bytes of one answer as they arrive."""
 
-    __slots__ = ("_body", "_buffer", "_is_chunked", "_left", "headers", "is_reusable", "received", "status")
+    __slots__ = (
+        "_body",
+        "_buffer",
+        "_bytes_left",
+        "_is_chunked",
+        "headers",
+        "is_reusable",
+        "received",
+        "status",
+    )
 
     def __init__(self) -> None:
         self.status: int | None = None
@@ -59,7 +68,7 @@ class AnswerParser:
         self._buffer = b""
         self._body = b""
         self._is_chunked = False
-        self._left: int | None = None
+        self._bytes_left: int | None = None
         """The bytes that the body or the chunk still lacks. It is None before a chunk, and for a body of no length."""
 
     def feed(self, data: bytes) -> bool:
@@ -97,40 +106,42 @@ class AnswerParser:
             return False
         self._buffer = buffer[end.end() :]
         if (head := _parse_head(buffer[: end.start()])) is not None:
-            self.status, self.headers, self._left, self._is_chunked, self.is_reusable = head
+            self.status, self.headers, self._bytes_left, self._is_chunked, self.is_reusable = head
         return True
 
     def _read_body(self) -> bool:
         """Move bytes into the body, and return whether as many have come as were announced."""
-        taken = self._buffer[: self._left]
+        taken = self._buffer[: self._bytes_left]
         self._body += taken
         self._buffer = self._buffer[len(taken) :]
-        if self._left is None:
+        if self._bytes_left is None:
             return False
-        self._left -= len(taken)
-        return not self._left
+        self._bytes_left -= len(taken)
+        return not self._bytes_left
 
     def _read_chunks(self) -> bool:
         """Read the chunks that have arrived, and return whether the last one and its trailers were among them."""
-        buffer, at = self._buffer, 0
+        buffer = self._buffer
+        at = 0
         while len(self._body) < BODY_BYTES_MAX:
-            if self._left:
-                taken = buffer[at : at + self._left]
+            if self._bytes_left:
+                taken = buffer[at : at + self._bytes_left]
                 self._body += taken
                 at += len(taken)
-                self._left = self._left - len(taken) or None
+                # None awaits the size of the next chunk. Zero would mean that the last one was read.
+                self._bytes_left = self._bytes_left - len(taken) or None
             end = buffer.find(b"\n", at)
             if end < 0:
                 break
             line, at = buffer[at:end].rstrip(b"\r"), end + 1
-            if self._left == 0 and not line:
+            if self._bytes_left == 0 and not line:
                 self._buffer = buffer[at:]
                 return True
-            if self._left is None and line:
+            if self._bytes_left is None and line:
                 size = _CHUNK_SIZE.match(line)
                 if size is None:
                     raise ValueError
-                self._left = int(size[1], 16)
+                self._bytes_left = int(size[1], 16)
         self._buffer = buffer[at:]
         return False
 
@@ -142,28 +153,29 @@ def _parse_head(head: bytes) -> _Head | None:
     The result is None for an interim answer.
     """
     first, *lines = head.decode("latin-1").split("\n")
-    found = _STATUS_LINE.match(first)
-    if found is None or len(lines) > HEADERS_MAX:
+    match = _STATUS_LINE.match(first)
+    if match is None or len(lines) > HEADERS_MAX:
         raise ValueError
-    status, is_persistent = int(found[3]), found.group(1, 2) >= ("1", "1")
+    status = int(match[3])
+    is_persistent = match.group(1, 2) >= ("1", "1")
     if status < _FIRST_FINAL_STATUS and status != _SWITCHING_PROTOCOLS:
         return None
     headers = _fields(lines)
     options = headers.get("connection", "").lower()
-    is_kept = "close" not in options and (is_persistent or "keep-alive" in options)
-    coding, length = headers.get("transfer-encoding", "").lower(), headers.get("content-length")
+    keeps_alive = "close" not in options and (is_persistent or "keep-alive" in options)
+    coding = headers.get("transfer-encoding", "").lower()
+    length = headers.get("content-length")
     if status in _WITHOUT_BODY:
         is_certain = status != _SWITCHING_PROTOCOLS and not coding and length in (None, "0")
-        return _Head(status, headers, 0, is_chunked=False, is_reusable=is_kept and is_certain)
+        return _Head(status, headers, 0, is_chunked=False, is_reusable=keeps_alive and is_certain)
     if length is None or coding not in ("", "identity"):
         is_chunked = coding.rstrip(", \t").endswith("chunked")
-        return _Head(
-            status, headers, None, is_chunked, is_kept and is_persistent and is_chunked and length is None
-        )
-    found = _LENGTH.fullmatch(length)
-    if found is None:
+        is_reusable = keeps_alive and is_persistent and is_chunked and length is None
+        return _Head(status, headers, None, is_chunked, is_reusable)
+    match = _LENGTH.fullmatch(length)
+    if match is None:
         raise ValueError
-    return _Head(status, headers, int(found[1]), is_chunked=False, is_reusable=is_kept)
+    return _Head(status, headers, int(match[1]), is_chunked=False, is_reusable=keeps_alive)
 
 
 def _fields(lines: list[str]) -> dict[str, str]:
@@ -176,7 +188,8 @@ def _fields(lines: list[str]) -> dict[str, str]:
                 fields[name] = f"{fields[name]} {line.strip(_BLANKS)}".strip(" ")
             continue
         name, _, value = line.partition(":")
-        name, value = name.rstrip(_BLANKS).lower(), value.strip(_BLANKS)
+        name = name.rstrip(_BLANKS).lower()
+        value = value.strip(_BLANKS)
         if name not in fields:
             fields[name] = value
         elif name in _SINGLE or fields[name] == value:

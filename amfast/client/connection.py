@@ -111,8 +111,8 @@ class ClientConnection(asyncio.Protocol):
         if self._transport is not None:
             self._transport = None
             self.on_lost(self)
-        why = "" if exc is None else f" ({type(exc).__name__})"
-        self._fail(HttpError(f"the server closed the connection{why}", lost=True))
+        cause = "" if exc is None else f" ({type(exc).__name__})"
+        self._fail(HttpError(f"the server closed the connection{cause}", lost=True))
 
     def data_received(self, data: bytes) -> None:
         if self._answer is None:

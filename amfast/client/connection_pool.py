@@ -32,24 +32,24 @@ class ConnectionPool:
 
     def __init__(self) -> None:
         self._by_route = weakref.WeakValueDictionary[HttpRoute, IdleConnections]()
-        self._kept: dict[ClientConnection, IdleConnections] = {}
+        self._all_idle: dict[ClientConnection, IdleConnections] = {}
         """All idle connections, with the oldest first."""
         self._timer: asyncio.TimerHandle | None = None
 
     def of_route(self, route: HttpRoute) -> IdleConnections:
         """Return the idle connections of a route. A caller that holds on to them need not hash the route again."""
-        found = self._by_route.get(route)
-        if found is None:
-            found = self._by_route[route] = IdleConnections(route)
-        return found
+        idle = self._by_route.get(route)
+        if idle is None:
+            idle = self._by_route[route] = IdleConnections(route)
+        return idle
 
     def put(self, idle: IdleConnections, connection: ClientConnection) -> None:
         """Keep a connection that has finished its request."""
         connection.idle_since_s = connection.loop.time()
-        self._kept[connection] = idle
+        self._all_idle[connection] = idle
         idle.connections.append(connection)
-        if len(self._kept) > IDLE_MAX:
-            self._close(next(iter(self._kept)))
+        if len(self._all_idle) > IDLE_MAX:
+            self._close(next(iter(self._all_idle)))
         if self._timer is None:
             self._timer = connection.loop.call_later(KEPT_S, self._close_expired)
 
@@ -70,7 +70,7 @@ class ConnectionPool:
             elif connection.idle_since_s < now_s - within_s:
                 return None
             else:
-                del self._kept[idle.connections.pop()]
+                del self._all_idle[idle.connections.pop()]
                 return connection
         return None
 
@@ -81,7 +81,7 @@ class ConnectionPool:
 
     def close(self) -> None:
         """Close all idle connections."""
-        for connection in list(self._kept):
+        for connection in list(self._all_idle):
             self._close(connection)
         if self._timer is not None:
             self._timer.cancel()
@@ -90,8 +90,8 @@ class ConnectionPool:
     def _close_expired(self) -> None:
         """Close the connections that have expired, and set the timer for the next one."""
         self._timer = None
-        while self._kept:
-            oldest = next(iter(self._kept))
+        while self._all_idle:
+            oldest = next(iter(self._all_idle))
             expires_s = oldest.idle_since_s + KEPT_S
             if not oldest.is_closed and expires_s > oldest.loop.time():
                 self._timer = oldest.loop.call_at(expires_s, self._close_expired)
@@ -99,5 +99,5 @@ class ConnectionPool:
             self._close(oldest)
 
     def _close(self, connection: ClientConnection) -> None:
-        self._kept.pop(connection).connections.remove(connection)
+        self._all_idle.pop(connection).connections.remove(connection)
         connection.close()

@@ -52,11 +52,12 @@ def without_credentials(headers: Mapping[str, str]) -> dict[str, str]:
 
 def is_static(config: HttpConfig) -> bool:
     """Return whether the headers never change, because none of them comes from a file or a token server."""
-    basic, given = config.basic_auth, config.authorization
+    basic = config.basic_auth
+    authorization = config.authorization
     return not (
         config.oauth2
         or (basic and (basic.username_file or basic.password_file))
-        or (given and given.credentials_file)
+        or (authorization and authorization.credentials_file)
         or any(header.files for _, header in config.http_headers or ())
     )
 
@@ -68,8 +69,10 @@ def _authorization(config: HttpConfig) -> str | None:
         password = secret_text(basic.password, basic.password_file)
         return f"Basic {base64.b64encode(f'{name}:{password}'.encode()).decode()}"
     if config.authorization is not None:
-        given = config.authorization
-        return f"{given.type} {secret_text(given.credentials, given.credentials_file)}"
+        authorization = config.authorization
+        return (
+            f"{authorization.type} {secret_text(authorization.credentials, authorization.credentials_file)}"
+        )
     return None
 
 
@@ -99,7 +102,7 @@ def host_of(url: str) -> str:
         return ""
 
 
-def left_domain(first: str, now: str) -> bool:
+def left_domain(first: str, target: str) -> bool:
     """Return whether a redirect leads to a host that is neither the first one nor one of its subdomains."""
-    parent, host = host_of(first), host_of(now)
+    parent, host = host_of(first), host_of(target)
     return host != parent and (":" in host or not host.endswith(f".{parent}"))

@@ -34,9 +34,8 @@ def why(error: OSError) -> str:
         return f"TLS failed ({error.reason})"
     if isinstance(error, socket.gaierror):
         return _NOT_FOUND.get(error.errno or 0, "the host name does not resolve")
-    if (
-        isinstance(error, ConnectionAbortedError) and not error.errno
-    ):  # The event loop raises this error and the next one without a number.
+    # The event loop raises the next two errors without a number.
+    if isinstance(error, ConnectionAbortedError) and not error.errno:
         return "TLS did not begin in time"
     if isinstance(error, ConnectionError) and not error.errno:
         return "the connection ended before TLS was spoken"

@@ -77,15 +77,17 @@ class Exchange:
     ) -> PreparedRequest:
         """Find the route of a request and write its head. Raises HttpError."""
         try:
-            place, query = in_parts(url)
-            target = target_of(place)
-            proxy_url = proxy_for(config, place, self._environment)
+            base_url, query = in_parts(url)
+            target = target_of(base_url)
+            proxy_url = proxy_for(config, base_url, self._environment)
             proxy = None if proxy_url is None else proxy_of(proxy_url)
         except ValueError:
             raise HttpError("the URL is malformed", retry=False) from None
         route = route_to(target, proxy, config)
-        head = heads.request(method, target, query, headers, None if route.host else proxy)
-        for login in (target.login, proxy and proxy.login):
+        forwarding_proxy = None if route.host else proxy
+        head = heads.request(method, target, query, headers, forwarding_proxy)
+        proxy_login = proxy.login if proxy else None
+        for login in (target.login, proxy_login):
             if login:
                 secrets |= {login[1], heads.basic(*login).partition(" ")[2]}
         return PreparedRequest(self._pool.of_route(route), head, secrets)
@@ -98,28 +100,28 @@ class Exchange:
         """
         idle, head, secrets = request
         tls = idle.route.tls
-        edition = (self._loads, None if tls is None else stamp_of(tls))
-        kept = self._pool.take(idle, JUST_NOW_S if once else KEPT_S, edition)
-        if kept is not None:
+        tls_stamp = None if tls is None else stamp_of(tls)
+        edition = (self._loads, tls_stamp)
+        reused = self._pool.take(idle, JUST_NOW_S if once else KEPT_S, edition)
+        if reused is not None:
             try:
-                answer = await kept.send(head, body, secrets)
+                answer = await reused.send(head, body, secrets)
                 if answer.status not in _NOT_SEEN:
                     return answer
             except HttpError:
-                if once or kept.bytes_received:
+                if once or reused.bytes_received:
                     raise
             except asyncio.CancelledError:
-                if kept.close_if_abandoned() and not kept.bytes_received:
-                    self._pool.drop(
-                        idle
-                    )  # A firewall that has forgotten one connection may have forgotten all.
+                if reused.close_if_abandoned() and not reused.bytes_received:
+                    # A firewall that has forgotten one connection may have forgotten all.
+                    self._pool.drop(idle)
                 raise
-        new = await self._dial(idle)
-        new.edition = edition
+        fresh = await self._dial(idle)
+        fresh.edition = edition
         try:
-            return await new.send(head, body, secrets)
+            return await fresh.send(head, body, secrets)
         except asyncio.CancelledError:
-            new.close_if_abandoned()
+            fresh.close_if_abandoned()
             raise
 
     async def _dial(self, idle: IdleConnections) -> ClientConnection:

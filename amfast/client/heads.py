@@ -23,9 +23,10 @@ def request(
 
     ``proxy`` is given when the request goes to a proxy that forwards it, and not through a tunnel.
     """
-    place = "" if proxy is None else f"{target.scheme}://{target.host_header}"
-    line = f"{method} {place}{target.path}{query} HTTP/1.1\r\n".encode()
-    return line + _headers(target.host_header, target.login, tuple(headers), proxy and proxy.login)
+    origin = "" if proxy is None else f"{target.scheme}://{target.host_header}"
+    line = f"{method} {origin}{target.path}{query} HTTP/1.1\r\n".encode()
+    proxy_login = proxy.login if proxy else None
+    return line + _headers(target.host_header, target.login, tuple(headers), proxy_login)
 
 
 @lru_cache(_REMEMBERED)
@@ -33,10 +34,10 @@ def _headers(
     host: str, login: Login | None, headers: tuple[tuple[str, str], ...], proxy_login: Login | None
 ) -> bytes:
     """Return the header lines that do not depend on the body. Raises HttpError."""
-    named = {name.lower() for name, _ in headers}
-    lines = [] if "host" in named else [f"Host: {host}"]
+    names = {name.lower() for name, _ in headers}
+    lines = [] if "host" in names else [f"Host: {host}"]
     lines += [f"{name}: {value}" for name, value in headers]
-    if login is not None and "authorization" not in named:
+    if login is not None and "authorization" not in names:
         lines.append(f"Authorization: {basic(*login)}")
     if proxy_login is not None:
         lines.append(f"Proxy-Authorization: {basic(*proxy_login)}")

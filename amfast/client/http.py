@@ -37,7 +37,7 @@ _CACHED_MAX: Final = 1000
 _ERROR_STATUS: Final = 400
 _UNAUTHORIZED: Final = 401
 _EXTRAS_SHARE: Final = 0.9
-"""What a request can do without is waited for during this share of its time limit."""
+"""The wait for an answer's body, or for the target of a redirect, ends after this share of the time limit."""
 _HEADERS_OF_BODY: Final = ("content-encoding", "content-language", "content-location", "content-type")
 
 Sign = Callable[[str, str, Mapping[str, str], bytes | None], Awaitable[Mapping[str, str]]]
@@ -83,12 +83,12 @@ class _Cached(NamedTuple):
     """The cache knows a configuration by its ``id``, which this reference keeps from being reused."""
 
 
-class _Way(NamedTuple):
-    """What the redirects of a request have come to so far."""
+class _Trail(NamedTuple):
+    """The state of a request that is being redirected."""
 
     first_url: str
     is_foreign: bool
-    """Whether one of them has left the domain of ``first_url``."""
+    """Whether a redirect has left the domain of ``first_url``."""
     secrets: frozenset[str]
 
 
@@ -195,14 +195,14 @@ class NetworkClient:
         config: HttpConfig,
         *,
         once: bool = False,
-        way: _Way | None = None,
+        trail: _Trail | None = None,
     ) -> Answer:
-        """Make a request and follow its redirects. ``way`` is given if redirects have already led to ``url``."""
-        first_url, is_foreign, secrets = way or (url, False, NO_SECRETS)
+        """Make a request and follow its redirects. ``trail`` is given if redirects have already led to ``url``."""
+        first_url, is_foreign, secrets = trail or (url, False, NO_SECRETS)
         may_renew = True
         for _ in range(REQUESTS_MAX):
-            request = None if is_foreign else self._cached(method, url, headers, config)
-            request = request or await self._prepare(method, url, headers, config, is_foreign=is_foreign)
+            cached = None if is_foreign else self._cached(method, url, headers, config)
+            request = cached or await self._prepare(method, url, headers, config, is_foreign=is_foreign)
             answer = await self._exchange.send(request, body, once=once)
             if secrets:
                 answer = answer._replace(secrets=secrets | answer.secrets)
@@ -223,8 +223,8 @@ class NetworkClient:
                 if redirects.is_sign_in(first_url, target):
                     raise redirects.sign_in_error(first_url, target, secrets)
                 if body is not None:
-                    return await self._look(
-                        _Way(first_url, is_foreign, secrets), target, answer, headers, config
+                    return await self._fetch_target(
+                        _Trail(first_url, is_foreign, secrets), target, answer, headers, config
                     )
             url = target
         raise HttpError(f"redirected {REQUESTS_MAX} times")
@@ -233,38 +233,40 @@ class NetworkClient:
         self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig
     ) -> PreparedRequest | None:
         cached = self._cache.get((method, url, id(config)))
-        return cached.request if cached is not None and cached.headers == headers else None
+        if cached is None or cached.headers != headers:
+            return None
+        return cached.request
 
-    async def _look(
-        self, way: _Way, target: str, redirect: Answer, headers: Mapping[str, str], config: HttpConfig
+    async def _fetch_target(
+        self, trail: _Trail, target: str, redirect: Answer, headers: Mapping[str, str], config: HttpConfig
     ) -> Answer:
-        """Fetch the page to which a server has pointed after a message, and judge by it. Raises HttpError."""
+        """Fetch the web page to which a server has pointed after a message, and judge by it. Raises HttpError."""
         headers = {name: value for name, value in headers.items() if name.lower() not in _HEADERS_OF_BODY}
-        result = None
+        fetched = None
         try:
             with Timeout(self._timeouts, EXTRAS_END_S.get() - asyncio.get_running_loop().time()):
-                result = await self._follow("GET", target, headers, None, config, way=way)
+                fetched = await self._follow("GET", target, headers, None, config, trail=trail)
         except HttpError as error:
             if not error.retry:
                 raise
         except TimeoutError:
             pass
-        return redirects.verdict(way.first_url, target, redirect, result)
+        return redirects.verdict(trail.first_url, target, redirect, fetched)
 
     async def _prepare(
         self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig, *, is_foreign: bool
     ) -> PreparedRequest:
         """Add the credentials to a request, and cache it if they cannot change. Raises HttpError."""
-        own = list(own_headers(config, is_foreign=is_foreign))
+        configured = list(own_headers(config, is_foreign=is_foreign))
         if is_foreign:
             headers = without_credentials(headers)
         if config.oauth2 is not None and not is_foreign:
             token = await self._tokens.authorization(config.oauth2, headers.get("User-Agent"))
-            own.append(("Authorization", token))
-        secrets = frozenset(text for _, value in own for text in (value, value.partition(" ")[2]))
+            configured.append(("Authorization", token))
+        secrets = frozenset(text for _, value in configured for text in (value, value.partition(" ")[2]))
         if config.basic_auth is not None:  # A server may repeat the password as it has decoded it.
             secrets |= {secret_text(config.basic_auth.password, config.basic_auth.password_file)}
-        request = self._exchange.prepare(method, url, [*headers.items(), *own], config, secrets)
+        request = self._exchange.prepare(method, url, [*headers.items(), *configured], config, secrets)
         if not is_foreign and is_static(config):
             if len(self._cache) >= _CACHED_MAX:
                 self._cache.clear()

@@ -34,7 +34,9 @@ class HttpRoute(NamedTuple):
 def route_to(target: UrlTarget, proxy: UrlTarget | None, config: HttpConfig) -> HttpRoute:
     """Return the route for requests to a target."""
     is_tls = target.scheme == "https"
-    tls = config.tls_config if is_tls or (proxy is not None and proxy.scheme == "https") else None
+    is_proxy_tls = proxy is not None and proxy.scheme == "https"
+    uses_tls = is_tls or is_proxy_tls
+    tls = config.tls_config if uses_tls else None
     if proxy is None:
         return HttpRoute(target.host, target.port, is_tls, tls, None, ())
     if not is_tls and proxy.scheme not in SOCKS:
@@ -45,7 +47,9 @@ def route_to(target: UrlTarget, proxy: UrlTarget | None, config: HttpConfig) -> 
 async def connect(connection: ClientConnection, route: HttpRoute, contexts: ClientTlsContexts) -> None:
     """Open a connection along a route. Raises HttpError."""
     context = None if route.tls is None else contexts.get(route.tls)
-    name = (route.tls and route.tls.server_name) or route.host
+    name = route.host
+    if route.tls and route.tls.server_name:
+        name = route.tls.server_name
     proxy = route.proxy
     if proxy is None:
         with _as_http_error("cannot connect"):
@@ -67,11 +71,11 @@ async def connect(connection: ClientConnection, route: HttpRoute, contexts: Clie
 
 
 @contextlib.contextmanager
-def _as_http_error(what: str) -> Iterator[None]:
-    """Turn the errors of dialling into an HttpError that begins with ``what``."""
+def _as_http_error(prefix: str) -> Iterator[None]:
+    """Turn the errors of dialling into an HttpError that begins with ``prefix``."""
     try:
         yield
     except OSError as error:
-        raise HttpError(f"{what}: {why(error)}") from None
+        raise HttpError(f"{prefix}: {why(error)}") from None
     except ValueError:  # The host name or the TLS server name is invalid.
         raise HttpError("the host name is malformed", retry=False) from None

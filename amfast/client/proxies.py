@@ -35,29 +35,32 @@ def proxy_for(config: HttpConfig, url: str, environment: Mapping[str, str]) -> s
     """
     if config.proxy_from_environment:
         scheme = urlsplit(url).scheme.lower()
-        proxy, no_proxy = _set(environment, f"{scheme}_proxy"), _set(environment, "no_proxy")
+        proxy = _variable(environment, f"{scheme}_proxy")
+        no_proxy = _variable(environment, "no_proxy")
         if proxy and scheme == "http" and environment.get("REQUEST_METHOD"):
             # A CGI program gets the header Proxy of whoever calls it as HTTP_PROXY.
             raise HttpError("HTTP_PROXY is not used where REQUEST_METHOD is set, as in CGI", retry=False)
-        return None if not proxy or is_direct(url, no_proxy) else _usable(proxy)
+        if not proxy or is_direct(url, no_proxy):
+            return None
+        return _usable(proxy)
     proxy = "" if config.proxy_url is None else config.proxy_url.reveal()
     if not proxy or (config.no_proxy and is_direct(url, config.no_proxy)):
         return None
     return _usable(proxy)
 
 
-def _set(environment: Mapping[str, str], name: str) -> str:
+def _variable(environment: Mapping[str, str], name: str) -> str:
     return environment.get(name.upper()) or environment.get(name, "")
 
 
 @lru_cache(_REMEMBERED)
 def _usable(proxy: str) -> str:
     """Complete the URL of a proxy, which may be given as a bare host. Raises HttpError."""
-    found = _WITH_HOST.match(proxy)
-    if found is None:
+    match = _WITH_HOST.match(proxy)
+    if match is None:
         proxy = f"http://{proxy}"
-    elif found[1].lower() not in (*_PORTS, *SOCKS):  # Go takes any other scheme for HTTP too.
-        proxy = f"http{proxy[found.end(1) :]}"
+    elif match[1].lower() not in (*_PORTS, *SOCKS):  # Go takes any other scheme for HTTP too.
+        proxy = f"http{proxy[match.end(1) :]}"
     if proxy_problem(proxy) is not None or not _WITH_HOST.match(proxy):
         raise HttpError("the URL of the proxy is malformed", retry=False)
     return proxy
@@ -71,32 +74,37 @@ def is_direct(url: str, no_proxy: str) -> bool:
     if host == "localhost" or (address is not None and address.is_loopback):
         return True
     port = _PORTS.get(target.scheme.lower(), "") if target.port is None else str(target.port)
-    return any(_names(part.strip().lower(), host, address, port) for part in no_proxy.split(","))
+    return any(_entry_matches(entry.strip().lower(), host, address, port) for entry in no_proxy.split(","))
 
 
 def _address(text: str) -> Address | None:
     try:
-        found = ipaddress.ip_address(text)
+        address = ipaddress.ip_address(text)
     except ValueError:
         return None
-    return (isinstance(found, ipaddress.IPv6Address) and found.ipv4_mapped) or found
+    if isinstance(address, ipaddress.IPv6Address) and address.ipv4_mapped:
+        return address.ipv4_mapped
+    return address
 
 
-def _names(part: str, host: str, address: Address | None, port: str) -> bool:
+def _entry_matches(entry: str, host: str, address: Address | None, port: str) -> bool:
     """Return whether an entry of ``no_proxy`` (``*``, a network, an address or a domain) matches host and port."""
-    if part in ("", "*"):
-        return part == "*"
-    if _CIDR.fullmatch(part) and (network := _network(part)) is not None:
+    if entry in ("", "*"):
+        return entry == "*"
+    if _CIDR.fullmatch(entry) and (network := _network(entry)) is not None:
         return address is not None and address in network
-    its_port = ""
-    if found := _HOST_PORT.fullmatch(part):
-        part, its_port = found[1] or found[2] or "", found[3]
-    if not part or (its_port and its_port != port):
+    entry_port = ""
+    if match := _HOST_PORT.fullmatch(entry):
+        entry = match[1] or match[2] or ""
+        entry_port = match[3]
+    if not entry or (entry_port and entry_port != port):
         return False
-    meant = _address(part)
-    if meant is not None or address is not None:
-        return meant == address
-    domain = ascii_host(part.removeprefix("*") if part.startswith("*.") else part)
+    entry_address = _address(entry)
+    if entry_address is not None or address is not None:
+        return entry_address == address
+    if entry.startswith("*."):
+        entry = entry.removeprefix("*")
+    domain = ascii_host(entry)
     return host.endswith(domain) if domain.startswith(".") else f".{host}".endswith(f".{domain}")
 
 

@@ -55,26 +55,29 @@ def parts_of(url: str) -> set[str]:
     except ValueError:
         return {url}
     values = (pair.partition("=")[2] or pair for pair in parts.query.split("&"))
-    tokens = (one for one in (*parts.path.split("/"), *values) if not _URL_WORD.fullmatch(one))
+    tokens = (segment for segment in (*parts.path.split("/"), *values) if not _URL_WORD.fullmatch(segment))
     whole = (url, parts.path, parts.query, f"{parts.path}?{parts.query}")
     return {*whole, parts.username or "", parts.password or "", *tokens}
 
 
 def without(text: str, secrets: Iterable[str]) -> str:
     """Mask the secrets in ``text``, except those so short that they would match ordinary words."""
-    known = {level for secret in secrets for level, _ in _levels(secret) if len(level) >= _SECRET_CHARS_MIN}
-    if not known:
+    spellings = {
+        level for secret in secrets for level, _ in _levels(secret) if len(level) >= _SECRET_CHARS_MIN
+    }
+    if not spellings:
         return text
-    forms = {form for secret in known for form in _forms(secret)}
-    encoded = {form for secret in known for form in _in_base64(secret)}
+    forms = {form for secret in spellings for form in _forms(secret)}
+    encoded = {form for secret in spellings for form in _in_base64(secret)}
     spans = [
         (origin(start), origin(end))
         for level, origin in _levels(text)
         for start, end in (*_find(level, forms), *_find_base64(level, encoded))
     ]
     # A mask of an earlier pass stays one mask, even if the password is "secret".
-    spans += [found.span() for found in re.finditer(SECRET_TEXT, text)]
-    pieces, shown_from = [], 0
+    spans += [match.span() for match in re.finditer(SECRET_TEXT, text)]
+    pieces = []
+    shown_from = 0
     for start, end in sorted(spans):
         if start >= shown_from:
             pieces += [text[shown_from:start], SECRET_TEXT]
@@ -100,18 +103,19 @@ def _in_base64(secret: str) -> Iterator[str]:
 
 
 def _find(text: str, forms: Iterable[str]) -> Iterator[Span]:
-    """Yield the places of secrets, and of their starts. A plus counts as a blank, as it does in forms."""
+    """Yield the spans of secrets, and of their starts. A plus counts as a blank, as it does in forms."""
     text = text.replace("+", " ")
     for form in forms:
-        wanted = form.replace("+", " ")
+        needle = form.replace("+", " ")
         # The start of a URL or of a path says only which service it is.
-        first = wanted if "://" in wanted or wanted.startswith("/") else wanted[:_START_CHARS]
-        start = text.find(first)
+        is_address = "://" in needle or needle.startswith("/")
+        prefix = needle if is_address else needle[:_START_CHARS]
+        start = text.find(prefix)
         while start >= 0:
-            end = start + len(commonprefix([wanted, text[start : start + len(wanted)]]))  # noqa: RUF071 - no paths
-            if not (_WORD.fullmatch(wanted) and (_is_in_word(text, start) or _is_in_word(text, end))):
+            end = start + len(commonprefix([needle, text[start : start + len(needle)]]))  # noqa: RUF071 - no paths
+            if not (_WORD.fullmatch(needle) and (_is_in_word(text, start) or _is_in_word(text, end))):
                 yield start, end
-            start = text.find(first, end)
+            start = text.find(prefix, end)
 
 
 def _is_in_word(text: str, at: int) -> bool:
@@ -127,7 +131,7 @@ def _is_in_word(text: str, at: int) -> bool:
 
 
 def _find_base64(text: str, forms: Iterable[str]) -> Iterator[Span]:
-    """Yield the places of the whole runs of Base64 in which a secret stands."""
+    """Yield the spans of the whole runs of Base64 in which a secret stands."""
     for form in forms:
         end = 0
         while (at := text.find(form[: 2 * _START_CHARS], end)) >= 0:
@@ -153,10 +157,10 @@ def _unescape(text: str, origin: Callable[[int], int]) -> tuple[str, Callable[[i
     """Undo one level of the escapes of URLs, JSON and HTML."""
     ends, removed = [0], [0]
 
-    def replace(found: re.Match[str]) -> str:
-        char = _meaning(found[0])
-        removed.append(removed[-1] + len(found[0]) - len(char))
-        ends.append(found.end() - removed[-1])
+    def replace(match: re.Match[str]) -> str:
+        char = _meaning(match[0])
+        removed.append(removed[-1] + len(match[0]) - len(char))
+        ends.append(match.end() - removed[-1])
         return char
 
     return _ESCAPE.sub(replace, text), lambda at: origin(at + removed[bisect_right(ends, at) - 1])

@@ -52,10 +52,10 @@ def has_moved(status: int, url: str, target: str) -> bool:
         return True
     old, new = urlsplit(url), urlsplit(target)
     is_same = (old.path.rstrip("/"), old.query) == (new.path.rstrip("/"), new.query)
-    return is_same and _place(old) != _place(new) and not is_sign_in(url, target)
+    return is_same and _endpoint(old) != _endpoint(new) and not is_sign_in(url, target)
 
 
-def _place(url: SplitResult) -> tuple[str, str, str]:
+def _endpoint(url: SplitResult) -> tuple[str, str, str]:
     return url.scheme, url.netloc.rpartition("@")[2].lower(), url.path or "/"
 
 
@@ -77,7 +77,7 @@ def unfollowed(first: str, target: str, redirect: Answer) -> Answer:
 
 def unless_sign_in(first: str, url: str, answer: Answer) -> Answer:
     """Return the answer at which redirects have ended. Raises HttpError if it is a sign-in page."""
-    if _is_page(answer) and (is_sign_in(first, url) or _PASSWORD_FIELD.search(answer.body)):
+    if _is_web_page(answer) and (is_sign_in(first, url) or _PASSWORD_FIELD.search(answer.body)):
         raise sign_in_error(first, url, answer.secrets)
     return answer
 
@@ -91,26 +91,36 @@ def sign_in_error(first: str, url: str, secrets: frozenset[str]) -> HttpError:
     )
 
 
-def verdict(first: str, target: str, redirect: Answer, result: Answer | None) -> Answer:
+def verdict(first: str, target: str, redirect: Answer, fetched: Answer | None) -> Answer:
     """Return the answer to a message after which the server has pointed to a page. Raises HttpError.
 
-    ``result`` is that page, or None if it could not be fetched. The message is not sent again in any case, because it
+    ``fetched`` is that page, or None if it could not be fetched. The message is not sent again in any case, because it
     may have arrived.
     """
     is_script = _APPS_SCRIPT.search(urlsplit(target).path) is not None
     is_taken = is_script or redirect.status == _SEE_OTHER
-    is_good = result is not None and result.status // 100 == 2  # noqa: PLR2004 - the 2xx answers
-    where = f"redirected with {redirect.status} to {address(first, target, redirect.secrets)}"
-    doubt = f"{where}, so it is not certain that the message has arrived: if the receiver has moved, change its URL"
-    if result is not None and is_good and not _is_page(result):
-        return result if is_taken else result._replace(doubt=doubt)
-    if is_taken and (result is None or result.status not in _NO_ACCESS):
+    is_good = fetched is not None and fetched.status // 100 == 2  # noqa: PLR2004 - the 2xx answers
+    redirected = f"redirected with {redirect.status} to {address(first, target, redirect.secrets)}"
+    doubt = (
+        f"{redirected}, so it is not certain that the message has arrived: "
+        "if the receiver has moved, change its URL"
+    )
+    if fetched is not None and is_good and not _is_web_page(fetched):
+        return fetched if is_taken else fetched._replace(doubt=doubt)
+    if is_taken and (fetched is None or fetched.status not in _NO_ACCESS):
         return Answer(_ACCEPTED, b"", {}, redirect.secrets, "" if is_script else doubt)
-    what = "does not answer" if result is None else "is a web page" if is_good else f"answers {result.status}"
-    raise HttpError(f"{where}, which {what}: check the URL and the credentials in http_config", retry=False)
+    if fetched is None:
+        outcome = "does not answer"
+    elif is_good:
+        outcome = "is a web page"
+    else:
+        outcome = f"answers {fetched.status}"
+    raise HttpError(
+        f"{redirected}, which {outcome}: check the URL and the credentials in http_config", retry=False
+    )
 
 
-def _is_page(answer: Answer) -> bool:
+def _is_web_page(answer: Answer) -> bool:
     start = answer.body[:100].lstrip().lower()
     is_markup = start.startswith((b"<!doctype html", b"<html", b"<head", b"<body", b"<form"))
     # Some frameworks call every short text HTML.

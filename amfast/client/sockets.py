@@ -71,18 +71,19 @@ async def addresses(host: str, port: int | str) -> Found:
     port = port_of(port) if isinstance(port, str) else port
     try:
         async with asyncio.timeout(LOOKUP_S):
-            found = await look_up(host)
+            infos = await look_up(host)
     except TimeoutError:
         raise socket.gaierror(socket.EAI_AGAIN, "the name server does not answer") from None
-    return [(*which, (place[0], port, *place[2:])) for *which, place in found]
+    return [(*socket_kind, (address[0], port, *address[2:])) for *socket_kind, address in infos]
 
 
 def port_of(text: str) -> int:
     """Return the port for a number or for the name of a service. Raises OSError."""
     if text in _SERVICES:
         return _SERVICES[text]
+    is_number = text.isascii() and text.isdecimal()
     try:
-        port = int(text) if text.isascii() and text.isdecimal() else socket.getservbyname(text, "tcp")
+        port = int(text) if is_number else socket.getservbyname(text, "tcp")
     except OSError:
         port = -1
     if not 0 <= port <= _PORT_MAX:

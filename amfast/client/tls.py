@@ -24,16 +24,16 @@ class ClientTlsContexts:
     """Caches one context for each ``tls_config``, and rebuilds it when one of its files changes."""
 
     def __init__(self) -> None:
-        self._known: dict[TlsConfig, tuple[Stamp, ssl.SSLContext]] = {}
+        self._cache: dict[TlsConfig, tuple[Stamp, ssl.SSLContext]] = {}
 
     def get(self, config: TlsConfig) -> ssl.SSLContext:
         """Return the context for a configuration. Raises HttpError if a file cannot be read or used."""
         stamp = stamp_of(config)
-        found = self._known.get(config)
-        if found is None or found[0] != stamp:
-            found = stamp, make_context(config)
-            self._known[config] = found
-        return found[1]
+        cached = self._cache.get(config)
+        if cached is None or cached[0] != stamp:
+            cached = stamp, make_context(config)
+            self._cache[config] = cached
+        return cached[1]
 
 
 def stamp_of(config: TlsConfig) -> Stamp:
@@ -45,10 +45,10 @@ def stamp_of(config: TlsConfig) -> Stamp:
 
 def _stamp(name: str) -> tuple[int, ...] | None:
     try:
-        found = os.stat(name)  # noqa: PTH116 - pathlib is too slow for every request
+        stat = os.stat(name)  # noqa: PTH116 - pathlib is too slow for every request
     except OSError:
         return None
-    return found.st_ino, found.st_mtime_ns, found.st_ctime_ns, found.st_size
+    return stat.st_ino, stat.st_mtime_ns, stat.st_ctime_ns, stat.st_size
 
 
 def _problem(config: TlsConfig) -> str | None:
@@ -78,7 +78,8 @@ def make_context(config: TlsConfig) -> ssl.SSLContext:
     try:
         tls.trust(context, _pem(config.ca, config.ca_file))
         if config.cert or config.cert_file:
-            certificate, key = _pem(config.cert, config.cert_file), _pem(config.key, config.key_file)
+            certificate = _pem(config.cert, config.cert_file)
+            key = _pem(config.key, config.key_file)
             tls.show(context, certificate or b"", key or b"")
     except tls.PemError as error:
         raise HttpError(f"tls_config: {names[error.part]}: {error}") from None

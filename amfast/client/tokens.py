@@ -31,8 +31,8 @@ _EXPIRES_S_MAX: Final = (1 << 31) - 1
 _FORMS: Final = ("application/x-www-form-urlencoded", "text/plain")
 _TYPES: Final = {"bearer": "Bearer", "mac": "MAC", "basic": "Basic"}
 _DETAIL_CHARS: Final = 200
-_PASSING_STATUSES: Final = (408, 429, *range(500, 600))
-_PASSING_ERRORS: Final = ("temporarily_unavailable", "server_error", "slow_down")
+_TRANSIENT_STATUSES: Final = (408, 429, *range(500, 600))
+_TRANSIENT_ERRORS: Final = ("temporarily_unavailable", "server_error", "slow_down")
 
 
 class CredentialsRefusedError(HttpError):
@@ -84,10 +84,13 @@ class Tokens:
         async with source.lock:
             secret = _secret(config)
             if secret != source.secret:
-                source.secret, source.header, source.in_body = secret, "", None
+                source.secret = secret
+                source.header = ""
+                source.in_body = None
             now_us = self._clock.monotonic_us()
             if not source.header or (source.ends_us is not None and now_us >= source.ends_us):
-                source.header, source.uses = "", 0
+                source.header = ""
+                source.uses = 0
                 headers = {"Content-Type": _FORMS[0]}
                 if user_agent is not None:
                     headers["User-Agent"] = user_agent
@@ -116,31 +119,33 @@ class Tokens:
             form = _form(config, {"grant_type": JWT_GRANT, "assertion": assertion})
             return await self._request_token(config, headers, form, _http_config(config), (secret, assertion))
         form = _form(config, {"grant_type": "client_credentials"})
-        known = (quote_plus(config.client_id), quote_plus(secret))
-        in_head = _http_config(config, BasicAuth(username=known[0], password=Secret(known[1])))
+        password = quote_plus(secret)
+        in_head = _http_config(
+            config, BasicAuth(username=quote_plus(config.client_id), password=Secret(password))
+        )
         fault = ""
         if not source.in_body:
             try:
-                found = await self._request_token(config, headers, form, in_head, (secret, known[1]))
+                token = await self._request_token(config, headers, form, in_head, (secret, password))
             except HttpError as error:
                 if source.in_body is False:
                     raise
                 fault = "" if isinstance(error, CredentialsRefusedError) else str(error)
             else:
                 source.in_body = False
-                return found
+                return token
         form["client_id"] = config.client_id
         if secret:
             form["client_secret"] = secret
         try:
-            found = await self._request_token(config, headers, form, _http_config(config), (secret, known[1]))
+            token = await self._request_token(config, headers, form, _http_config(config), (secret, password))
         except CredentialsRefusedError as error:
             if fault:
                 # A server that is back from a fault may refuse this form although it takes the first.
                 raise HttpError(f"{fault}, and then {error}") from None
             raise
         source.in_body = True
-        return found
+        return token
 
     async def _request_token(
         self,
@@ -170,16 +175,16 @@ def _secret(config: OAuth2) -> str:
     return secret_text(config.client_secret, config.client_secret_file)
 
 
-def _form(config: OAuth2, own: dict[str, str]) -> dict[str, str]:
+def _form(config: OAuth2, form: dict[str, str]) -> dict[str, str]:
     if config.scopes:
-        own["scope"] = " ".join(config.scopes)
-    given = {
+        form["scope"] = " ".join(config.scopes)
+    configured = {
         name: value.reveal() if isinstance(value, Secret) else value for name, value in config.endpoint_params
     }
-    taken = sorted((own.keys() & given.keys()) - {"grant_type"})
-    if taken:
-        raise HttpError(f"endpoint_params of oauth2 must not set {taken[0]}", retry=False)
-    return {**own, **given}
+    clashing = sorted((form.keys() & configured.keys()) - {"grant_type"})
+    if clashing:
+        raise HttpError(f"endpoint_params of oauth2 must not set {clashing[0]}", retry=False)
+    return {**form, **configured}
 
 
 def _http_config(config: OAuth2, basic_auth: BasicAuth | None = None) -> HttpConfig:
@@ -210,11 +215,12 @@ def token_of(answer: Answer, secrets: tuple[str, ...]) -> tuple[str, int]:
         detail = ": ".join(
             filter(None, (_shown(reply.get(name), secrets) for name in ("error", "error_description")))
         )
-        is_passing = answer.status in _PASSING_STATUSES or error in _PASSING_ERRORS
-        raise (HttpError if is_passing else CredentialsRefusedError)(
-            f"no token: the token server refuses with {answer.status}" + (f" ({detail})" if detail else "")
-        )
-    token, kind = reply.get("access_token"), reply.get("token_type") or "Bearer"
+        is_transient = answer.status in _TRANSIENT_STATUSES or error in _TRANSIENT_ERRORS
+        error_class = HttpError if is_transient else CredentialsRefusedError
+        text = f"no token: the token server refuses with {answer.status}"
+        raise error_class(f"{text} ({detail})" if detail else text)
+    token = reply.get("access_token")
+    kind = reply.get("token_type") or "Bearer"
     if not token or not isinstance(token, str) or not isinstance(kind, str):
         raise HttpError("no token: the answer of the token server has no access_token")
     header = f"{_TYPES.get(kind.lower(), kind)} {token}"

@@ -82,25 +82,29 @@ class Tunnel(asyncio.Protocol):
         if tls is None:
             transport.set_protocol(protocol)
         else:
-            found = await asyncio.get_running_loop().start_tls(
+            encrypted = await asyncio.get_running_loop().start_tls(
                 transport, protocol, tls, server_hostname=name, ssl_handshake_timeout=HANDSHAKE_S
             )
-            if found is None:
+            if encrypted is None:
                 raise ConnectionResetError
-            transport = found
+            transport = encrypted
         protocol.connection_made(transport)
 
     async def _open_http(self, proxy: UrlTarget, headers: SecretLists, host: str, port: int) -> None:
-        place = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
-        own = [
+        authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+        fields = [
             (name, "" if value is None else value.reveal()) for name, values in headers for value in values
         ]
         if proxy.login is not None:
-            own = [(name, value) for name, value in own if name.lower() != "proxy-authorization"]
-            own.append(("Proxy-Authorization", basic(*proxy.login)))
-        if all(name.lower() != "user-agent" for name, _ in own):
-            own.append(("User-Agent", USER_AGENT))
-        lines = [f"CONNECT {place} HTTP/1.1", f"Host: {place}", *(f"{name}: {value}" for name, value in own)]
+            fields = [(name, value) for name, value in fields if name.lower() != "proxy-authorization"]
+            fields.append(("Proxy-Authorization", basic(*proxy.login)))
+        if all(name.lower() != "user-agent" for name, _ in fields):
+            fields.append(("User-Agent", USER_AGENT))
+        lines = [
+            f"CONNECT {authority} HTTP/1.1",
+            f"Host: {authority}",
+            *(f"{name}: {value}" for name, value in fields),
+        ]
         self._transport.write(joined(lines) + b"\r\n")
         answer = AnswerParser()
         try:
@@ -129,9 +133,13 @@ class Tunnel(asyncio.Protocol):
         write(bytes((_VERSION, 1, 0)) + _socks_address(host) + port.to_bytes(2, "big"))
         _, refusal, _, kind = await read(4)
         if refusal:
-            why = _REFUSALS.get(refusal, f"error {refusal}")
-            raise HttpError(f"the SOCKS proxy refuses the connection: {why}")
-        await read((_ADDRESS_BYTES.get(kind) or (await read(1))[0]) + 2)
+            reason = _REFUSALS.get(refusal, f"error {refusal}")
+            raise HttpError(f"the SOCKS proxy refuses the connection: {reason}")
+        # The reply ends with an address and a port, which are not needed. A name comes with its length.
+        address_bytes = _ADDRESS_BYTES.get(kind)
+        if address_bytes is None:
+            (address_bytes,) = await read(1)
+        await read(address_bytes + 2)
 
 
 def _with_length(text: str) -> bytes:

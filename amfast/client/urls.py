@@ -39,12 +39,12 @@ def in_parts(url: str) -> tuple[str, str]:
     """Split a URL into the part for :func:`target_of` and the escaped query with its ``?``. Raises ValueError."""
     if len(url) > URL_CHARS_MAX:
         raise ValueError
-    place, question, query = url.partition("#")[0].partition("?")
+    base_url, question, query = url.partition("#")[0].partition("?")
     if _SENT_AS_IT_IS.fullmatch(query):
-        return place, question + query
+        return base_url, question + query
     if _CONTROL.search(query):
         raise ValueError
-    return place, question + quote(query, safe=_AS_GIVEN)
+    return base_url, question + quote(query, safe=_AS_GIVEN)
 
 
 @lru_cache(_REMEMBERED)
@@ -67,9 +67,9 @@ def _read(url: str) -> UrlTarget:
     scheme, _, rest = url.partition("://")
     scheme = scheme.lower()
     authority, _, path = re.split(r"[?#]", rest, maxsplit=1)[0].partition("/")
-    user, _, place = authority.rpartition("@")
-    host, port = _host_and_port(place)
-    named = f":{port}" if port else ""
+    user, _, host_port = authority.rpartition("@")
+    host, port = _host_and_port(host_port)
+    port_suffix = f":{port}" if port else ""
     shown = f"[{host.partition('%')[0]}]" if ":" in host else host
     name, _, password = user.partition(":")
     if int(port or 0) > _PORT_MAX:
@@ -79,17 +79,17 @@ def _read(url: str) -> UrlTarget:
         host,
         int(port) if port else _PORTS[scheme],
         quote(f"/{path}", safe=_AS_GIVEN),
-        f"{shown}{named}",
+        f"{shown}{port_suffix}",
         (unquote(name), unquote(password)) if user else None,
     )
 
 
-def _host_and_port(place: str) -> tuple[str, str]:
+def _host_and_port(host_port: str) -> tuple[str, str]:
     """Split an authority into host and port, which may be empty. Raises ValueError."""
-    if place.startswith("["):
-        host, _, port = place[1:].partition("]")
+    if host_port.startswith("["):
+        host, _, port = host_port[1:].partition("]")
         return host.lower().replace("%25", "%", 1), port[1:]
-    host, _, port = place.rpartition(":") if ":" in place else (place, "", "")
+    host, _, port = host_port.rpartition(":") if ":" in host_port else (host_port, "", "")
     if not host or ":" in host:
         raise ValueError
     return ascii_host(unquote(host)), port

@@ -305,7 +305,7 @@ def test_one_connection_that_has_ended_takes_no_other_with_it(run: Run) -> None:
 async def in_one_turn(client: NetworkClient, receiver: Receiver) -> list[asyncio.Task[Answer]]:
     """Two requests. The second has the connection before who made the first goes on with its answer."""
     await post(client, receiver)
-    kept, has_taken = client._exchange._pool._kept, []
+    kept, has_taken = client._exchange._pool._all_idle, []
 
     async def take() -> Answer:
         while not kept:  # noqa: ASYNC110 - the turn matters
