@@ -207,12 +207,12 @@ def _notified(event: Notified, at_ns: int) -> Tree:
 def _notified_v2(event: Notified, at_ns: int) -> Tree:
     """List the notified and the muted alerts with their details, and say by fingerprint which are which."""
     tree = _notified(event, at_ns)
-    notified = {one["hash"]: one for one in tree["alerts"]}
+    notified = {entry["hash"]: entry for entry in tree["alerts"]}
     hashes = frozenset(event.muted)
     muted = {
-        its: _grouped(alert, at_ns)
+        label_hash: _grouped(alert, at_ns)
         for alert in event.muted_among
-        if (its := alert_hash(alert.labels)) in hashes
+        if (label_hash := alert_hash(alert.labels)) in hashes
     }
     muted = dict(sorted(muted.items()))
     return {
@@ -225,7 +225,9 @@ def _notified_v2(event: Notified, at_ns: int) -> Tree:
 
 
 def _fingerprints(hashes: Iterable[int], alerts: Mapping[int, Tree]) -> list[Tree]:
-    return [{"fingerprint": alerts[one]["fingerprint"]} for one in hashes if one in alerts]
+    return [
+        {"fingerprint": alerts[label_hash]["fingerprint"]} for label_hash in hashes if label_hash in alerts
+    ]
 
 
 def _of_silence(event: SilenceCreated | SilenceUpdated, _at_ns: int) -> Tree:
@@ -285,7 +287,7 @@ def _grouped(alert: Alert, at_ns: int) -> Tree:
 
 
 def _hashes(hashes: Iterable[int]) -> list[Tree]:
-    return [{"hash": one} for one in hashes]
+    return [{"hash": label_hash} for label_hash in hashes]
 
 
 def _group(group: GroupInfo) -> Tree:
@@ -337,5 +339,5 @@ def _spec(spec: MatcherSpec) -> Tree:
     try:
         return _matcher(Matcher(MatchType(spec.type), spec.name, spec.pattern))
     except (MatcherError, ValueError):
-        named = _MATCHER_TYPES.get(spec.type, _NO_TYPE)  # type: ignore[call-overload]
-        return {"type": named, "name": spec.name, "pattern": spec.pattern}
+        type_name = _MATCHER_TYPES.get(spec.type, _NO_TYPE)  # type: ignore[call-overload]
+        return {"type": type_name, "name": spec.name, "pattern": spec.pattern}

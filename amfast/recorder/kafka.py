@@ -36,9 +36,8 @@ _UNREACHABLE: Final = frozenset({"timeout", "network"})
 _ACKS: Final[dict[str, int | str]] = {"none": 0, "": 1, "leader": 1, "all": "all"}
 
 
-logging.getLogger("aiokafka").setLevel(
-    logging.CRITICAL
-)  # The library logs many lines a second about what this module logs once.
+# The library logs many lines a second about what this module logs once.
+logging.getLogger("aiokafka").setLevel(logging.CRITICAL)
 
 
 def check_kafka() -> None:
@@ -68,12 +67,12 @@ def _renewing(config: TlsConfig, tls: MakeContext) -> ssl.SSLContext:
     """
     latest = tls(config)
 
-    def wrap_bio(*given: Any, **named: Any) -> ssl.SSLObject:
+    def wrap_bio(*args: Any, **kwargs: Any) -> ssl.SSLObject:
         nonlocal latest
         with contextlib.suppress(AmfastError):  # The files may be in the middle of being replaced.
             latest = tls(config)
-        name = config.server_name or named.get("server_hostname")
-        return latest.wrap_bio(*given, **{**named, "server_hostname": name})
+        name = config.server_name or kwargs.get("server_hostname")
+        return latest.wrap_bio(*args, **{**kwargs, "server_hostname": name})
 
     context = client_context()
     context.wrap_bio = wrap_bio  # type: ignore[method-assign]
@@ -97,9 +96,8 @@ class KafkaSink(Queued):
         log: logging.Logger,
     ) -> None:
         name = config.name or f"{','.join(sorted(config.brokers))}/{config.topic}"
-        super().__init__(
-            f"kafka:{name}", counts, log, config.buffer_size if config.buffer_size > 0 else QUEUE_MAX
-        )
+        queue_max = config.buffer_size if config.buffer_size > 0 else QUEUE_MAX
+        super().__init__(f"kafka:{name}", counts, log, queue_max)
         self._schema = schema_of(config.name)
         self._topic = config.topic
         self._key = instance.encode()
@@ -126,9 +124,9 @@ class KafkaSink(Queued):
             self._task.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await self._task
-        left = len(self._waiting) + len(self._to_retry) + len(self._in_flight)
-        if left:
-            self._drop(left, "the output ends")
+        unsent = len(self._waiting) + len(self._to_retry) + len(self._in_flight)
+        if unsent:
+            self._drop(unsent, "the output ends")
 
     async def _run(self) -> None:
         producer = await self._connected()
@@ -187,8 +185,8 @@ class KafkaSink(Queued):
 
     async def _pause(self, seconds: float) -> None:
         """Wait, unless the output is being closed."""
-        over = self._clock.monotonic_us() + int(seconds * 1e6)
-        while not self._is_closing and (left_us := over - self._clock.monotonic_us()) > 0:
+        end_us = self._clock.monotonic_us() + int(seconds * 1e6)
+        while not self._is_closing and (left_us := end_us - self._clock.monotonic_us()) > 0:
             self._wakeup.clear()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(left_us / 1e6):

@@ -74,5 +74,5 @@ class RecorderCounts:
             ),
         )
         for name, text, counts, labels in more_labels:
-            found = [(values, float(count)) for values, count in counts.items()]
-            yield Family(f"alertmanager_{name}", "counter", text, found, labels)
+            series = [(values, float(count)) for values, count in counts.items()]
+            yield Family(f"alertmanager_{name}", "counter", text, series, labels)

@@ -84,7 +84,7 @@ class LineOutput:
         self._jobs: queue.SimpleQueue[tuple[asyncio.Future[str], bytes] | None] = queue.SimpleQueue()
         self._loop = asyncio.get_running_loop()
         self._ended = asyncio.Event()
-        self._doing: asyncio.Future[str] | None = None
+        self._current_write: asyncio.Future[str] | None = None
         # The thread is a daemon, because Python would wait for the event loop's executor before the process ends.
         threading.Thread(target=self._work, name=name, daemon=True).start()
 
@@ -93,9 +93,9 @@ class LineOutput:
 
     async def write(self, payloads: Sequence[bytes]) -> str:
         """Write the payloads in the thread. Return the reason if that failed or took too long, or an empty text."""
-        if self._doing is not None and not self._doing.done():
+        if self._current_write is not None and not self._current_write.done():
             return "still writing what came before"
-        self._doing = done = self._loop.create_future()
+        self._current_write = done = self._loop.create_future()
         self._jobs.put((done, b"".join(payloads)))
         finished, _ = await asyncio.wait([done], timeout=PATIENCE_S)
         return done.result() if finished else f"not written within {PATIENCE_S:g} s"
@@ -169,11 +169,11 @@ class _Appended:
 
     def _has_gone(self) -> bool:
         try:
-            found = self._path.stat()
+            at_path = self._path.stat()
         except FileNotFoundError:
             return True
-        ours = os.fstat(self._descriptor)
-        return (found.st_dev, found.st_ino) != (ours.st_dev, ours.st_ino)
+        opened = os.fstat(self._descriptor)
+        return (at_path.st_dev, at_path.st_ino) != (opened.st_dev, opened.st_ino)
 
     def close(self) -> None:
         os.close(self._descriptor)

@@ -83,7 +83,9 @@ class _Moment:
 
     def binary(self, value: int) -> bytes:
         seconds, ns = divmod(value, NS)
-        return (b"\x08" + varint(seconds) if seconds else b"") + (b"\x10" + varint(ns) if ns else b"")
+        seconds_field = b"\x08" + varint(seconds) if seconds else b""
+        ns_field = b"\x10" + varint(ns) if ns else b""
+        return seconds_field + ns_field
 
 
 class Enumeration:
@@ -105,7 +107,7 @@ class Enumeration:
 
 
 class _LabelSet:
-    """Labels as a list of name and value pairs. They are frequent, and this is faster than a ``Message``."""
+    """Labels as a list of name and value pairs. They are frequent, and this is faster than a ``ProtoMessage``."""
 
     wire = _BYTES
 
@@ -173,29 +175,35 @@ class ProtoMessage:
     def json_value(self, value: Tree) -> dict[str, Any]:
         written = {}
         for _, name, kind, is_list in self._fields:
-            found = value.get(name)
-            if found is None:
+            content = value.get(name)
+            if content is None:
                 continue
             if is_list:
-                if found:
-                    written[name] = [kind.json_value(one) for one in found]
-            elif not kind.is_missing(found):
-                written[name] = kind.json_value(found)
+                if content:
+                    written[name] = [kind.json_value(element) for element in content]
+            elif not kind.is_missing(content):
+                written[name] = kind.json_value(content)
         return written
 
     def binary(self, value: Tree) -> bytes:
         out = bytearray()
         for number, name, kind, is_list in self._fields:
-            found = value.get(name)
-            if found is None:
+            content = value.get(name)
+            if content is None:
                 continue
             if is_list and kind.wire == _VARINT:
-                if found:
-                    _put(out, number, _BYTES, b"".join(map(kind.binary, found)))
+                if content:
+                    _put(out, number, _BYTES, b"".join(map(kind.binary, content)))
                 continue
-            for one in found if is_list else sorted(found.items()) if kind is MAP else (found,):
-                if is_list or not kind.is_missing(one):
-                    _put(out, number, kind.wire, kind.binary(one))
+            if is_list:
+                elements = content
+            elif kind is MAP:
+                elements = sorted(content.items())
+            else:
+                elements = (content,)
+            for element in elements:
+                if is_list or not kind.is_missing(element):
+                    _put(out, number, kind.wire, kind.binary(element))
         return bytes(out)
 
 

@@ -38,7 +38,7 @@ class Queued:
         self._wakeup.set()
         return ""
 
-    def _drop(self, count: int, why: str) -> None:
+    def _drop(self, count: int, reason: str) -> None:
         self._counts.output_drops[self.name] += count
-        attrs = {"output": self.name, "events": count, "err": why}
+        attrs = {"output": self.name, "events": count, "err": reason}
         self._log.warning("Events dropped", extra={"attrs": attrs})

@@ -105,16 +105,17 @@ class Recorder:
         """Record as a new configuration says. If one of its outputs cannot be used, keep the old ones."""
         if config == self._config:
             return
-        outputs, are_all = self._build(config)
-        if not are_all:
+        outputs, are_all_usable = self._build(config)
+        if not are_all_usable:
             self._log.error("Events go where they went before, as not all new outputs can be used")
             self._close_outputs(outputs)
             return
         with contextlib.suppress(TimeoutError):  # Earlier events still go to the old outputs.
             async with asyncio.timeout(CHANGE_S):
                 while self._waiting:
-                    await self._drain_some()
-        old, self._outputs, self._config = self._outputs, outputs, config
+                    await self._drain_batch()
+        old, self._outputs = self._outputs, outputs
+        self._config = config
         self._close_outputs(old)
         self._begin()
         self._log.info(
@@ -189,10 +190,10 @@ class Recorder:
             if not self._waiting:
                 self._wakeup.clear()
                 await self._wakeup.wait()
-            await self._drain_some()
+            await self._drain_batch()
             await self._clock.pause()
 
-    async def _drain_some(self) -> None:
+    async def _drain_batch(self) -> None:
         async with self._delivering:
             count = min(len(self._waiting), STEP_ITEMS)
             position = self.position()
@@ -227,10 +228,10 @@ class Recorder:
         for kind, payload in ready:
             self._counts.wrote(kind, output.name, len(payload))
 
-    def _fail(self, output: EventOutput, kinds: Sequence[str], why: str) -> None:
+    def _fail(self, output: EventOutput, kinds: Sequence[str], reason: str) -> None:
         for kind in kinds:
             self._counts.failed(kind, output.name)
-        attrs = {"output": output.name, "events": len(kinds), "err": why}
+        attrs = {"output": output.name, "events": len(kinds), "err": reason}
         self._log.error("Events could not be written", extra={"attrs": attrs})
 
     # Setup

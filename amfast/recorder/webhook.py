@@ -135,10 +135,10 @@ class _Batching:
         """Return how many waiting events go into one request, and whether it is full then."""
         size = 2  # The brackets of the array take two bytes.
         for count, event in enumerate(waiting):
-            more = len(event) + (count > 0)
-            if count == self._events or (count and size + more > self._bytes):
+            added_bytes = len(event) + (count > 0)
+            if count == self._events or (count and size + added_bytes > self._bytes):
                 return count, True
-            size += more
+            size += added_bytes
         return len(waiting), len(waiting) >= self._events or size >= self._bytes
 
 
