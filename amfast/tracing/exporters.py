@@ -50,17 +50,18 @@ class _Renewing:
 
 
 def _exporter(config: Tracing, tls: MakeContext) -> Any:
-    exporter = f"opentelemetry.exporter.otlp.proto.{'grpc' if config.client_type == 'grpc' else 'http'}"
+    protocol = "grpc" if config.client_type == "grpc" else "http"
+    exporter = f"opentelemetry.exporter.otlp.proto.{protocol}"
     extras.load(
         "tracing", "tracing needs opentelemetry", "opentelemetry.sdk.trace", f"{exporter}.trace_exporter"
     )
     timeout_s = config.timeout_ns / _NS if config.timeout_ns > 0 else _TIMEOUT_S
     headers = _headers(config)
-    own_tls = TlsConfig() if config.tls_config is None else config.tls_config
+    tls_config = TlsConfig() if config.tls_config is None else config.tls_config
     if config.client_type == "grpc":
         if not config.insecure:
-            tls(own_tls)  # This reports errors in the files, which gRPC would accept and fail on later.
-        return _grpc(config, headers, timeout_s, own_tls)
+            tls(tls_config)  # This reports errors in the files, which gRPC would accept and fail on later.
+        return _grpc(config, headers, timeout_s, tls_config)
     from opentelemetry.exporter.otlp.proto.http import Compression  # noqa: PLC0415 - an extra
     from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter  # noqa: PLC0415
 
@@ -70,7 +71,7 @@ def _exporter(config: Tracing, tls: MakeContext) -> Any:
         headers=headers,
         timeout=timeout_s,
         compression=Compression.Gzip if config.compression else Compression.NoCompression,
-        session=_session(tls(own_tls), own_tls.server_name),
+        session=_session(tls(tls_config), tls_config.server_name),
     )
 
 
@@ -97,25 +98,27 @@ def _grpc(config: Tracing, headers: dict[str, str], timeout_s: float, tls: TlsCo
 
 
 def _pem(text: str | Secret | None, file: str) -> bytes | None:
+    if not file:
+        text = text.reveal() if isinstance(text, Secret) else text
+        return text.encode() if text else None
     try:
-        given = Path(file).read_bytes() if file else text.reveal() if isinstance(text, Secret) else text
+        return Path(file).read_bytes() or None
     except OSError as error:
-        why = error.strerror or type(error).__name__
-        raise AmfastError(f"tracing.tls_config: cannot read {shown_name(file)}: {why}") from None
-    return given.encode() if isinstance(given, str) and given else given or None
+        reason = error.strerror or type(error).__name__
+        raise AmfastError(f"tracing.tls_config: cannot read {shown_name(file)}: {reason}") from None
 
 
 def _headers(config: Tracing) -> dict[str, str]:
     """Return the first value of each header, or its first secret."""
-    found = {}
+    headers = {}
     for name, header in config.headers or ():
         if header.values:
-            found[name] = header.values[0]
+            headers[name] = header.values[0]
         elif header.secrets:
-            found[name] = "" if header.secrets[0] is None else header.secrets[0].reveal()
+            headers[name] = "" if header.secrets[0] is None else header.secrets[0].reveal()
         elif header.files:
             raise AmfastError(f"tracing.headers.{name}: files cannot be used here, give values or secrets")
-    return found
+    return headers
 
 
 def _session(context: ssl.SSLContext, server_name: str) -> Any:

@@ -36,13 +36,15 @@ class TracingManager:
             return
         new = None if config is None else self._make(config)
         old, self._tracer = self._tracer, new
-        self._tracing.tracer, self._config = new, config
+        self._tracing.tracer = new
+        self._config = config
         self._log.info("Traces are sent" if new else "Traces are no longer sent")
         await self._close(old)
 
     async def stop(self) -> None:
         """Send the spans that are left."""
-        old, self._tracer, self._tracing.tracer = self._tracer, None, None
+        old, self._tracer = self._tracer, None
+        self._tracing.tracer = None
         await self._close(old)
 
     def _make(self, config: TracingConfig) -> OtelTracer:
@@ -51,7 +53,8 @@ class TracingManager:
     async def _close(self, tracer: OtelTracer | None) -> None:
         if tracer is None:
             return
-        loop, closed = asyncio.get_running_loop(), asyncio.Event()
+        loop = asyncio.get_running_loop()
+        closed = asyncio.Event()
 
         def close() -> None:
             tracer.close()

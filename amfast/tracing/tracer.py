@@ -64,8 +64,8 @@ class OtelTracer:
         from opentelemetry import context as contexts
         from opentelemetry import trace
 
-        above = None if caller is None else self._propagator.extract(caller, contexts.Context())
-        span = self._tracer.start_span(name, above, trace.SpanKind[kind.upper()], attributes)
+        parent = None if caller is None else self._propagator.extract(caller, contexts.Context())
+        span = self._tracer.start_span(name, parent, trace.SpanKind[kind.upper()], attributes)
         token = contexts.attach(trace.set_span_in_context(span))
         try:
             yield _Span(span)
