@@ -18,13 +18,9 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 ROOT: Final = Path(__file__).parents[2]
-_FOR_CONTRIBUTORS: Final = {
-    "guarantees.md",
-    "performance.md",
-}
 PAGES: Final = [
     ROOT / "README.md",
-    *sorted(path for path in (ROOT / "docs").glob("*.md") if path.name not in _FOR_CONTRIBUTORS),
+    *sorted((ROOT / "docs").glob("*.md")),
     *sorted((ROOT / "docs" / "receivers").glob("*.md")),
     *sorted((ROOT / "examples").glob("*/README.md")),
 ]

@@ -22,6 +22,7 @@ from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
 from amfast.config.web_config import parse_web_config
 from amfast.configtest.file import read_tests
+from amfast.sim.contract.promises import Promises
 from tests.support.manual import PAGES, ROOT, Block, blocks
 
 TEXTS = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").rglob("*.md")]
@@ -65,15 +66,15 @@ def test_a_dead_link_is_found(tmp_path: Path) -> None:
 
 
 CONFIGURATIONS = [
-    pytest.param(block, id=f"{name_of(page).removesuffix('.md')}-{number}")
+    pytest.param(page, block, id=f"{name_of(page).removesuffix('.md')}-{number}")
     for page in PAGES
     for number, block in enumerate(blocks(page))
     if block.language == "yaml"
 ]
 
 
-@pytest.mark.parametrize("block", CONFIGURATIONS)
-def test_a_configuration_is_taken_by_what_reads_it(block: Block, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("page", "block"), CONFIGURATIONS)
+def test_a_configuration_is_taken_by_what_reads_it(page: Path, block: Block, tmp_path: Path) -> None:
     keys = set(yaml.safe_load(block.text))
     if keys & {"alerting", "alertmanager.url", "alertmanager_version", "groups", "scheme", "scrape_configs"}:
         return  # another program's
@@ -84,6 +85,9 @@ def test_a_configuration_is_taken_by_what_reads_it(block: Block, tmp_path: Path)
         parse_web_config(block.text.encode(), tmp_path / "web.yml")
     elif "tests" in keys:
         (tmp_path / "examples").symlink_to(ROOT / "examples")
+        for shown in blocks(page):
+            if shown.file_name:
+                (tmp_path / shown.file_name).write_text(shown.text)
         (tmp_path / "it.test.yml").write_text(block.text)
         assert read_tests(str(tmp_path / "it.test.yml"))[1]
     elif block.file_name == "amfast.yml":
@@ -117,6 +121,22 @@ def test_every_piece_of_code_says_what_it_is() -> None:
     ]
     assert silent == []
     assert [name_of(page) for page in PAGES if any(not block.language for block in blocks(page))] == []
+
+
+@pytest.mark.parametrize(
+    ("index", "folder"), [("README.md", "docs"), ("docs/development/README.md", "docs/development")]
+)
+def test_an_index_leads_to_every_page_of_its_folder(index: str, folder: str) -> None:
+    page = ROOT / index
+    linked = {page.parent / link for link in LINK.findall(page.read_text())}
+    assert set((ROOT / folder).glob("*.md")) - linked - {page} == set()
+
+
+def test_the_guarantees_quote_the_values_of_the_formulas() -> None:
+    text = (ROOT / "docs" / "guarantees.md").read_text()
+    usual = Promises(nodes=3)
+    names = ("notified_s", "skew_s", "ready_s", "learned_s", "reshared_s", "equal_s", "corrected_s")
+    assert [name for name in names if f" {round(getattr(usual, name))} s" not in text] == []
 
 
 def test_the_page_about_receivers_leads_to_all_of_them() -> None:
