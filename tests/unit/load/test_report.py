@@ -41,9 +41,7 @@ def test_the_text_says_what_was_done_how_fast_and_what_went_wrong():
     assert "128 alerts of 10 labels and 3 annotations from 1 sender(s) to 127.0.0.1:9093" in text
     assert "Began 2026-11-25 12:00:00 UTC, took 3.0 s." in text
     assert "384 alerts taken, 128 a second; 1 requests failed or were refused." in text
-    assert (
-        "Server: 0.00 s of processor time, 10.00 µs an alert; resident memory 10.0 MiB before, 12.0" in text
-    )
+    assert "Server: 0.00 s of CPU time, 10.00 µs an alert; resident memory 10.0 MiB before, 12.0" in text
     assert "| new | 2 | 128 | 0 | 2.00 | 2.00 | 2.00 | 2.00 | 2.00 |" in text
     assert "| re-sent | 4 | 256 | 0 | 2.00 |" in text
     assert "| GET /x | 1 | 0 | 1 | - |" in text
