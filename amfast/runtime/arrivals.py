@@ -60,5 +60,6 @@ class Arrivals:
             self._release()
 
     def _release(self) -> None:
-        self._timer, self._awaited = None, {}
+        self._timer = None
+        self._awaited = {}
         self._gate.set()

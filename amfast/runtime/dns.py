@@ -46,10 +46,10 @@ async def look_up(host: str) -> Found:
         except RuntimeError:
             raise OSError(errno.EAGAIN, "there is no thread to spare") from None
         _under_way[question] = answer
-    found = await asyncio.shield(_under_way[question])
-    if isinstance(found, tuple):
-        raise socket.gaierror(*found)
-    return found
+    outcome = await asyncio.shield(_under_way[question])
+    if isinstance(outcome, tuple):
+        raise socket.gaierror(*outcome)
+    return outcome
 
 
 def _ask(host: str, flags: int = 0) -> Found:
@@ -58,17 +58,17 @@ def _ask(host: str, flags: int = 0) -> Found:
 
 def _answer(*question: *_Question) -> None:
     loop, host = question
-    found: Found | _Refusal
+    outcome: Found | _Refusal
     try:
-        found = _ask(host)
+        outcome = _ask(host)
     except Exception as error:  # noqa: BLE001 - the waiting tasks get any error
         number = getattr(error, "errno", None) or socket.EAI_FAIL
-        found = number, getattr(error, "strerror", None) or "the host was not found"
+        outcome = number, getattr(error, "strerror", None) or "the host was not found"
     try:
-        loop.call_soon_threadsafe(_wake_waiters, question, found)
+        loop.call_soon_threadsafe(_wake_waiters, question, outcome)
     except RuntimeError:  # The loop was closed meanwhile.
         del _under_way[question]
 
 
-def _wake_waiters(question: _Question, found: Found | _Refusal) -> None:
-    _under_way.pop(question).set_result(found)
+def _wake_waiters(question: _Question, outcome: Found | _Refusal) -> None:
+    _under_way.pop(question).set_result(outcome)

@@ -22,22 +22,22 @@ class Expiry(Generic[K]):
         self._clock = clock
         self._since_us: LargeDict[K, int] = LargeDict()
 
-    def look(self, over: list[K]) -> Generator[None, None, list[K]]:
+    def look(self, expired: list[K]) -> Generator[None, None, list[K]]:
         """Take the keys that are expired by the wall clock, and return those that may now be removed.
 
         The generator yields after each step, and empties the given list.
         """
         now_us = self._clock.monotonic_us()
-        before, self._since_us = self._since_us, LargeDict()
-        gone: list[K] = large_list(())
-        for some in batches(over):
-            for key in some:
-                since_us = before.pop(key)
+        earlier_since_us, self._since_us = self._since_us, LargeDict()
+        removable: list[K] = large_list(())
+        for batch in batches(expired):
+            for key in batch:
+                since_us = earlier_since_us.pop(key)
                 if since_us is not None and now_us - since_us >= SURE_AFTER_US:
-                    gone.append(key)
+                    removable.append(key)
                 else:
                     self._since_us[key] = now_us if since_us is None else since_us
             yield
-        yield from emptying(before)
-        yield from emptying(over)
-        return gone
+        yield from emptying(earlier_since_us)
+        yield from emptying(expired)
+        return removable

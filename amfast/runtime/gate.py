@@ -38,19 +38,19 @@ class Gate:
 
     def wait(self) -> asyncio.Future[None]:
         """Return a future that is done once the gate is set."""
-        mine: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         if self._is_set:
-            mine.set_result(None)
+            waiter.set_result(None)
         else:
-            self._waiting.append(mine)
-        return mine
+            self._waiting.append(waiter)
+        return waiter
 
 
 def _wake(waiting: deque[asyncio.Future[None]], since_s: float) -> None:
     loop = asyncio.get_running_loop()
     for _ in range(min(at_once(loop.time() - since_s), len(waiting))):
-        first = waiting.popleft()
-        if not first.done():  # The task may have been cancelled.
-            first.set_result(None)
+        waiter = waiting.popleft()
+        if not waiter.done():  # The task may have been cancelled.
+            waiter.set_result(None)
     if waiting:
         loop.call_soon(_wake, waiting, loop.time())

@@ -74,7 +74,8 @@ class Pacer:
 
     def _end_iteration(self) -> None:
         """Close the current budget, and wake as many waiters as it had room for, or more if all found room."""
-        count = max(WOKEN_MIN, self._resumed if self._postponed else self._resumed * 3 // 2)
+        room = self._resumed if self._postponed else self._resumed * 3 // 2
+        count = max(WOKEN_MIN, room)
         self._deadline_us = self._resumed = 0
         self._is_end_scheduled = False
         queue = self._queue

@@ -12,7 +12,10 @@ from amfast._ext.containers.large import LargeDict
 T = TypeVar("T")
 
 STEP_ITEMS: Final = 100
-"""Long work handles this many alerts, groups or silences between two pauses. Steps are short, so that time decides."""
+"""Long work handles this many alerts, groups or silences between two pauses.
+
+Steps are short, so that the pacer can stop close to the end of its budget.
+"""
 STEP_BYTES: Final = 64 << 10
 """Long work reads or writes this many bytes between two pauses."""
 
@@ -50,24 +53,24 @@ async def in_steps(work: Generator[None, None, T], pause: Callable[[], Awaitable
 
 def batches(items: Iterable[T]) -> Iterator[list[T]]:
     """Yield the items of any iterable in lists, one for each step."""
-    left = iter(items)
-    while some := list(islice(left, STEP_ITEMS)):
-        yield some
+    remaining = iter(items)
+    while batch := list(islice(remaining, STEP_ITEMS)):
+        yield batch
 
 
 def emptying(
-    things: LargeDict[Any, Any] | dict[Any, Any] | list[Any] | deque[Any],
+    container: LargeDict[Any, Any] | dict[Any, Any] | list[Any] | deque[Any],
 ) -> Generator[None, None, None]:
     """Empty a container in steps, because freeing many objects at once blocks the event loop too."""
-    if isinstance(things, LargeDict):
-        for part in things.parts:
+    if isinstance(container, LargeDict):
+        for part in container.parts:
             yield from emptying(part)
         return
-    while things and isinstance(things, list):
-        del things[-STEP_ITEMS:]
+    while container and isinstance(container, list):
+        del container[-STEP_ITEMS:]
         yield
-    take = things.popitem if isinstance(things, dict) else things.pop
-    while things:
-        for _ in range(min(len(things), STEP_ITEMS)):
-            take()
+    pop = container.popitem if isinstance(container, dict) else container.pop
+    while container:
+        for _ in range(min(len(container), STEP_ITEMS)):
+            pop()
         yield

@@ -50,20 +50,18 @@ def server_context() -> ssl.SSLContext:
 class _Context(ssl.SSLContext):
     """A context that takes an international host name or one with a dot at its end, which SNI and certificates lack."""
 
-    def wrap_bio(self, *given: Any, **named: Any) -> ssl.SSLObject:  # noqa: ANN401 - handed on
-        return super().wrap_bio(*given, **_with_plain_name(named))
+    def wrap_bio(self, *args: Any, **kwargs: Any) -> ssl.SSLObject:  # noqa: ANN401 - handed on
+        return super().wrap_bio(*args, **_with_plain_name(kwargs))
 
-    def wrap_socket(self, *given: Any, **named: Any) -> ssl.SSLSocket:  # noqa: ANN401 - handed on
-        return super().wrap_socket(*given, **_with_plain_name(named))
+    def wrap_socket(self, *args: Any, **kwargs: Any) -> ssl.SSLSocket:  # noqa: ANN401 - handed on
+        return super().wrap_socket(*args, **_with_plain_name(kwargs))
 
 
-def _with_plain_name(named: dict[str, Any]) -> dict[str, Any]:
-    name = named.get("server_hostname")
-    return (
-        named | {"server_hostname": ascii_if_international(name).removesuffix(".")}
-        if isinstance(name, str)
-        else named
-    )
+def _with_plain_name(kwargs: dict[str, Any]) -> dict[str, Any]:
+    name = kwargs.get("server_hostname")
+    if not isinstance(name, str):
+        return kwargs
+    return kwargs | {"server_hostname": ascii_if_international(name).removesuffix(".")}
 
 
 def _context(protocol: int) -> ssl.SSLContext:
@@ -97,9 +95,9 @@ def trust(context: ssl.SSLContext, authorities: bytes | None) -> None:
         context.load_default_certs(ssl.Purpose.SERVER_AUTH if is_client else ssl.Purpose.CLIENT_AUTH)
         return
     is_usable = False
-    for found in _CERTIFICATE.findall(authorities):
+    for certificate in _CERTIFICATE.findall(authorities):
         try:
-            context.load_verify_locations(cadata=found.decode("ascii", "ignore"))
+            context.load_verify_locations(cadata=certificate.decode("ascii", "ignore"))
             is_usable = True
         except ssl.SSLError:
             continue
@@ -109,7 +107,7 @@ def trust(context: ssl.SSLContext, authorities: bytes | None) -> None:
 
 def certificates_in(data: bytes) -> frozenset[bytes]:
     """Return the certificates in PEM data, each without white space so that they can be compared."""
-    return frozenset(b"".join(found.split()) for found in _CERTIFICATE.findall(data))
+    return frozenset(b"".join(certificate.split()) for certificate in _CERTIFICATE.findall(data))
 
 
 def show(context: ssl.SSLContext, certificate: bytes, key: bytes) -> None:
@@ -143,10 +141,10 @@ def person_in(connection: ssl.SSLObject) -> str | None:
 def subject_names(connection: ssl.SSLObject) -> frozenset[str]:
     """Return the alternative names in the peer's certificate, if one was requested."""
     certificate: Mapping[str, Any] = connection.getpeercert() or {}
-    found = set()
+    names = set()
     for kind, name in certificate.get("subjectAltName", ()):
-        found.add(str(ipaddress.ip_address(name)) if kind == "IP Address" else str(name))
-    return frozenset(found)
+        names.add(str(ipaddress.ip_address(name)) if kind == "IP Address" else str(name))
+    return frozenset(names)
 
 
 @contextmanager

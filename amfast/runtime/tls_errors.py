@@ -30,7 +30,8 @@ class TlsError(NamedTuple):
     """The message of the log's line, which is another one on a port without TLS."""
 
     def __str__(self) -> str:
-        return f"TLS connection refused by {'the peer' if self.by == 'peer' else self.by}: {self.why}"
+        side = "the peer" if self.by == "peer" else self.by
+        return f"TLS connection refused by {side}: {self.why}"
 
 
 def refusal_of(error: ssl.SSLError) -> TlsError:
