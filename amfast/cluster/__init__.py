@@ -1,0 +1,14 @@
+"""Makes the node a member of a cluster, by the protocol of memberlist that Alertmanager speaks.
+
+Begin with ``peer.py``, which the rest of the node uses. The compiled core in ``_ext/gossip/`` decides who is alive, and
+has neither sockets nor timers. ``Peer`` gives it packets and the time, and ``Peer.pump`` carries out its decisions.
+
+* Members: ``node.py`` handles the core's events, ``roster.py`` has the live members, and ``peers.py`` those that are
+  gone, which ``joining.py`` retries.
+* Silences and the notification log travel as bytes through ``channels.py``.
+* amfast members ask each other through ``questions.py``, on top of ``requests.py``.
+* ``exchanges.py`` dials TCP streams and ``streams.py`` answers them. Both use the interface of ``network.py``, which
+  ``transport.py`` implements with plain sockets and ``tls/`` with TLS.
+
+docs/development/gossip.md describes the protocol.
+"""

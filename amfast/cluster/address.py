@@ -11,8 +11,8 @@ _IPV4_BYTES = 4
 _MAPPED_PREFIX = bytes(10) + b"\xff\xff"
 
 
-def split_host_port(text: str, what: str) -> tuple[str, int]:
-    """Split ``host:port`` or ``[v6]:port`` into its parts. ``what`` names the value in the error.
+def split_host_port(text: str, subject: str) -> tuple[str, int]:
+    """Split ``host:port`` or ``[v6]:port`` into its parts. ``subject`` names the value in the error.
 
     Raises AmfastError.
     """
@@ -20,10 +20,11 @@ def split_host_port(text: str, what: str) -> tuple[str, int]:
     bracketed = host.startswith("[") and host.endswith("]")
     if bracketed:
         host = host[1:-1]
-    if not colon or any(char in host for char in ("[]" if bracketed else "[]:")):
-        raise AmfastError(f"{what} {text!r} is not host:port (an IPv6 address needs [brackets])")
+    forbidden = "[]" if bracketed else "[]:"
+    if not colon or any(char in host for char in forbidden):
+        raise AmfastError(f"{subject} {text!r} is not host:port (an IPv6 address needs [brackets])")
     if not (port.isascii() and port.isdigit() and int(port) <= _PORT_MAX):
-        raise AmfastError(f"{what} {text!r}: the port must be a number from 0 to {_PORT_MAX}")
+        raise AmfastError(f"{subject} {text!r}: the port must be a number from 0 to {_PORT_MAX}")
     return host, int(port)
 
 

@@ -1,4 +1,7 @@
-"""Chooses the address that is advertised to other members (docs/development/alertmanager/gossip.md, Advertised address)."""
+"""Chooses the address that is advertised to other members.
+
+See docs/development/alertmanager/gossip.md, Advertised address.
+"""
 
 from __future__ import annotations
 
@@ -51,8 +54,8 @@ def advertise_ip(
     return _discover(interfaces(), allow_public=allow_public)
 
 
-def _discover(found: list[InterfaceAddress], *, allow_public: bool) -> bytes:
-    usable = [address for address in found if not _inside(address.ip, _NOT_FORWARDABLE)]
+def _discover(addresses: list[InterfaceAddress], *, allow_public: bool) -> bytes:
+    usable = [address for address in addresses if not _inside(address.ip, _NOT_FORWARDABLE)]
     usable.sort(key=lambda address: (not address.on_default_route, len(address.ip), address.prefix_bits))
     for address in usable:
         if _inside(address.ip, _PRIVATE):

@@ -126,8 +126,10 @@ class Channel:
 
     def next_for_tcp(self) -> bytes:
         """Take the next Part that goes by TCP: large updates first, as gossip does not carry them. Empty if none."""
-        if self.oversize or not self.batched:
-            return self.oversize.popleft() if self.oversize else b""
+        if self.oversize:
+            return self.oversize.popleft()
+        if not self.batched:
+            return b""
         data = bytearray()
         while self.batched and len(data) < STEP_BYTES:
             data += self.batched.popleft()
@@ -203,11 +205,12 @@ class Channels:
         return b"".join(completed(self.gathering()))
 
     def gathering(self) -> Generator[None, None, list[bytes]]:
-        """Give the pieces of the full state, which are gathered in slices."""
+        """Give the pieces of the full state, which are gathered in steps."""
+        # Merges under way are completed first, so that the peer gets what this node has just received.
         while self._merging:
-            latest = self._merging[0]
-            yield from latest
-            if self._merging and self._merging[0] is latest:
+            oldest = self._merging[0]
+            yield from oldest
+            if self._merging and self._merging[0] is oldest:
                 self._merging.popleft()
         parts: dict[str, list[bytes]] = {}
         for key, channel in self.by_key.items():
@@ -229,10 +232,10 @@ class Channels:
         """
         room = STATE_BYTES_MAX - HEADS_BYTES_MAX
         by_length = sorted(parts, key=lambda key: _length(parts[key]))
-        for others, key in zip(reversed(range(len(parts))), by_length, strict=True):
+        for parts_after, key in zip(reversed(range(len(parts))), by_length, strict=True):
             length = _length(parts[key])
-            if length > room // (others + 1):
-                parts[key] = self.by_key[key].part_of(parts[key], room // (others + 1))
+            if length > room // (parts_after + 1):
+                parts[key] = self.by_key[key].part_of(parts[key], room // (parts_after + 1))
                 attrs = {"key": key, "len": length, "sent": _length(parts[key])}
                 self._log.warning("state is too large to be sent to a peer at once", extra={"attrs": attrs})
             room -= _length(parts[key])
@@ -287,10 +290,12 @@ class Channels:
                 return
             yield
 
-    def _warn(self, what: str, error: ValueError, key: str = "") -> None:
+    def _warn(self, message: str, error: ValueError, key: str = "") -> None:
         if self._may_warn():
-            attrs = {"err": str(error)[:200]} | ({"key": key} if key else {})
-            self._log.warning(what, extra={"attrs": attrs})
+            attrs = {"err": str(error)[:200]}
+            if key:
+                attrs["key"] = key
+            self._log.warning(message, extra={"attrs": attrs})
 
 
 def _length(pieces: Iterable[bytes]) -> int:

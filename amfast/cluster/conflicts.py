@@ -48,7 +48,7 @@ class Conflicts:
         """Check the claim of a ``conflict`` event, unless that is under way."""
         key = claim.name, claim.ip, claim.port
         if key in self._claims:
-            self._claims[key] = max(self._claims[key], claim, key=lambda one: one.value)
+            self._claims[key] = max(self._claims[key], claim, key=lambda event: event.value)
         elif len(self._claims) < CHECKS_MAX:
             self._claims[key] = claim
             self._begin(self._check(key))
@@ -60,15 +60,16 @@ class Conflicts:
             del self._claims[key]
 
     async def _decide(self, name: str, ip: bytes, port: int) -> None:
-        found = self._core.member(name)
-        if found is None:
+        entry = self._core.member(name)
+        if entry is None:
             return
-        known = found[0]
+        member = entry[0]
         if name == self._name:
-            is_at_old, is_at_new = True, await self._answers(name, ip, port)
+            is_at_old = True
+            is_at_new = await self._answers(name, ip, port)
         else:
             is_at_old, is_at_new = await asyncio.gather(
-                self._answers(name, known.ip, known.port), self._answers(name, ip, port)
+                self._answers(name, member.ip, member.port), self._answers(name, ip, port)
             )
         attrs = {"peer": name, "addr": format_address(ip, port)}
         if is_at_old and is_at_new:

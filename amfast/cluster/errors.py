@@ -15,8 +15,8 @@ def describe(error: Exception) -> str:
     return getattr(error, "strerror", None) or str(error)
 
 
-def warn_of_size(log: logging.Logger, error: Exception, **more: str) -> None:
+def warn_of_size(log: logging.Logger, error: Exception, **extra_attrs: str) -> None:
     """Warn that a peer has sent more than the limits of docs/limits.md allow."""
     hint = "this node may lack silences and notify twice: expire silences, or lower --data.retention on all nodes"
-    attrs = {**more, "err": str(error), "hint": hint}
+    attrs = {**extra_attrs, "err": str(error), "hint": hint}
     log.warning("state of a peer is too large and was refused", extra={"attrs": attrs})

@@ -31,9 +31,12 @@ class Isolation:
         roster.watch(self._on_change)
 
     def _on_change(self, name: str) -> None:
-        now_ns, member = self._clock.now_ns(), self._roster.get(name)
+        now_ns = self._clock.now_ns()
+        member = self._roster.get(name)
         if member is None:
-            self._lost = {other: lost for other, lost in self._lost.items() if lost[1] > now_ns - _NOTICED_NS}
+            self._lost = {
+                lost_name: lost for lost_name, lost in self._lost.items() if lost[1] > now_ns - _NOTICED_NS
+            }
             self._lost[name] = self._starts.pop(name, None), now_ns
             self._alone_ns = 0 if self._starts else now_ns
             return

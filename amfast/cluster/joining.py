@@ -1,6 +1,7 @@
 """Joins the configured peers at the start, and later those that are missing.
 
-Attempts follow one another, as each may take the whole TCP timeout. See docs/development/alertmanager/gossip.md, Missing peers.
+Attempts follow one another, as each may take the whole TCP timeout.
+See docs/development/alertmanager/gossip.md, Missing peers.
 """
 
 from __future__ import annotations
@@ -109,7 +110,9 @@ class Joining:
         addresses = await self._resolve_peers()
         members = {format_address(member.ip, member.port) for member in self._node.members()}
         absent = set(addresses) - members
-        self.unreachable = {at: since_us for at, since_us in self.unreachable.items() if at in absent}
+        self.unreachable = {
+            address: since_us for address, since_us in self.unreachable.items() if address in absent
+        }
         for address in addresses:
             if address in members:
                 continue
@@ -134,13 +137,13 @@ class Joining:
     async def _join(self, address: str) -> int:
         """Push/pull with every IP address of a peer. Returns how many worked. Raises JoinError if none did."""
         try:
-            found = await resolve(address, self._lookup, self._options.peers_resolve_timeout_s)
+            endpoints = await resolve(address, self._lookup, self._options.peers_resolve_timeout_s)
         except OSError as error:
             is_unknown = isinstance(error, socket.gaierror) and error.errno in _UNKNOWN
             raise JoinError(f"{address}: {describe(error)}", is_absent=is_unknown) from error
         errors: list[str] = []
         refused = 0
-        for ip, port in found:
+        for ip, port in endpoints:
             try:
                 await self._check_successor(ip, port)
                 await self._exchanges.join(ip, port)
@@ -148,10 +151,10 @@ class Joining:
             except (OSError, RemoteError) as error:
                 errors.append(f"{format_address(ip, port)}: {describe(error)}")
                 refused += isinstance(error, ConnectionRefusedError)
-        if len(errors) == len(found):
-            raise JoinError("; ".join(errors), is_absent=refused == len(found))
+        if len(errors) == len(endpoints):
+            raise JoinError("; ".join(errors), is_absent=refused == len(endpoints))
         self.unreachable.pop(address, None)
-        return len(found) - len(errors)
+        return len(endpoints) - len(errors)
 
     async def _resolve_peers(self) -> list[str]:
         resolved = await resolve_each(
@@ -165,7 +168,8 @@ class Joining:
 
         Raises RemoteError to keep it out, and OSError. With a label, the protocol itself keeps strangers out.
         """
-        address, peers = format_address(ip, port), self._node.peers
+        address = format_address(ip, port)
+        peers = self._node.peers
         former = peers.failed.get(address)
         if former is None or not former.name or self._options.label:
             return
@@ -176,10 +180,10 @@ class Joining:
             return
         extra = {"attrs": {"addr": address, "former_peer": former.name, "hint": LABEL_HINT}}
         if verdict == "unsure" or peers.is_configured(address):
-            what = (
+            message = (
                 "joining a node at the address of a former member, although it may belong to another cluster"
             )
-            self._log.warning(what, extra=extra)
+            self._log.warning(message, extra=extra)
             return
         former.strangers += 1
         if former.strangers == _STRANGER_CHECKS:

@@ -21,7 +21,7 @@ class PeerStream:
     close: Callable[[], object]
 
 
-class KeptLines:
+class KeptStreams:
     """The idle streams by address. ``dial`` opens one within a timeout, and one is closed after ``idle_s``."""
 
     def __init__(
@@ -48,31 +48,31 @@ class KeptLines:
         """Close the idle streams, and from now on each stream after its answer."""
         self._is_closed = True
         for address, idle in tuple(self._idle.items()):
-            for line in tuple(idle):
-                self._take(address, line).close()
+            for stream in tuple(idle):
+                self._take(address, stream).close()
 
-    async def _use(self, address: tuple[bytes, int], line: PeerStream, request: bytes) -> StreamMessage:
+    async def _use(self, address: tuple[bytes, int], stream: PeerStream, request: bytes) -> StreamMessage:
         try:
-            if line.reader.at_eof() or line.reader.exception() is not None:
+            if stream.reader.at_eof() or stream.reader.exception() is not None:
                 raise ConnectionError("the peer closed the connection")  # noqa: TRY301 - it must be closed too
-            line.write(request)
-            reply = await read_message(line.reader)
+            stream.write(request)
+            reply = await read_message(stream.reader)
         except BaseException:
-            line.close()
+            stream.close()
             raise
         if self._is_closed:
-            line.close()
+            stream.close()
         else:
-            timer = self._clock.call_later(self._idle_s, lambda: self._take(address, line).close())
-            self._idle.setdefault(address, {})[line] = timer
+            timer = self._clock.call_later(self._idle_s, lambda: self._take(address, stream).close())
+            self._idle.setdefault(address, {})[stream] = timer
         return reply
 
-    def _take(self, address: tuple[bytes, int], line: PeerStream) -> PeerStream:
+    def _take(self, address: tuple[bytes, int], stream: PeerStream) -> PeerStream:
         idle = self._idle[address]
-        idle.pop(line).cancel()
+        idle.pop(stream).cancel()
         if not idle:
             del self._idle[address]
-        return line
+        return stream
 
 
 async def read_message(reader: asyncio.StreamReader) -> StreamMessage:

@@ -76,7 +76,7 @@ class GossipNode:
 
     def members(self) -> list[Member]:
         """Return all members that are alive or suspected, including this node, sorted by name."""
-        return sorted(m for m in self.core.members() if m.state in (ALIVE, SUSPECT))
+        return sorted(member for member in self.core.members() if member.state in (ALIVE, SUSPECT))
 
     async def push_pull_request(self, *, join: bool) -> bytes:
         """Return the request that begins a push/pull."""
@@ -101,8 +101,10 @@ class GossipNode:
 
     async def _wrapped(self, pieces: list[bytes], label: bytes) -> bytes:
         """Return a message in the form in which it is written to a stream."""
-        make = partial(_wrap, pieces, label)
-        return await self._run(make) if sum(map(len, pieces)) > LARGE_BYTES else make()
+        wrap = partial(_wrap, pieces, label)
+        if sum(map(len, pieces)) > LARGE_BYTES:
+            return await self._run(wrap)
+        return wrap()
 
     def take_push_pull(self, message: StreamMessage) -> None:
         """Merge the other node's half. Raises RemoteError, and then merges nothing."""
@@ -140,15 +142,15 @@ class GossipNode:
 
     def _warn_of_other_cluster(self, message: StreamMessage) -> None:
         """Warn if another cluster retries a member of its own, whose address this node has now."""
-        own = self.core.member(self.name)
-        if self._label or own is None or self.core.alive_count() <= 1:
+        own_entry = self.core.member(self.name)
+        if self._label or own_entry is None or self.core.alive_count() <= 1:
             return
-        if is_looking_for_another(own[0], message.nodes, self.peers) and self._log_limit.allows():
-            attrs = {"members": ", ".join(one.name for one in message.nodes[:5]), "hint": LABEL_HINT}
-            what = (
+        if is_looking_for_another(own_entry[0], message.nodes, self.peers) and self._log_limit.allows():
+            attrs = {"members": ", ".join(member.name for member in message.nodes[:5]), "hint": LABEL_HINT}
+            warning = (
                 "nodes that may belong to another cluster join, as one of them had the address of this node"
             )
-            self._log.warning(what, extra={"attrs": attrs})
+            self._log.warning(warning, extra={"attrs": attrs})
 
     def take_events(self) -> None:
         """Pass the events of the core on to the channels, the peer table and the counters."""
@@ -199,7 +201,8 @@ class GossipNode:
     def _take_membership(self, event: Event) -> None:
         address = format_address(event.ip, event.port)
         if event.kind == "join":
-            message = "peer rejoined" if self.peers.joined(event.name, address) else "peer joined"
+            was_gone = self.peers.joined(event.name, address)
+            message = "peer rejoined" if was_gone else "peer joined"
         elif event.kind == "leave":
             self.peers.left(event.name, address, self._clock.monotonic_us(), in_order=bool(event.value))
             message = "peer left"

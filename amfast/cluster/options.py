@@ -9,7 +9,10 @@ from amfast.config import cluster_tls
 
 @dataclass(frozen=True, slots=True)
 class ClusterOptions:
-    """The ``--cluster.*`` flags (docs/development/alertmanager/gossip.md, Intervals and limits). Durations are seconds."""
+    """The ``--cluster.*`` flags. Durations are seconds.
+
+    See docs/development/alertmanager/gossip.md, Intervals and limits.
+    """
 
     listen_address: str
     """``host:port`` for UDP and TCP; an empty host listens on every address."""

@@ -57,7 +57,7 @@ _PRUNE_INTERVAL_S = 900.0
 _SETTLE_GOSSIP_INTERVALS = 10
 _GOSSIP_NODES_MIN = 3
 USER_COPIES = 4
-"""A node passes an update on this many times the gossip nodes times the digits of the number of members.
+"""A node sends each update ``USER_COPIES * gossip nodes * digits of the number of members`` times.
 
 memberlist's factor is 1. With it, one of six updates misses a node of nine although no packet is lost, and a node that
 misses a log entry notifies again. The additional copies wait behind newer updates.
@@ -71,7 +71,8 @@ class Peer:
     """This node's membership of the cluster.
 
     Call ``start``, ``add_state`` for each state, and ``join``; at the end ``leave`` and, whatever happened, ``close``.
-    Without ``network``, ``lookup`` and ``interfaces``, those of the machine are used.
+    Without ``network``, ``lookup`` and ``interfaces``, those of the machine are used. ``queue`` merges large states
+    in steps, and ``run`` compresses large messages in a thread.
     """
 
     def __init__(  # noqa: PLR0913 - the simulator replaces each thing that a peer takes from the machine
@@ -94,11 +95,11 @@ class Peer:
         self._clock = clock
         self._log = log
         self._random = random
-        self._tls = (
-            None
-            if options.tls is None
-            else tls.TlsNetwork(options.tls, clock, log, options.tcp_timeout_s, host_names(options.peers))
-        )
+        self._tls: tls.TlsNetwork | None = None
+        if options.tls is not None:
+            self._tls = tls.TlsNetwork(
+                options.tls, clock, log, options.tcp_timeout_s, host_names(options.peers)
+            )
         self._network: Network = network or self._tls or Sockets(clock, options.tcp_timeout_s)
         self._lookup = lookup
         self._interfaces = interfaces
@@ -110,7 +111,7 @@ class Peer:
         self._timer: Timer | None = None
         self._armed_us: int | None = None
         self._settled = Gate()
-        self._left = asyncio.Event()
+        self._has_left = asyncio.Event()
         self._leaving = False
         self._closed = False
         self.roster = Roster(self.name, self._arm)
@@ -161,7 +162,7 @@ class Peer:
     ) -> Callable[[bytes], None]:
         """Replicate ``state`` under the name ``key``. Return a function that broadcasts one delimited record.
 
-        Call this after ``start`` and before ``join``. ``merging`` is for what is large. The updates of an urgent
+        Call this after ``start`` and before ``join``. ``merging`` takes large states. The updates of an urgent
         state do not wait for the next round of gossip.
         """
         channel = self._node.channels.add(key, state, merging)
@@ -207,8 +208,8 @@ class Peer:
         self._log.debug("leaving cluster")
         self._core.leave(self._clock.monotonic_us())
         self.pump()
-        timer = self._clock.call_later(timeout_s, self._left.set)
-        await self._left.wait()
+        timer = self._clock.call_later(timeout_s, self._has_left.set)
+        await self._has_left.wait()
         timer.cancel()
 
     async def close(self) -> None:
@@ -283,7 +284,7 @@ class Peer:
             self._tasks.begin(self._exchanges.dial(dial))
         self._arm()
         if self._leaving and self._core.leaving_done():
-            self._left.set()
+            self._has_left.set()
 
     # Setup
 
@@ -292,18 +293,18 @@ class Peer:
 
         If the host name has several, as for IPv4 and IPv6, take the first that works.
         """
-        given, port = split_host_port(self._options.listen_address, "--cluster.listen-address")
+        hosts, port = split_host_port(self._options.listen_address, "--cluster.listen-address")
         errors: list[AmfastError] = []
-        for host in given.split(","):
+        for host in hosts.split(","):
             try:
-                taken = await self._bind_host(host, port)
+                bound_address = await self._bind_host(host, port)
             except AmfastError as error:
                 errors.append(error)
                 continue
-            if host != given:
+            if host != hosts:
                 attrs = {"flag": "--cluster.listen-address", "listening_on": host}
                 self._log.warning("The cluster listens on one address only", extra={"attrs": attrs})
-            return taken
+            return bound_address
         raise errors[0]
 
     async def _bind_host(self, host: str, port: int) -> tuple[bytes, int]:

@@ -63,12 +63,13 @@ class PeerTable:
 
     def configure(self, resolved: Mapping[str, Iterable[str]]) -> None:
         """Record the addresses of the configured peers. A peer that did not resolve keeps its earlier ones."""
-        before = self._configured
-        self._resolved |= {peer: frozenset(found) for peer, found in resolved.items() if found}
+        previous_addresses = self._configured
+        self._resolved |= {peer: frozenset(addresses) for peer, addresses in resolved.items() if addresses}
         self._configured = frozenset[str]().union(*self._resolved.values())
+        candidates = self._dropped | dict.fromkeys(previous_addresses, len(previous_addresses))
         self._dropped = {
             address: count
-            for address, count in (self._dropped | dict.fromkeys(before, len(before))).items()
+            for address, count in candidates.items()
             if address not in self._configured and (address in self._alive or address in self.failed)
         }
 
@@ -94,13 +95,13 @@ class PeerTable:
 
     def absent(self, unreachable: Mapping[str, int]) -> list[Absent]:
         """Return the failed peers that were not replaced, and those of ``unreachable`` that the table has given up."""
-        found = [
+        gone = [
             Absent(peer.name, address, peer.since_us, peer.has_left, self.is_missing(address))
             for address, peer in self.failed.items()
             if self.is_missing(address) or (peer.has_left and not peer.is_replaced)
         ]
         accounted = self.failed.keys() | self._alive.keys()
-        return found + [
+        return gone + [
             Absent("", address, since_us, has_left=False, is_missing=True)
             for address, since_us in unreachable.items()
             if accounted.isdisjoint({address, *self._resolved.get(address, ())})
@@ -109,20 +110,26 @@ class PeerTable:
     def joined(self, name: str, address: str) -> bool:
         """Record that a member joined, and return whether it had been gone."""
         self.joined_total += 1
-        before = self.failed.pop(address, None)
-        predecessor = self._alive.get(address, "" if before is None else before.name)
+        former = self.failed.pop(address, None)
+        former_name = "" if former is None else former.name
+        predecessor = self._alive.get(address, former_name)
         self._alive[address] = name
         moved = [peer for peer in self.failed.values() if peer.name == name and not peer.is_replaced]
         for peer in moved:
-            if predecessor in ("", name) or (before is not None and before.is_replaced):
+            if predecessor in ("", name) or (former is not None and former.is_replaced):
                 peer.is_replaced = True
             else:  # The member has moved to the address of another one, which is now the one that is gone.
                 peer.name = predecessor
-        if not (before or predecessor or moved):
-            vacant = (peer for at, peer in self.failed.items() if peer.has_left and self.is_missing(at))
+        if not (former or predecessor or moved):
+            # A new name at a new address replaces the first missing member that has left in order.
+            vacant = (
+                peer
+                for old_address, peer in self.failed.items()
+                if peer.has_left and self.is_missing(old_address)
+            )
             if (replaced := next(vacant, None)) is not None:
                 replaced.is_replaced = True
-        return bool(before or moved)
+        return bool(former or moved)
 
     def reached(self, address: str) -> None:
         """Record that an initial peer has answered. It may advertise another address than the configured one."""
@@ -155,10 +162,14 @@ class PeerTable:
 
     def expire(self, now_us: int, timeout_s: float) -> list[tuple[str, FailedPeer]]:
         """Remove and return the peers that have been gone for ``timeout_s``."""
-        old = [item for item in self.failed.items() if item[1].since_us + timeout_s * _US <= now_us]
-        for address, _ in old:
+        expired = [
+            (address, peer)
+            for address, peer in self.failed.items()
+            if peer.since_us + timeout_s * _US <= now_us
+        ]
+        for address, _ in expired:
             del self.failed[address]
-        return old
+        return expired
 
     def _fail(self, address: str, peer: FailedPeer) -> None:
         self.failed[address] = peer

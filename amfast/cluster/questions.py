@@ -1,9 +1,11 @@
 """The typed form in which members ask each other. A kind of request is declared once, as a :class:`Question`.
 
-UPTIME = Question("uptime", 3.0, NOTHING, as_json(float), Topic.HEALTH)
-questions.serve(UPTIME, tell_uptime)
-for name, answer in (await questions.ask_all(UPTIME, None)).items():
-if isinstance(answer, Unanswered): ...
+For example::
+
+    UPTIME = Question("uptime", 3.0, NOTHING, as_json(float), Topic.HEALTH)
+    questions.serve(UPTIME, tell_uptime)
+    for name, answer in (await questions.ask_all(UPTIME, None)).items():
+        if isinstance(answer, Unanswered): ...
 """
 
 from __future__ import annotations

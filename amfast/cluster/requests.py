@@ -98,7 +98,9 @@ class Requests:
         """
         if len(body) > BODY_BYTES_MAX:
             raise RequestError(f"the request has {len(body)} bytes, at most {BODY_BYTES_MAX} are possible")
-        queue = self._queues.get(name) or self._queues.setdefault(name, _Queue())
+        queue = self._queues.get(name)
+        if queue is None:
+            queue = self._queues[name] = _Queue()
         if queue.length >= WAITING_MAX:
             raise RequestError("too many requests wait for it")
         queue.length += 1
@@ -184,10 +186,11 @@ def _join_texts(*texts: str) -> bytes:
 
 def _split_texts(data: bytes, count: int) -> tuple[list[str], bytes]:
     """Return the first ``count`` texts of :func:`_join_texts`, and what follows them. Raises RequestError."""
-    texts, at = [], 0
+    texts = []
+    offset = 0
     for _ in range(count):
-        if at >= len(data) or (end := at + 1 + data[at]) > len(data):
+        if offset >= len(data) or (end := offset + 1 + data[offset]) > len(data):
             raise RequestError("the request is cut off")
-        texts.append(data[at + 1 : end].decode(errors="replace"))
-        at = end
-    return texts, data[at:]
+        texts.append(data[offset + 1 : end].decode(errors="replace"))
+        offset = end
+    return texts, data[offset:]

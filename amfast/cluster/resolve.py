@@ -16,10 +16,10 @@ Lookup = Callable[[str], Awaitable[list[bytes]]]
 async def system_lookup(host: str) -> list[bytes]:
     """Ask the system's resolver. Raises OSError, also for names that are no valid text."""
     try:
-        found = await look_up(host)
+        infos = await look_up(host)
     except UnicodeError as error:
         raise OSError(f"{host!r} is not a host name") from error
-    ips = [socket.inet_pton(family, str(address[0]).partition("%")[0]) for family, _, _, _, address in found]
+    ips = [socket.inet_pton(family, str(address[0]).partition("%")[0]) for family, _, _, _, address in infos]
     return list(dict.fromkeys(shortest(ip) for ip in ips))
 
 
@@ -40,23 +40,23 @@ async def resolve_each(peers: Iterable[str], lookup: Lookup, timeout_s: float) -
     Raises AmfastError if a peer is not ``host:port``.
     """
     peers = tuple(peers)
-    found = await asyncio.gather(
+    outcomes = await asyncio.gather(
         *(resolve(peer, lookup, timeout_s) for peer in peers), return_exceptions=True
     )
     resolved: dict[str, list[str]] = {}
-    for peer, result in zip(peers, found, strict=True):
-        if isinstance(result, OSError):
+    for peer, outcome in zip(peers, outcomes, strict=True):
+        if isinstance(outcome, OSError):
             resolved[peer] = []
-        elif isinstance(result, BaseException):
-            raise result
+        elif isinstance(outcome, BaseException):
+            raise outcome
         else:
-            resolved[peer] = [format_address(ip, port) for ip, port in result]
+            resolved[peer] = [format_address(ip, port) for ip, port in outcome]
     return resolved
 
 
 def addresses_of(resolved: Mapping[str, list[str]]) -> list[str]:
     """Return the addresses of all peers. A peer that did not resolve stays as it is."""
-    return [address for peer, found in resolved.items() for address in found or [peer]]
+    return [address for peer, addresses in resolved.items() for address in addresses or [peer]]
 
 
 def has_nonlocal(peers: Iterable[str]) -> bool:
@@ -64,6 +64,7 @@ def has_nonlocal(peers: Iterable[str]) -> bool:
     for peer in peers:
         host, _ = split_host_port(peer, "--cluster.peer")
         ip = parse_ip(host)
-        if host.lower() != "localhost" if ip is None else not is_loopback(ip):
+        is_local = host.lower() == "localhost" if ip is None else is_loopback(ip)
+        if not is_local:
             return True
     return False

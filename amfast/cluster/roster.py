@@ -1,4 +1,7 @@
-"""The live members with the fields that each announces in its meta data (docs/development/gossip.md, Between amfast members)."""
+"""The live members with the fields that each announces in its meta data.
+
+See docs/development/gossip.md, Between amfast members.
+"""
 
 from __future__ import annotations
 
@@ -87,9 +90,9 @@ class Roster:
         if self._core is None or name == self.name:
             return
         before = self._others.pop(name, None)
-        found = self._core.member(name)
-        if found is not None and found[0].state in (ALIVE, SUSPECT):
-            entry, meta = found
+        entry_and_meta = self._core.member(name)
+        if entry_and_meta is not None and entry_and_meta[0].state in (ALIVE, SUSPECT):
+            entry, meta = entry_and_meta
             self._others[name] = LiveMember(name, entry.ip, entry.port, decode_fields(meta))
         if self._others.get(name) != before:
             for watcher in self._watchers:
@@ -109,5 +112,7 @@ def encode_fields(fields: Mapping[str, str]) -> bytes:
 def decode_fields(meta: bytes) -> dict[str, str]:
     """Return the fields in any meta data. That of another program has none."""
     mark, *lines = meta.decode(errors="replace").split("\n")
+    if mark != _MARK:
+        return {}
     pairs = (line.partition("=") for line in lines)
-    return {name: value for name, _, value in pairs if value} if mark == _MARK else {}
+    return {name: value for name, _, value in pairs if value}

@@ -45,7 +45,9 @@ async def settle(
         elapsed_s = (clock.monotonic_us() - started_us) / _US
         if left_s < interval_s:
             break
-        members, before, polls = count(), state.before, state.polls
+        members = count()
+        before = state.before
+        polls = state.polls
         elapsed = f"{elapsed_s:g}s"
         verdict = state.poll(members)
         if verdict:

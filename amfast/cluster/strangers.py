@@ -20,21 +20,23 @@ def judge(
     address: str, former: FailedPeer, listed: Sequence[Member], peers: PeerTable
 ) -> Literal["ours", "unsure", "stranger"]:
     """Judge the node at ``address``, which lists the members ``listed``, and where ``former`` was before."""
-    others = [one for one in listed if _address(one) != address]
-    if any(peers.knows(one.name, _address(one)) for one in others):
+    companions = [member for member in listed if _address(member) != address]
+    if any(peers.knows(member.name, _address(member)) for member in companions):
         return "ours"
-    if not any(one.name == former.name and one.state == ALIVE for one in listed):
+    if not any(member.name == former.name and member.state == ALIVE for member in listed):
         return "stranger"
     # Two installations may use the same names, so a name alone counts only for a node that was merely cut off.
-    is_alone = not any(one.state in (ALIVE, SUSPECT) for one in others)
-    return "ours" if is_alone and not former.has_left else "unsure"
+    is_alone = not any(member.state in (ALIVE, SUSPECT) for member in companions)
+    was_cut_off = is_alone and not former.has_left
+    return "ours" if was_cut_off else "unsure"
 
 
-def is_looking_for_another(own: Member, listed: Sequence[Member], peers: PeerTable) -> bool:
+def is_looking_for_another(this_node: Member, listed: Sequence[Member], peers: PeerTable) -> bool:
     """Return whether a node that lists ``listed`` knows nobody of this cluster, and another name at this address."""
-    return any(_address(one) == _address(own) and one.name != own.name for one in listed) and not any(
-        peers.knows(one.name, _address(one)) for one in listed
+    expects_another = any(
+        _address(member) == _address(this_node) and member.name != this_node.name for member in listed
     )
+    return expects_another and not any(peers.knows(member.name, _address(member)) for member in listed)
 
 
 def _address(member: Member) -> str:

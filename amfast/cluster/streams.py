@@ -120,7 +120,9 @@ class Acceptor:
         try:
             message = self._reader.feed(data)
         except RemoteError as error:
-            return self._for_other_protocol(data) or self._refused(error)
+            if answer := self._for_other_protocol(data):
+                return answer
+            return self._refused(error)
         if message is not None:
             return self._answered(message)
         if self._reader.has_long():
@@ -140,11 +142,13 @@ class Acceptor:
 
     def _for_other_protocol(self, data: bytes) -> bytes:
         """Log a stream that begins with HTTP or TLS, and return its answer. Only HTTP gets one."""
-        protocol = "HTTP" if _HTTP.match(data) else "TLS" if data.startswith(_TLS) else ""
-        if not protocol or len(data) != self._bytes:
-            return b""
-        self._streams.warn_of(protocol)
-        return _NOT_HTTP if protocol == "HTTP" else b""
+        is_first_read = len(data) == self._bytes
+        if is_first_read and _HTTP.match(data):
+            self._streams.warn_of("HTTP")
+            return _NOT_HTTP
+        if is_first_read and data.startswith(_TLS):
+            self._streams.warn_of("TLS")
+        return b""
 
     def _refused(self, error: RemoteError) -> bytes:
         """Log an unusable stream and return the answer. Only what an operator can mend gets a warning."""

@@ -11,7 +11,7 @@ from typing import cast
 from amfast._ext.gossip.swim import Core, StreamMessage
 from amfast.cluster.address import format_address, format_ip, is_unspecified
 from amfast.cluster.datagrams import Datagrams, datagrams_of
-from amfast.cluster.kept import KeptLines, PeerStream, read_message
+from amfast.cluster.kept import KeptStreams, PeerStream, read_message
 from amfast.cluster.network import Handler, Stream
 from amfast.model.errors import AmfastError
 from amfast.runtime.clock import Clock, Timer
@@ -34,7 +34,7 @@ class Sockets:
         self._server: asyncio.Server | None = None
         self._datagrams: Datagrams | None = None
         self._handler: Handler | None = None
-        self._kept = KeptLines(_dial_line, clock, tcp_timeout_s / 2)
+        self._kept_streams = KeptStreams(_dial_for_requests, clock, tcp_timeout_s / 2)
 
     def bind(self, ip: bytes, port: int) -> int:
         """Bind ``ip`` for UDP and TCP. Port 0 takes any port that is free for both. Raises AmfastError."""
@@ -96,7 +96,7 @@ class Sockets:
 
     async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
         """Write on a kept or new connection, and read one message. Raises OSError and RemoteError."""
-        return await self._kept.ask(ip, port, request, timeout_s)
+        return await self._kept_streams.ask(ip, port, request, timeout_s)
 
     async def deliver(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> None:
         """Connect, write, and close. Raises OSError (TimeoutError included)."""
@@ -112,7 +112,7 @@ class Sockets:
     async def close(self) -> None:
         """Close the sockets and all streams."""
         self.is_closed = True
-        self._kept.close()
+        self._kept_streams.close()
         if self._server is not None:
             self._server.close()
         if self._udp is not None and self._handler is not None:
@@ -171,7 +171,7 @@ async def _dial(ip: bytes, port: int, timeout_s: float) -> tuple[asyncio.StreamR
         return await asyncio.open_connection(format_ip(ip), port)
 
 
-async def _dial_line(ip: bytes, port: int, timeout_s: float) -> PeerStream:
+async def _dial_for_requests(ip: bytes, port: int, timeout_s: float) -> PeerStream:
     reader, writer = await _dial(ip, port, timeout_s)
     return PeerStream(reader, writer.write, writer.transport.abort)
 

@@ -103,9 +103,10 @@ class PeerConnection(asyncio.Protocol):
     def connection_lost(self, exc: Exception | None) -> None:
         if not self._closing:
             when = "" if self._session.ready else " during the TLS handshake"
-            self.error = (
-                exc if isinstance(exc, OSError) else ConnectionError(f"the peer cut the connection{when}")
-            )
+            if isinstance(exc, OSError):
+                self.error = exc
+            else:
+                self.error = ConnectionError(f"the peer cut the connection{when}")
         self.limit(None)
         self._closing = True
         self._transport = None

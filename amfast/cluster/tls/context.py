@@ -62,7 +62,8 @@ class _Source:
 
 
 def _client_source(client: ClientTls, *, checks_name: bool) -> RenewedContext:
-    pems = (*(client.pair or ()), *((client.authorities,) if client.authorities else ()))
+    authorities = (client.authorities,) if client.authorities else ()
+    pems = (*(client.pair or ()), *authorities)
     return RenewedContext(pems, lambda texts: _client_context(client, texts, checks_name=checks_name))
 
 

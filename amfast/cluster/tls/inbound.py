@@ -67,10 +67,10 @@ class TlsServer:
     async def close(self) -> None:
         """Cut all connections."""
         self.is_closed = True
-        found = tuple(self.open)
-        for connection in found:
+        connections = tuple(self.open)
+        for connection in connections:
             connection.abort()
-        await asyncio.gather(*(connection.lost for connection in found))
+        await asyncio.gather(*(connection.lost for connection in connections))
 
 
 class Inbound(PeerConnection):
@@ -95,7 +95,8 @@ class Inbound(PeerConnection):
     def start(self) -> Session:
         server = self._server
         if self._transport is not None and (name := self._transport.get_extra_info("peername")):
-            self._ip, self._port = parse_ip(str(name[0]).partition("%")[0]) or b"", name[1]
+            self._ip = parse_ip(str(name[0]).partition("%")[0]) or b""
+            self._port = name[1]
         _make_room(server.handshakes, HANDSHAKES_MAX)
         server.handshakes[self] = None
         server.open.add(self)
@@ -161,11 +162,12 @@ class Inbound(PeerConnection):
     def _take_packet(self, packet: Packet) -> None:
         server = self._server
         server.counters.packet_bytes_received += len(packet.data)
-        known = packet.ip and not is_unspecified(packet.ip)
-        server.handler.datagram(packet.data, packet.ip if known else self._ip, packet.port)
+        names_sender = packet.ip and not is_unspecified(packet.ip)
+        server.handler.datagram(packet.data, packet.ip if names_sender else self._ip, packet.port)
 
     def _begin_stream(self) -> None:
-        server, rest = self._server, bytes(self._reader.rest)
+        server = self._server
+        rest = bytes(self._reader.rest)
         self._was_stream = True
         server.counters.streams_received += 1
         server.packets.pop(self, None)

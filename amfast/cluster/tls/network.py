@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from amfast._ext.gossip.swim import Core, StreamMessage
 from amfast.cluster.address import format_address
-from amfast.cluster.kept import KeptLines, PeerStream, read_message
+from amfast.cluster.kept import KeptStreams, PeerStream, read_message
 from amfast.cluster.network import Handler
 from amfast.cluster.tls.context import GossipTlsContexts
 from amfast.cluster.tls.counters import Counters
@@ -33,7 +33,8 @@ class TlsNetwork:
     def __init__(
         self, tls: ClusterTls, clock: Clock, log: logging.Logger, timeout_s: float, hosts: frozenset[str]
     ) -> None:
-        self._hosts = frozenset() if tls.client.server_name or tls.client.insecure_skip_verify else hosts
+        ignores_hosts = tls.client.server_name or tls.client.insecure_skip_verify
+        self._hosts = frozenset() if ignores_hosts else hosts
         self.counters = Counters()
         self._tls = tls
         self._clock = clock
@@ -46,7 +47,7 @@ class TlsNetwork:
         self._dialler: Dialler
         self._pool: PeerConnections | None = None
         self._inbound: TlsServer | None = None
-        self._kept = KeptLines(self._dial_line, clock, timeout_s / 2)
+        self._kept_streams = KeptStreams(self._dial_for_requests, clock, timeout_s / 2)
 
     def bind(self, ip: bytes, port: int) -> int:
         """Read the certificates and bind the address, for TCP only. Raises AmfastError."""
@@ -122,7 +123,7 @@ class TlsNetwork:
 
     async def ask(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> StreamMessage:
         """Write on a kept or new connection, and read one message. Raises OSError and RemoteError."""
-        return await self._kept.ask(ip, port, request, timeout_s)
+        return await self._kept_streams.ask(ip, port, request, timeout_s)
 
     async def deliver(self, ip: bytes, port: int, request: bytes, timeout_s: float) -> None:
         """Connect, write, and wait for the peer to close, as it may not have read everything before. Raises OSError."""
@@ -136,7 +137,7 @@ class TlsNetwork:
         finally:
             connection.close()
 
-    async def _dial_line(self, ip: bytes, port: int, timeout_s: float) -> PeerStream:
+    async def _dial_for_requests(self, ip: bytes, port: int, timeout_s: float) -> PeerStream:
         reader = asyncio.StreamReader()
         connection = await self._dial_stream(ip, port, timeout_s, reader)
         return PeerStream(reader, connection.write, connection.close)
@@ -164,7 +165,7 @@ class TlsNetwork:
 
     async def close(self) -> None:
         """Close the socket and all connections."""
-        self._kept.close()
+        self._kept_streams.close()
         if self._server is not None:
             self._server.close()
         if self._pool is not None:

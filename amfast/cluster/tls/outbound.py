@@ -70,10 +70,10 @@ class Dialler:
 
     async def close(self) -> None:
         """Cut all connections."""
-        found = tuple(self.open)
-        for connection in found:
+        connections = tuple(self.open)
+        for connection in connections:
             connection.abort()
-        await asyncio.gather(*(connection.lost for connection in found))
+        await asyncio.gather(*(connection.lost for connection in connections))
 
 
 class Outbound(PeerConnection):

@@ -49,9 +49,9 @@ class Session:
 
     def write(self, data: bytes) -> None:
         """Encrypt ``data`` so that its end is the end of a record (docs/development/alertmanager/gossip.md, TLS)."""
-        left = memoryview(data)
-        while left:
-            left = left[self._ssl.write(left) :]
+        unwritten = memoryview(data)
+        while unwritten:
+            unwritten = unwritten[self._ssl.write(unwritten) :]
 
     def outgoing(self) -> bytes:
         """Return the bytes to send."""
