@@ -23,7 +23,7 @@ WORTH_BYTES: Final = 1000
 CACHED_BYTES_MAX: Final = 256 * 1024
 """A longer body is not cached, and is compressed in steps while it is sent."""
 PACKED_KEPT: Final = 16
-"""This many compressed bodies are cached, because all open pages get the same ones."""
+"""This many compressed bodies are cached, because all clients of the web UI get the same ones."""
 
 
 class _Packer(Protocol):
@@ -54,8 +54,8 @@ def takes_gzip(accept_encoding: str) -> bool:
 
 def _weights(accept_encoding: str) -> Mapping[str, float]:
     weights = {}
-    for item in accept_encoding.split(","):
-        coding, _, parameter = item.partition(";")
+    for entry in accept_encoding.split(","):
+        coding, _, parameter = entry.partition(";")
         name, _, weight = parameter.partition("=")
         try:
             weights[coding.strip().lower()] = float(weight) if name.strip().lower() == "q" else 1.0
@@ -84,7 +84,8 @@ def _compressed(response: Response, coding: str) -> Response:
     if response.parts is not None:
         response.parts = _packed(response.parts, coding)
     elif len(response.body) > CACHED_BYTES_MAX:
-        response.parts, response.body = _packed(_slices(response.body), coding), b""
+        response.parts = _packed(_slices(response.body), coding)
+        response.body = b""
     else:
         response.body = _pack(response.body, coding)
     return response
@@ -104,7 +105,7 @@ def _packed(parts: Iterator[Part], coding: str) -> Iterator[Part]:
 
 
 def _slices(body: bytes) -> Iterator[bytes]:
-    return (body[at : at + STEP_BYTES] for at in range(0, len(body), STEP_BYTES))
+    return (body[offset : offset + STEP_BYTES] for offset in range(0, len(body), STEP_BYTES))
 
 
 def _gzip() -> _Packer:

@@ -1,4 +1,7 @@
-"""The errors of the API's framework: ``{"code": …, "message": …}`` (docs/development/alertmanager/api.md, Requests and errors)."""
+"""The errors of the API's framework: ``{"code": …, "message": …}``.
+
+See docs/development/alertmanager/api.md, Requests and errors.
+"""
 
 from __future__ import annotations
 
@@ -77,8 +80,8 @@ def too_few(name: str) -> RequestRefused:
     return RequestRefused(_UNPROCESSABLE, _TOO_FEW_ITEMS, f"{name} in body should have at least 1 items")
 
 
-def wrong_format(name: str, place: str, kind: str, value: str) -> RequestRefused:
-    """Refuse a value that lacks the format ``kind``. ``place`` is ``body`` or ``path``."""
+def wrong_format(name: str, location: str, kind: str, value: str) -> RequestRefused:
+    """Refuse a value that lacks the format ``kind``. ``location`` is ``body`` or ``path``."""
     return RequestRefused(
-        _UNPROCESSABLE, _WRONG_FORMAT, f"{name} in {place} must be of type {kind}: {quote(value)}"
+        _UNPROCESSABLE, _WRONG_FORMAT, f"{name} in {location} must be of type {kind}: {quote(value)}"
     )

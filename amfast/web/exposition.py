@@ -33,18 +33,18 @@ def as_text(families: Iterable[Family]) -> Iterator[bytes]:
 
 def _lines(family: Family, values: tuple[str, ...], value: Value) -> Iterator[str]:
     labels = [_label(name, text) for name, text in zip(family.labels, values, strict=True)]
-    own = f"{{{','.join(labels)}}}" if labels else ""
+    label_text = f"{{{','.join(labels)}}}" if labels else ""
     if isinstance(value, Histogram):
         counts = list(accumulate(value.counts))
         for bound, count in zip([*value.bounds, _INFINITE], counts, strict=True):
             yield f"{family.name}_bucket{{{','.join([*labels, _label('le', _bound(bound))])}}} {count}"
-        yield f"{family.name}_sum{own} {_number(value.total)}"
-        yield f"{family.name}_count{own} {counts[-1]}"
+        yield f"{family.name}_sum{label_text} {_number(value.total)}"
+        yield f"{family.name}_count{label_text} {counts[-1]}"
     elif isinstance(value, Summary):
-        yield f"{family.name}_sum{own} {_number(value.total)}"
-        yield f"{family.name}_count{own} {value.count}"
+        yield f"{family.name}_sum{label_text} {_number(value.total)}"
+        yield f"{family.name}_count{label_text} {value.count}"
     else:
-        yield f"{family.name}{own} {_number(value)}"
+        yield f"{family.name}{label_text} {_number(value)}"
 
 
 def _label(name: str, text: str) -> str:
@@ -95,8 +95,8 @@ def _metric(family: Family, values: tuple[str, ...], value: Value, since: bytes)
         return labels + _part(7, _histogram(value) + _part(15, since))
     if isinstance(value, Summary):
         return labels + _part(4, _uint(1, value.count) + _double(2, value.total) + _part(4, since))
-    counted = _part(3, since) if family.kind == "counter" else b""
-    return labels + _part(_VALUES[family.kind], _double(1, value) + counted)
+    created = _part(3, since) if family.kind == "counter" else b""
+    return labels + _part(_VALUES[family.kind], _double(1, value) + created)
 
 
 def _histogram(histogram: Histogram) -> bytes:
@@ -119,13 +119,13 @@ def _histogram(histogram: Histogram) -> bytes:
 def _spans(buckets: dict[int, int]) -> Iterator[bytes]:
     """Yield the spans of consecutive buckets, each with its distance from the previous span and its length."""
     end = 0
-    rows: list[list[int]] = []
+    spans: list[list[int]] = []
     for key in buckets:
-        if not rows or key != end:
-            rows.append([key - end, 0])
-        rows[-1][1] += 1
+        if not spans or key != end:
+            spans.append([key - end, 0])
+        spans[-1][1] += 1
         end = key + 1
-    for offset, length in rows:
+    for offset, length in spans:
         yield _part(12, _sint(1, offset) + _uint(2, length))
 
 

@@ -34,9 +34,9 @@ class HttpMetrics:
         A streamed response is measured when its last part is sent.
         """
         name = method.lower() if method.lower() in _METHODS else "unknown"
-        sizes = (
-            self._sizes.setdefault((label, name), Histogram(_SIZE_BUCKETS, native=False)) if sized else None
-        )
+        sizes = None
+        if sized:
+            sizes = self._sizes.setdefault((label, name), Histogram(_SIZE_BUCKETS, native=False))
         now_ns = self._now_ns
 
         def count(response: Response, start_ns: int) -> None:
@@ -44,7 +44,7 @@ class HttpMetrics:
             if sizes is not None:
                 sizes.observe(len(response.body) + response.sent_bytes)
 
-        def taken(response: Response, start_ns: int) -> Response:
+        def measured(response: Response, start_ns: int) -> Response:
             if response.parts is None:
                 count(response, start_ns)
             else:
@@ -52,12 +52,12 @@ class HttpMetrics:
             return response
 
         async def awaited(awaitable: Awaitable[Response], start_ns: int) -> Response:
-            return taken(await awaitable, start_ns)
+            return measured(await awaitable, start_ns)
 
         def otherwise(
             result: Response | Awaitable[Response], start_ns: int
         ) -> Response | Awaitable[Response]:
-            return taken(result, start_ns) if isinstance(result, Response) else awaited(result, start_ns)
+            return measured(result, start_ns) if isinstance(result, Response) else awaited(result, start_ns)
 
         return RequestMeter(handler, now_ns, self._duration(label, name, 200), sizes, otherwise)
 

@@ -22,6 +22,11 @@ def raw_json_response(status: int, text: str) -> Response:
     return Response(status, text.encode("utf-8", "replace") + b"\n", JSON_HEADERS)
 
 
+def unless_empty(name: str, value: object) -> dict[str, object]:
+    """Return one field to unpack into a JSON object, or none if its value is empty, zero or false."""
+    return {name: value} if value else {}
+
+
 def json_in_portions(portions: Iterator[Part]) -> Response:
     """Return a whole response if there is only one portion, and otherwise a streamed one."""
     first = next(portions, b"")

@@ -22,7 +22,7 @@ WAITING_MAX: Final = 1000
 class RequestLimits:
     """Wraps handlers. A GET holds a slot until its response has left the process's memory.
 
-    A request that finds no free slot waits in a queue, because many pages ask at once after a change.
+    A request that finds no free slot waits in a queue, because many browsers ask at once after a change.
     """
 
     def __init__(self, *, gets_max: int, timeout_s: float | None, timeout_text: str, clock: Clock) -> None:

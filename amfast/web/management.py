@@ -13,9 +13,9 @@ _TEXT: Final = (("Content-Type", "text/plain; charset=utf-8"),)
 
 def health(request: WebRequest) -> Response:
     """Answer a health or readiness check. A node is ready as soon as it answers."""
-    return Response(
-        200, b"" if request.method == "HEAD" else b"OK", () if request.method == "HEAD" else _TEXT
-    )
+    if request.method == "HEAD":
+        return Response(200, b"", ())
+    return Response(200, b"OK", _TEXT)
 
 
 async def reload(

@@ -105,7 +105,9 @@ def text_error(status: int, text: str) -> Response:
 
 def refusal(status: int, detail: str = "") -> Response:
     """Return the response to a malformed request, which also closes the connection."""
-    text = f"{status} {reason(status)}{': ' if detail else ''}{detail}"
+    text = f"{status} {reason(status)}"
+    if detail:
+        text += f": {detail}"
     return Response(status, text.encode(), _PLAIN, close=True)
 
 
@@ -114,7 +116,7 @@ def parse_target(raw: bytes) -> RequestTarget | None:
     text = raw.decode("latin-1")
     if text[:7].lower() == "http://" or text[:8].lower() == "https://":
         _, _, rest = text.partition("://")
-        slash = min((at for at in (rest.find("/"), rest.find("?")) if at >= 0), default=len(rest))
+        slash = min((index for index in (rest.find("/"), rest.find("?")) if index >= 0), default=len(rest))
         text = rest[slash:] if rest[slash : slash + 1] == "/" else "/" + rest[slash:]
     raw_path, _, query = text.partition("?")
     if not raw_path.startswith("/") and raw_path != "*":

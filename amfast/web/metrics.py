@@ -67,7 +67,8 @@ class MetricsPage:
             packer = zlib.compressobj(1, wbits=GZIP)
             headers.append(("Content-Encoding", "gzip"))
         body = bytearray()
-        for piece in as_protobuf(families, self._process.started_ns) if is_protobuf else as_text(families):
+        pieces = as_protobuf(families, self._process.started_ns) if is_protobuf else as_text(families)
+        for piece in pieces:
             body += piece if packer is None else packer.compress(piece)
             await self._pause()
         if packer is not None:
@@ -75,7 +76,7 @@ class MetricsPage:
         return Response(200, bytes(body), headers)
 
     def metrics(self) -> Iterator[Family]:
-        """The families of every part and the page's own."""
+        """The families of every part and those about scrapes and the process."""
         build = self._build
         yield Family(
             "alertmanager_build_info",

@@ -45,12 +45,9 @@ def parse_media_type(header: str) -> tuple[str, dict[str, str]]:
         parameters[name] = parameter[2].strip('"')
         position = parameter.end()
     if _TRAILING.fullmatch(header, position) is None:
-        in_parameters = header[position : position + 1] == ";"
-        raise ValueError(
-            "mime: invalid media parameter"
-            if in_parameters
-            else "mime: unexpected content after media subtype"
-        )
+        if header[position : position + 1] == ";":
+            raise ValueError("mime: invalid media parameter")
+        raise ValueError("mime: unexpected content after media subtype")
     return f"{match[1]}/{match[2]}".lower(), parameters
 
 
@@ -63,15 +60,15 @@ def accepts_json(header: str) -> bool:
 
 def accepted(header: str) -> list[tuple[str, dict[str, str]]]:
     """Return the readable media types of an ``Accept`` header (RFC 9110, section 12.5.1), the preferred first."""
-    found = []
-    for item in _ACCEPT_ITEM.findall(header):
+    media_ranges = []
+    for entry in _ACCEPT_ITEM.findall(header):
         try:
-            media_range, parameters = parse_media_type(item.strip())
+            media_range, parameters = parse_media_type(entry.strip())
         except ValueError:
             continue
         if _weight(parameters) > 0:
-            found.append((media_range, parameters))
-    return sorted(found, key=lambda taken: -_weight(taken[1]))
+            media_ranges.append((media_range, parameters))
+    return sorted(media_ranges, key=lambda pair: -_weight(pair[1]))
 
 
 def _weight(parameters: dict[str, str]) -> float:

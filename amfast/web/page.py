@@ -1,4 +1,4 @@
-"""Serves the web page from the files of ``amfast/page``."""
+"""Serves the web UI from the files of ``amfast/page``."""
 
 from __future__ import annotations
 
@@ -54,9 +54,11 @@ def _with_one_stylesheet(files: dict[str, bytes]) -> dict[str, bytes]:
 
 
 def _icons() -> Iterator[tuple[str, bytes]]:
-    """Yield the icons with a number for the browser's tab. The content policy lets the page draw none itself."""
-    for name, text in {**{str(n): str(n) for n in range(1, 100)}, "many": "99+", "unknown": "?"}.items():
-        fill, size = "#57534e" if name == "unknown" else "#dc2626", (14, 12, 8)[len(text) - 1]
+    """Yield the icons with a number for the browser's tab. The content policy lets the web UI draw none itself."""
+    numbers = {str(count): str(count) for count in range(1, 100)}
+    for name, text in {**numbers, "many": "99+", "unknown": "?"}.items():
+        fill = "#57534e" if name == "unknown" else "#dc2626"
+        size = (14, 12, 8)[len(text) - 1]
         icon = (
             f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><rect width="16" height="16" rx="3" '
             f'fill="{fill}"/><text x="8" y="{8 + size * 0.36:.1f}" font-size="{size}" font-family="sans-serif" '
@@ -74,12 +76,12 @@ def index(request: WebRequest) -> Response | Awaitable[Response]:
 
 
 def file(request: WebRequest) -> Response | Awaitable[Response]:
-    """Serve one file of the page."""
+    """Serve one file of the web UI."""
     return _answer(request, request.path.rpartition("/page/")[2])
 
 
 def lead_to_index(prefix: str, request: WebRequest) -> Response:
-    """Lead from Alertmanager's second page to ours. The link is relative, as a proxy may change the prefix."""
+    """Lead from Alertmanager's second web UI to ours. The link is relative, as a proxy may change the prefix."""
     depth = request.target.raw_path.count("/") - prefix.count("/") - 1
     return redirect(302, "../" * depth, request.method)
 

@@ -43,8 +43,12 @@ class Params:
 
 def dropped_name(query: str) -> str | None:
     """Return the name of the first parameter that :class:`Params` drops, if there is one."""
-    found = _UNREADABLE.search(query)
-    return found and query[query.rfind("&", 0, found.start()) + 1 :][:64].partition("&")[0].partition("=")[0]
+    unreadable = _UNREADABLE.search(query)
+    if unreadable is None:
+        return None
+    start = query.rfind("&", 0, unreadable.start()) + 1
+    pair = query[start : start + 64].partition("&")[0]
+    return pair.partition("=")[0]
 
 
 @lru_cache(maxsize=16)

@@ -16,7 +16,7 @@ from amfast.model.members import Unasked
 from amfast.model.permission import Grants
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time
-from amfast.oncall.acknowledgements import Made, TakenBack
+from amfast.oncall.acknowledgements import NewAcknowledgement, TakenBack
 from amfast.oncall.series import Planned
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.web.message import Part
@@ -56,7 +56,7 @@ class AlertSink(Protocol):
 
 
 ReceiverFilter: TypeAlias = Callable[[Collection[str]], bool]
-"""The filter returns whether any of the named receivers is wanted."""
+"""The filter returns whether any of the named receivers is selected."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +74,7 @@ class AlertFilter:
     group_id: str = ""
     """If this is not empty, only the group with this id is listed."""
     acknowledged: bool | None = None
-    """Whether alerts are wanted that only acknowledgements silence. With None they go with the silenced ones."""
+    """Whether alerts are selected that only acknowledgements silence. With None they go with the silenced ones."""
     without: frozenset[str] = frozenset()
     """Acknowledging leaves out the alerts that take a route with one of these ids. Lists do not have this filter."""
 
@@ -83,7 +83,7 @@ STATES: Final = ("active", "silenced", "inhibited", "muted", "acknowledged")
 """The summary counts each alert under one of these states, in this order."""
 
 
-class GroupPlace(NamedTuple):
+class GroupSortKey(NamedTuple):
     """The sort key of a group in the summary: the worst first, then the newest."""
 
     quiet: int
@@ -102,7 +102,7 @@ class SummaryPage:
     """Selects ``limit`` groups of the summary after a cursor, each with its worst ``alerts``."""
 
     limit: int
-    after: GroupPlace | None = None
+    after: GroupSortKey | None = None
     alerts: int = 0
     states: frozenset[str] = frozenset()
     """If this is not empty, only groups with an alert in one of these states are listed."""
@@ -130,15 +130,15 @@ class AlertReader(Protocol):
 
     async def wait_loaded(self) -> None: ...
 
-    def alerts(self, wanted: AlertFilter) -> Iterator[Part]:
+    def alerts(self, selection: AlertFilter, /) -> Iterator[Part]:
         """The list of alerts, by fingerprint."""
         ...
 
-    def groups(self, wanted: AlertFilter) -> Iterator[Part]:
+    def groups(self, selection: AlertFilter, /) -> Iterator[Part]:
         """The list of groups with their alerts."""
         ...
 
-    async def tag(self, wanted: AlertFilter, *, in_groups: bool) -> str:
+    async def tag(self, selection: AlertFilter, /, *, in_groups: bool) -> str:
         """Return a text that changes whenever the list of alerts, or of groups, changes."""
         ...
 
@@ -147,16 +147,16 @@ class AlertReader(Protocol):
         ...
 
     async def summary(
-        self, wanted: AlertFilter, page: SummaryPage, query: str | None = None, *, is_live: bool = False
+        self, selection: AlertFilter, page: SummaryPage, /, query: str | None = None, *, is_live: bool = False
     ) -> bytes:
         """Return the summary of groups as JSON. An answer to the same ``query`` may be reused while it is valid."""
         ...
 
-    async def labels(self, wanted: AlertFilter, asked: LabelsAsked) -> bytes:
+    async def labels(self, selection: AlertFilter, label_query: LabelsAsked, /) -> bytes:
         """The labels of alerts, and how many have each, as JSON."""
         ...
 
-    async def silenced(self, wanted: AlertFilter) -> bytes:
+    async def silenced(self, selection: AlertFilter, /) -> bytes:
         """How many of these alerts each silence matches, as JSON."""
         ...
 
@@ -214,7 +214,7 @@ class Decisions(Protocol):
 
     async def acknowledge(
         self,
-        wanted: AlertFilter,
+        selection: AlertFilter,
         author: str,
         comment: str,
         at_most_ns: int,
@@ -224,16 +224,18 @@ class Decisions(Protocol):
         also: Collection[str],
         is_confirmed: bool,
         grants: Grants,
-    ) -> Sequence[Made]:
-        """Acknowledge the wanted alerts that fire now. Raises SilenceRefused.
+    ) -> Sequence[NewAcknowledgement]:
+        """Acknowledge the selected alerts that fire now. Raises SilenceRefused.
 
         Alerts that are ``silenced``, ``inhibited`` or ``muted`` are left out, unless ``also`` has that word.
         With ``recovered``, alerts in a gap are taken beside the same alert of another pod or host.
         """
         ...
 
-    async def unacknowledge(self, wanted: AlertFilter, user: str, grants: Grants, /) -> Sequence[TakenBack]:
-        """End the acknowledgements of the wanted alerts, and return them. Raises SilenceRefused."""
+    async def unacknowledge(
+        self, selection: AlertFilter, user: str, grants: Grants, /
+    ) -> Sequence[TakenBack]:
+        """End the acknowledgements of the selected alerts, and return them. Raises SilenceRefused."""
         ...
 
     def is_acknowledgement(self, silence_id: str, /) -> bool:
@@ -386,7 +388,7 @@ class ClusterReader(Protocol):
     """Answers with what all members know."""
 
     async def explain(self, matchers: Sequence[Matcher], limit: int) -> Mapping[str, object]:
-        """Return the JSON members ``alerts``, ``total`` and ``cluster`` of an explanation."""
+        """Return the JSON fields ``alerts``, ``total`` and ``cluster`` of an explanation."""
         ...
 
     async def integrations(self) -> tuple[Mapping[str, Sequence[IntegrationStatus]], Sequence[Unasked]]:

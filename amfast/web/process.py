@@ -28,7 +28,7 @@ class ProcessMetrics:
         with contextlib.suppress(OSError):
             lines = (_PROC / "stat").read_text().splitlines()
             booted_s = next(int(line.split()[1]) for line in lines if line.startswith("btime "))
-            self.started_ns = booted_s * 10**9 + int(_own()[_START]) * 10**9 // self._ticks
+            self.started_ns = booted_s * 10**9 + int(_stat_fields()[_START]) * 10**9 // self._ticks
 
     def metrics(self) -> Iterator[Family]:
         with contextlib.suppress(OSError):
@@ -37,14 +37,12 @@ class ProcessMetrics:
             yield from _traffic()
 
     def _used(self) -> Iterator[Family]:
-        own = _own()
-        cpu_s = (int(own[_USER]) + int(own[_SYSTEM])) / self._ticks
+        stat = _stat_fields()
+        cpu_s = (int(stat[_USER]) + int(stat[_SYSTEM])) / self._ticks
         files, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
         memory, _ = resource.getrlimit(resource.RLIMIT_AS)
         memory = _UNLIMITED if memory == resource.RLIM_INFINITY else memory
-        yield single(
-            "process_cpu_seconds_total", "counter", "Processor time that this process has used.", cpu_s
-        )
+        yield single("process_cpu_seconds_total", "counter", "CPU time that this process has used.", cpu_s)
         yield single("process_max_fds", "gauge", "Files and connections that it can have open.", files)
         yield single(
             "process_open_fds",
@@ -52,17 +50,17 @@ class ProcessMetrics:
             "Files and connections that it has open.",
             sum(1 for _ in (_PROC / "self/fd").iterdir()),
         )
-        resident = int(own[_RESIDENT]) * resource.getpagesize()
+        resident = int(stat[_RESIDENT]) * resource.getpagesize()
         yield single("process_resident_memory_bytes", "gauge", "Memory that it uses.", resident)
         started_s = self.started_ns / 1e9
         yield single("process_start_time_seconds", "gauge", "When it was started.", started_s)
         yield single(
-            "process_virtual_memory_bytes", "gauge", "Address space that it uses.", int(own[_VIRTUAL])
+            "process_virtual_memory_bytes", "gauge", "Address space that it uses.", int(stat[_VIRTUAL])
         )
         yield single("process_virtual_memory_max_bytes", "gauge", "Address space that it may use.", memory)
 
 
-def _own() -> list[str]:
+def _stat_fields() -> list[str]:
     return (_PROC / "self/stat").read_text().rpartition(")")[2].split()
 
 

@@ -55,9 +55,10 @@ class RouteTable:
     def routes(self) -> Iterator[WebRoute]:
         own_changes = OwnChanges(self.ports.silences, self.ports.status, self.clock)
         for route in (*self._of_alerts(), *self._of_silences(), *self._of_cluster()):
-            yield (
-                route if route.permission is SEND else replace(route, handler=own_changes.wrap(route.handler))
-            )
+            if route.permission is SEND:
+                yield route
+            else:
+                yield replace(route, handler=own_changes.wrap(route.handler))
         yield from self._of_status()
         yield from self._outside_the_api()
         yield from self._of_version_1()
@@ -79,7 +80,8 @@ class RouteTable:
         yield WebRoute("GET", "/api/v2/alerts/silenced", alerts.get_silenced, READ)
 
     def _of_silences(self) -> Iterator[WebRoute]:
-        store, decisions = self.ports.silences, self.ports.decisions
+        store = self.ports.silences
+        decisions = self.ports.decisions
         silences = SilencesApi(store, self.clock, self.options.mode, decisions)
         yield WebRoute("GET", "/api/v2/silences", silences.get, READ, is_lenient=True, filters_alerts=False)
         yield WebRoute("POST", "/api/v2/silences", silences.post, SILENCE, is_lenient=True)
@@ -96,7 +98,8 @@ class RouteTable:
         yield WebRoute("POST", "/api/v2/series/skip", series.skip, SILENCE)
 
     def _of_status(self) -> Iterator[WebRoute]:
-        ports, options = self.ports, self.options
+        ports = self.ports
+        options = self.options
         status = StatusApi(ports.status, options.build, options.mode, self.large_queries, ports.members)
         events = EventsApi(ports.reader, ports.silences, ports.status, self.clock)
         yield WebRoute("GET", "/api/v2/status", status.get, READ, is_lenient=True)
@@ -112,7 +115,8 @@ class RouteTable:
             yield WebRoute("POST", "/api/v2/receivers/retest", retest, Permission.RELOAD)
 
     def _of_cluster(self) -> Iterator[WebRoute]:
-        ports, options = self.ports, self.options
+        ports = self.ports
+        options = self.options
         cluster = ClusterApi(ports.health, options.page_title, self.clock)
         explain = ExplainApi(ports.explain, ports.members, self.clock, options.mode)
         history = HistoryApi(ports.history, self.clock, options.mode)

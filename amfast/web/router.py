@@ -49,10 +49,10 @@ class PathRouter:
         if match is not None:
             return match
         if method != "CONNECT" and path != "/":
-            found = self._spelling(method, path)
-            if found is not None:
+            spelling = self._spelling(method, path)
+            if spelling is not None:
                 query = f"?{request.target.query}" if request.target.query else ""
-                return redirect(301 if method == "GET" else 307, found + query, method)
+                return redirect(301 if method == "GET" else 307, spelling + query, method)
         allowed = sorted(
             {route.method for route in self._routes if _fits(route.path, path, _same) is not None} - {method}
         )
@@ -73,12 +73,12 @@ class PathRouter:
 
     def _spelling(self, method: str, path: str) -> str | None:
         """The registered spelling of a path that differs in a trailing slash, letter case or dots only."""
-        other = path[:-1] if path.endswith("/") else path + "/"
-        if self._match(method, other, _same) is not None:
-            return other
+        slash_toggled = path[:-1] if path.endswith("/") else path + "/"
+        if self._match(method, slash_toggled, _same) is not None:
+            return slash_toggled
         cleaned = clean_path(path)
-        other = cleaned[:-1] if cleaned.endswith("/") else cleaned + "/"
-        for candidate in (cleaned, other):
+        slash_toggled = cleaned[:-1] if cleaned.endswith("/") else cleaned + "/"
+        for candidate in (cleaned, slash_toggled):
             for route in self._routes:
                 spelling = _fits(route.path, candidate, _same_letters)
                 if route.method == method and spelling is not None:
@@ -86,35 +86,36 @@ class PathRouter:
         return None
 
 
-def _same(a: str, b: str) -> bool:
-    return a == b
+def _same(expected: str, segment: str) -> bool:
+    return expected == segment
 
 
-def _same_letters(a: str, b: str) -> bool:
-    return a.lower() == b.lower()
+def _same_letters(expected: str, segment: str) -> bool:
+    return expected.lower() == segment.lower()
 
 
 def _fits(pattern: str, path: str, same: Callable[[str, str], bool]) -> str | None:
     """The path as the pattern spells it, or None when it does not fit."""
-    expected, given = pattern.split("/"), path.split("/")
+    expected, segments = pattern.split("/"), path.split("/")
     if expected[-1].startswith("*"):
         fixed = len(expected) - 1
-        expected, rest = expected[:fixed], given[fixed:]
+        expected = expected[:fixed]
+        rest = segments[fixed:]
         if not rest:
             return None
-        given = given[:fixed]
+        segments = segments[:fixed]
     else:
         rest = []
-    if len(expected) != len(given):
+    if len(expected) != len(segments):
         return None
     spelled = []
-    for one, other in zip(expected, given, strict=True):
-        if one.startswith(":"):
-            if not other:
+    for expected_segment, segment in zip(expected, segments, strict=True):
+        if expected_segment.startswith(":"):
+            if not segment:
                 return None
-            spelled.append(other)
-        elif same(one, other):
-            spelled.append(one)
+            spelled.append(segment)
+        elif same(expected_segment, segment):
+            spelled.append(expected_segment)
         else:
             return None
     return "/".join(spelled + rest)
@@ -123,7 +124,9 @@ def _fits(pattern: str, path: str, same: Callable[[str, str], bool]) -> str | No
 def clean_path(path: str) -> str:
     """The path without double slashes and dot segments; a trailing slash stays."""
     cleaned = posixpath.normpath("/" + path.lstrip("/"))
-    return cleaned + "/" if path.endswith("/") and cleaned != "/" else cleaned
+    if path.endswith("/") and cleaned != "/":
+        return cleaned + "/"
+    return cleaned
 
 
 def redirect(status: int, location: str, method: str) -> Response:

@@ -107,7 +107,7 @@ class Site:
         return raw_path.startswith(self._v2_path) and "//" not in raw_path and "/." not in raw_path
 
     def _refusing_other_scopes(self, route: WebRoute) -> WebRoute:
-        """Only the handler of a change sees whose alerts that is about. Its refusal is counted like all others."""
+        """Answer a handler's OutOfScopeError like any other refusal. Only handlers see whose alerts are changed."""
 
         async def awaited(request: WebRequest, result: Awaitable[Response]) -> Response:
             try:
@@ -120,11 +120,9 @@ class Site:
                 result = route.handler(request)
             except OutOfScopeError as error:
                 return self._access.forbid(request, route.permission, str(error))
-            return (
-                result
-                if isinstance(result, Response) or not request.grants.is_scoped
-                else awaited(request, result)
-            )
+            if isinstance(result, Response) or not request.grants.is_scoped:
+                return result
+            return awaited(request, result)
 
         return replace(route, handler=handle) if route.permission is Permission.SILENCE else route
 
@@ -179,13 +177,15 @@ class Site:
         return redirect(307, cleaned.replace("%", "%25") + query, request.method)
 
     def _answer_elsewhere(self, request: WebRequest) -> Response | Awaitable[Response]:
-        return self._redirected(request) or self._limited_router(request)
+        if (redirection := self._redirected(request)) is not None:
+            return redirection
+        return self._limited_router(request)
 
     def _answer_routed(self, request: WebRequest) -> Response | Awaitable[Response]:
-        found = self._router.find(request)
-        if isinstance(found, WebRoute):
-            return self._http.wrap(found.handler, request.method, found.label, sized=True)(request)
-        return found
+        route = self._router.find(request)
+        if not isinstance(route, WebRoute):
+            return route  # This is a redirect or an error.
+        return self._http.wrap(route.handler, request.method, route.label, sized=True)(request)
 
     def _build_router(self) -> PathRouter:
         router = PathRouter(self._prefix)

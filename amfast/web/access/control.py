@@ -34,7 +34,7 @@ class AccessControl:
         self._complaints: list[str] = []
         self._dropped_tokens: list[str] = []
         self._refusals: dict[tuple[str, ...], int] = {("401", "send"): 0, ("403", "send"): 0}
-        """Those of senders begin at 0, so that a rule on their increase sees the first."""
+        """The counters for senders exist from the start, so that a rule on their increase sees the first refusal."""
         self._logged: set[tuple[object, ...]] = set()
         self._logged_until_us = 0
         self._senders = RefusedPrograms("alerts", clock)
@@ -48,13 +48,13 @@ class AccessControl:
             raise ConfigError("the file of --config.extra has no access; to be without rules takes a restart")
         if extra.access is None:
             return None
-        known = {}
+        previous_users = {}
         if self.policy is not None:
             unchanged_users = {user for user, _ in set(extra.access.tokens) & set(self.policy.access.tokens)}
-            known = {
+            previous_users = {
                 digest: user for digest, user in self.policy.users_by_token.items() if user in unchanged_users
             }
-        policy, complaints = _read_policy(extra.access, known)
+        policy, complaints = _read_policy(extra.access, previous_users)
         if not all(policy.has_token(user) for user, _ in extra.access.tokens):
             raise ConfigError("\n".join(complaints))
         self._complain(complaints)
@@ -91,17 +91,16 @@ class AccessControl:
         if request.user is not None:
             return self.forbid(request, permission, why)
         response = self._refusal(401, request, permission, why)
-        response.headers = (("WWW-Authenticate", "Basic" if has_passwords else "Bearer"), *response.headers)
+        scheme = "Basic" if has_passwords else "Bearer"
+        response.headers = (("WWW-Authenticate", scheme), *response.headers)
         return response
 
     def _what_is_missing(self, request: WebRequest, permission: Permission) -> str:
-        user, policy = request.user, self.policy
+        user = request.user
+        policy = self.policy
         if user is None:
-            cause = (
-                "the token or password is not known"
-                if request.header(b"authorization")
-                else "nobody is signed in"
-            )
+            has_credentials = bool(request.header(b"authorization"))
+            cause = "the token or password is not known" if has_credentials else "nobody is signed in"
             return f"{cause}, and this needs the permission {permission}"
         why = f"{user[:_SHOWN_CHARS]} lacks the permission {permission} (access.rules in amfast.yml)"
         proxy = None if policy is None else policy.access.proxy
@@ -127,7 +126,8 @@ class AccessControl:
         labels = str(status), permission.value
         self._refusals[labels] = self._refusals.get(labels, 0) + 1
         if (now_us := self._clock.monotonic_us()) >= self._logged_until_us:
-            self._logged, self._logged_until_us = set(), now_us + _LOG_AGAIN_US
+            self._logged = set()
+            self._logged_until_us = now_us + _LOG_AGAIN_US
         if permission is Permission.SEND and request.body:
             self._senders.note(request, why)
         elif permission is Permission.RELOAD and request.path.endswith("/reload"):
@@ -135,8 +135,8 @@ class AccessControl:
         case = request.client.address, why
         if case not in self._logged and len(self._logged) < _LOGGED_MAX:
             self._logged.add(case)
-            asked = f"{request.method} {request.path}"[:_SHOWN_CHARS]
-            attrs = {"from": request.client.address, "request": asked, "reason": why}
+            request_line = f"{request.method} {request.path}"[:_SHOWN_CHARS]
+            attrs = {"from": request.client.address, "request": request_line, "reason": why}
             self._log.warning("A request is refused", extra={"attrs": attrs})
         if (request.header(b"accept") or "").startswith("text/html"):
             return text_error(status, f"Access is refused: {why}.")
@@ -181,10 +181,10 @@ class AccessControl:
         )
 
 
-def _read_policy(access: Access, known: Mapping[bytes, str]) -> tuple[AccessPolicy, list[str]]:
+def _read_policy(access: Access, previous_users: Mapping[bytes, str]) -> tuple[AccessPolicy, list[str]]:
     """Return the policy with the tokens in their files, and what is wrong with any of these.
 
-    A user whose file is wrong keeps the token that is ``known``, so that no sender is locked out.
+    A user whose file is wrong keeps the token in ``previous_users``, so that no sender is locked out.
     """
     digests: dict[str, bytes] = {}
     faults: dict[str, str] = {}
@@ -194,10 +194,10 @@ def _read_policy(access: Access, known: Mapping[bytes, str]) -> tuple[AccessPoli
         except ConfigError as error:
             faults[user] = str(error)
     # If two files have the same token, it stays with the user who had it.
-    users_by_token = {digest: user for digest, user in known.items() if digests.get(user) == digest}
+    users_by_token = {digest: user for digest, user in previous_users.items() if digests.get(user) == digest}
     for user, digest in digests.items():
         if (owner := users_by_token.setdefault(digest, user)) != user:
             faults[user] = f"{owner} has the same token"
-    kept = {digest: user for digest, user in known.items() if user in faults}
+    carried_over = {digest: user for digest, user in previous_users.items() if user in faults}
     complaints = [f"access.tokens.{user}: {fault}" for user, fault in faults.items()]
-    return AccessPolicy(access, kept | users_by_token), complaints
+    return AccessPolicy(access, carried_over | users_by_token), complaints

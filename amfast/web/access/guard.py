@@ -78,8 +78,9 @@ class Guard:
         if self._access.policy is None and request.granted is None:
             return True
         claim = self._claim_of(request)
-        is_right = claim is not None and self._passwords.remembered(claim.password, claim.hashed)
-        return self._decide(request, claim.user if claim and is_right else None)
+        if claim is not None and self._passwords.remembered(claim.password, claim.hashed):
+            return self._decide(request, claim.user)
+        return self._decide(request, None)
 
     @property
     def _has_passwords(self) -> bool:
@@ -87,9 +88,9 @@ class Guard:
 
     def _claim_of(self, request: WebRequest) -> _PasswordClaim | None:
         users = () if self._settings is None else self._settings.config.users
-        if not users or (given := credentials(request.header(b"authorization"))) is None:
+        if not users or (basic_auth := credentials(request.header(b"authorization"))) is None:
             return None
-        user, password = given
+        user, password = basic_auth
         hashes = {name.encode(): hashed.reveal() for name, hashed in users}
         if user in hashes:
             return _PasswordClaim(user.decode(), password, hashes[user])
@@ -99,14 +100,16 @@ class Guard:
 
     async def _check(self, request: WebRequest, claim: _PasswordClaim) -> Response:
         is_right = await self._passwords.check(claim.password, claim.hashed)
-        is_still_valid = self._claim_of(request) == claim
-        response = self._admit(request, claim.user if is_right and is_still_valid else None)
+        # The settings may have changed during the check.
+        is_signed_in = is_right and self._claim_of(request) == claim
+        response = self._admit(request, claim.user if is_signed_in else None)
         return response if isinstance(response, Response) else await response
 
     def _decide(self, request: WebRequest, password_user: str | None) -> bool:
         """Give a request its user and its grants, and return whether it may pass."""
         if (policy := self._access.policy) is None:
-            request.user, request.granted = password_user or request.client.certified_name, None
+            request.user = password_user or request.client.certified_name
+            request.granted = None
             return password_user is not None or not self._has_passwords
         request.granted = policy.grants_of(request, password_user)
         request.user = request.granted.user
@@ -119,7 +122,7 @@ class Guard:
         self._access.note_admitted(request)
         has_body = bool(request.body)
         response, answer = self._pass_on(request)
-        if answer is not None and self._bucket.is_bottomless:
+        if answer is not None and self._bucket.is_unlimited:
             request.answers[has_body] = self._while_unchanged(answer, password_user)
         return response
 
@@ -133,7 +136,9 @@ class Guard:
             request.answers.pop(has_body, None)
 
     def _while_unchanged(self, answer: Handler, password_user: str | None) -> Handler:
-        settings, access, policy = self._settings, self._access, self._access.policy
+        settings = self._settings
+        access = self._access
+        policy = self._access.policy
         version = 0 if settings is None else settings.version
         admitted: dict[WebClient, tuple[str | None, Grants | None]] = {}
 
@@ -172,13 +177,13 @@ class TokenBucket:
         self._at_us = clock.monotonic_us()
 
     @property
-    def is_bottomless(self) -> bool:
+    def is_unlimited(self) -> bool:
         """Whether there is no limit."""
         return self.limit.interval_ns <= 0
 
     def take(self) -> bool:
         """Take a token, and return whether there was one."""
-        if self.is_bottomless:
+        if self.is_unlimited:
             return True
         now_us = self._clock.monotonic_us()
         earned = (now_us - self._at_us) * 1000 / self.limit.interval_ns

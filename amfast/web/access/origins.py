@@ -1,4 +1,4 @@
-"""Decides what pages of other origins may do in a browser (the Fetch standard, "CORS protocol").
+"""Decides what web pages of other origins may do in a browser (the Fetch standard, "CORS protocol").
 
 Without ``--web.cors.origin`` they read nothing, because no answer has CORS headers. They change nothing either: a
 browser sends some writes without asking first, with the passwords that it remembers, so the node refuses those itself.
@@ -60,12 +60,12 @@ class AllowedOrigins:
     def preflight(self, request: WebRequest) -> Response:
         """Answer a browser that asks whether it may send a request."""
         method = request.header(b"access-control-request-method") or ""
-        wanted = request.header_values(b"access-control-request-headers")
+        requested_headers = request.header_values(b"access-control-request-headers")
         headers = [("Vary", _PREFLIGHT_VARY)]
         allowed = _HEADERS_OF_NAMED if self.names(request.header(b"origin") or "") else _HEADERS
-        if _are_allowed(wanted, allowed) and (allowing := self._allowing(request, method)):
+        if _are_allowed(requested_headers, allowed) and (allowing := self._allowing(request, method)):
             headers += [*allowing, ("Access-Control-Allow-Methods", method)]
-            headers += [("Access-Control-Allow-Headers", value) for value in wanted]
+            headers += [("Access-Control-Allow-Headers", value) for value in requested_headers]
         return Response(204, b"", tuple(headers))
 
     def names(self, origin: str) -> bool:
@@ -76,7 +76,7 @@ class AllowedOrigins:
         return self._are_all or origin in self._named or self._matches(origin)
 
     def _matches(self, origin: str) -> bool:
-        return len(origin) <= _SHOWN_CHARS and any(one.matches(origin) for one in self._patterns)
+        return len(origin) <= _SHOWN_CHARS and any(pattern.matches(origin) for pattern in self._patterns)
 
     def _allowing(self, request: WebRequest, method: str) -> Headers:
         origin = request.header(b"origin")
@@ -87,7 +87,9 @@ class AllowedOrigins:
             return ("Access-Control-Allow-Origin", origin), ("Access-Control-Allow-Credentials", "true")
         if self._matches(origin):
             return (("Access-Control-Allow-Origin", origin),)
-        return (("Access-Control-Allow-Origin", "*"),) if self._are_all and method in _METHODS_OF_ALL else ()
+        if self._are_all and method in _METHODS_OF_ALL:
+            return (("Access-Control-Allow-Origin", "*"),)
+        return ()
 
 
 class OriginCheck:
@@ -119,7 +121,8 @@ class OriginCheck:
         if site := request.header(b"sec-fetch-site"):
             return site in ("same-origin", "none")
         forwarded_host = request.header(b"x-forwarded-host")
-        hosts = (request.header(b"host"), forwarded_host and forwarded_host.partition(",")[0].strip())
+        first_forwarded = (forwarded_host or "").partition(",")[0].strip()
+        hosts = (request.header(b"host"), first_forwarded)
         scheme = origin.partition(":")[0]
         if origin == self._external or any(
             host and origin_of(f"{scheme}://{host}") == origin for host in hosts
@@ -129,9 +132,8 @@ class OriginCheck:
         # preflight request, which is refused.
         if request.header(b"x-requested-with") == "amfast":
             return True
-        is_json = (request.header(b"content-type") or "").partition(";")[
-            0
-        ].strip().lower() == "application/json"
+        media_type = (request.header(b"content-type") or "").partition(";")[0]
+        is_json = media_type.strip().lower() == "application/json"
         hides_host = not forwarded_host and request.header(b"x-forwarded-for") is not None
         return hides_host and (is_json or request.method == "DELETE")
 
@@ -143,21 +145,22 @@ class OriginCheck:
 
     def _warn(self, origin: str) -> None:
         if (now_us := self._clock.monotonic_us()) >= self._logged_until_us:
-            self._logged, self._logged_until_us = set(), now_us + _LOG_AGAIN_US
+            self._logged = set()
+            self._logged_until_us = now_us + _LOG_AGAIN_US
         shown = origin[:_SHOWN_CHARS]
         if shown not in self._logged and len(self._logged) < _LOGGED_MAX:
             self._logged.add(shown)
-            what = "A page of another origin is refused; if you trust it, allow it with --web.cors.origin"
-            self._log.warning(what, extra={"attrs": {"origin": shown}})
+            message = "A page of another origin is refused; if you trust it, allow it with --web.cors.origin"
+            self._log.warning(message, extra={"attrs": {"origin": shown}})
 
 
 def origin_of(url: str) -> str:
     """Return the origin of a URL as browsers send it, or an empty text if the URL is unsuitable."""
-    found = _URL.fullmatch(url)
-    if found is None:
+    match = _URL.fullmatch(url)
+    if match is None:
         return ""
-    scheme = found[1].lower()
-    return f"{scheme}://{found[2].lower().removesuffix(_DEFAULT_PORTS[scheme])}"
+    scheme = match[1].lower()
+    return f"{scheme}://{match[2].lower().removesuffix(_DEFAULT_PORTS[scheme])}"
 
 
 def is_preflight(request: WebRequest) -> bool:
@@ -171,8 +174,8 @@ def _pattern_of(value: str) -> Pattern:
         raise AmfastError(f"--web.cors.origin={value}: an origin begins with http:// or https://")
     if origin_of(value.partition(",")[0]):
         raise AmfastError(f"--web.cors.origin={value}: give the flag once for each origin")
-    if found := _SUBDOMAINS.fullmatch(value.lower().rstrip("/")):
-        return Pattern(f"{found[1]}[a-z0-9.-]+{re.escape(found[2])}")
+    if match := _SUBDOMAINS.fullmatch(value.lower().rstrip("/")):
+        return Pattern(f"{match[1]}[a-z0-9.-]+{re.escape(match[2])}")
     try:
         return Pattern(value)
     except PatternError as error:
@@ -184,9 +187,9 @@ def _pattern_of(value: str) -> Pattern:
 def _are_allowed(values: list[str], allowed: tuple[str, ...]) -> bool:
     """Browsers send the names of headers in lower case, sorted and once each; anything else is no browser's request."""
     names = [name.strip(" \t") for value in values for name in value.split(",", _EMPTY_HEADERS_MAX * 2)]
-    given = [name for name in names if name]
+    non_empty = [name for name in names if name]
     return (
-        len(names) - len(given) <= _EMPTY_HEADERS_MAX
-        and all(name in allowed for name in given)
-        and all(one < other for one, other in pairwise(given))
+        len(names) - len(non_empty) <= _EMPTY_HEADERS_MAX
+        and all(name in allowed for name in non_empty)
+        and all(earlier < later for earlier, later in pairwise(non_empty))
     )

@@ -32,15 +32,17 @@ class Passwords:
 
     def digest(self, *texts: bytes) -> bytes:
         """Return a keyed hash of the texts."""
-        found = blake2b(key=self._secret, digest_size=32)
+        hasher = blake2b(key=self._secret, digest_size=32)
         for text in texts:
-            found.update(b"%d:" % len(text) + text)
-        return found.digest()
+            hasher.update(b"%d:" % len(text) + text)
+        return hasher.digest()
 
     def remembered(self, password: bytes, hashed: str) -> bool | None:
         """Return the cached result of a check, or None if there is none."""
-        question = self.digest(password, hashed.encode())
-        return True if question in self._right else False if question in self._wrong else None
+        cache_key = self.digest(password, hashed.encode())
+        if cache_key in self._right:
+            return True
+        return False if cache_key in self._wrong else None
 
     async def check(self, password: bytes, hashed: str) -> bool:
         """Return whether the password is right. Requests with the same password share one result.
@@ -48,10 +50,10 @@ class Passwords:
         A caller that is cancelled while it waits for the lock causes no check.
         """
         await self._lock.acquire()
-        found = self.remembered(password, hashed)
-        if found is not None:
+        is_right = self.remembered(password, hashed)
+        if is_right is not None:
             self._lock.release()
-            return found
+            return is_right
         try:
             answer = _in_thread(password, hashed)
         except RuntimeError:  # The system could not start a thread.
@@ -60,11 +62,11 @@ class Passwords:
         answer.add_done_callback(partial(self._answered, self.digest(password, hashed.encode())))
         return await asyncio.shield(answer)
 
-    def _answered(self, question: bytes, answer: asyncio.Future[bool]) -> None:
+    def _answered(self, cache_key: bytes, answer: asyncio.Future[bool]) -> None:
         answers = self._right if answer.result() else self._wrong
         if len(answers) >= REMEMBERED_MAX:
             del answers[next(iter(answers))]
-        answers[question] = None
+        answers[cache_key] = None
         self._lock.release()
 
 

@@ -42,9 +42,11 @@ class AccessPolicy:
         user = password_user or self.token_user(request)
         if user is None and request.client.is_verified:
             user = request.client.certified_name
-        address, proxy = request.client.address, self.access.proxy
+        address = request.client.address
+        proxy = self.access.proxy
         groups: frozenset[str] = frozenset()
-        name_in_rules, sign_out_url = user, ""
+        name_in_rules = user
+        sign_out_url = ""
         is_forwarded = any(map(request.header, _FORWARDING_HEADERS))
         if (
             proxy is not None
@@ -53,8 +55,10 @@ class AccessPolicy:
         ):
             user, groups = _person(names, _values(request, proxy.groups_header), proxy.groups_separator)
             # At some providers people choose their own names, which could be that of a program.
-            name_in_rules = None if user in proxy.users or self.has_token(user) else user
-            is_forwarded, sign_out_url = True, proxy.sign_out_url
+            is_name_of_program = user in proxy.users or self.has_token(user)
+            name_in_rules = None if is_name_of_program else user
+            is_forwarded = True
+            sign_out_url = proxy.sign_out_url
         # What a rule grants to the loopback must not go to everybody behind a proxy on the same host.
         own_address = "" if is_forwarded else address
         rules = [rule for rule in self.access.rules if _holds(rule, name_in_rules, groups, own_address)]
@@ -98,8 +102,8 @@ def _is_proxy(proxy: AccessProxy, user: str | None, address: str) -> bool:
 
 def _values(request: WebRequest, header: str) -> list[str]:
     """The values of a header. Proxies write the names of people and groups in UTF-8."""
-    wanted = header.lower().encode()
-    return [value.decode(errors="replace").strip() for name, value in request.headers if name == wanted]
+    header_name = header.lower().encode()
+    return [value.decode(errors="replace").strip() for name, value in request.headers if name == header_name]
 
 
 def _person(

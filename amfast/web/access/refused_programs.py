@@ -37,7 +37,8 @@ class RefusedPrograms:
         """The client that was refused last comes last."""
 
     def note(self, request: WebRequest, why: str) -> None:
-        now_us, address = self._clock.monotonic_us(), request.client.address or "a local process"
+        now_us = self._clock.monotonic_us()
+        address = request.client.address or "a local process"
         sentence = f"{self._subject} from {address} were refused in the last five minutes: {why}"
         client = self._by_sentence.pop(sentence, None)
         if client is None or client.until_us <= now_us:
@@ -58,10 +59,10 @@ class RefusedPrograms:
         from there excuses it only once.
         """
         for client in self._by_sentence.values():
-            may_be_it = client.user == request.user or (
+            may_be_same = client.user == request.user or (
                 client.user is None and request.user not in client.excused_by
             )
-            if may_be_it and client.address == request.client.address:
+            if may_be_same and client.address == request.client.address:
                 client.is_locked_out = False
                 client.excused_by |= {request.user}
 

@@ -24,7 +24,7 @@ from amfast.web.ports import AlertFilter, AlertReader, AlertSink, StatusReader
 _EVERYTHING: Final = AlertFilter()
 _LIVE: Final = "&live=true"
 """A client that follows the event stream ends its query for a summary with this."""
-_WRONG: Final = BodyEmpty, BodyError, BodyInvalid
+_BODY_ERRORS: Final = BodyEmpty, BodyError, BodyInvalid
 
 
 def _refusal(error: ValueError) -> RequestRefused:
@@ -60,7 +60,7 @@ class AlertsApi:
         timeout_ns = self._status.resolve_timeout_ns()
         try:
             posted = self._sink.try_post(request.body, timeout_ns)
-        except _WRONG as error:
+        except _BODY_ERRORS as error:
             raise _refusal(error) from None
         if posted is None:
             request.body = body = bytes(request.body)  # The connection then keeps the same copy.
@@ -80,7 +80,7 @@ class AlertsApi:
     async def _post_large(self, storing: Awaitable[Sequence[PostedAlerts]]) -> Response:
         try:
             posted = await storing
-        except _WRONG as error:
+        except _BODY_ERRORS as error:
             raise _refusal(error) from None
         if any(part.has_recent for part in posted):
             await self._sink.saved()
@@ -88,10 +88,10 @@ class AlertsApi:
 
     def _answer(self, *posted: PostedAlerts) -> Response:
         texts: list[str] = []
-        for some in posted:
-            self._firing += some.firing
-            self._resolved += some.resolved
-            for text, name in some.complaints or ():
+        for part in posted:
+            self._firing += part.firing
+            self._resolved += part.resolved
+            for text, name in part.complaints or ():
                 texts.append(text if name is None else text + quote(name))
         self._invalid += len(texts)
         return json_response(400, "\n".join(texts)) if texts else Response(200)
@@ -106,33 +106,33 @@ class AlertsApi:
         """List aggregation groups with the alerts that the filters leave in them."""
         return self._large.answer(partial(self.read_filter, request), partial(self._groups, request))
 
-    def _groups(self, request: WebRequest, wanted: AlertFilter) -> Answer:
+    def _groups(self, request: WebRequest, selection: AlertFilter) -> Answer:
         if self._reader.is_loaded:
-            return self._list(request, wanted, in_groups=True)
-        return self._groups_once_loaded(request, wanted)
+            return self._list(request, selection, in_groups=True)
+        return self._groups_once_loaded(request, selection)
 
-    async def _groups_once_loaded(self, request: WebRequest, wanted: AlertFilter) -> Response:
+    async def _groups_once_loaded(self, request: WebRequest, selection: AlertFilter) -> Response:
         await self._reader.wait_loaded()
-        response = self._list(request, wanted, in_groups=True)
+        response = self._list(request, selection, in_groups=True)
         return response if isinstance(response, Response) else await response
 
     def _list(
-        self, request: WebRequest, wanted: AlertFilter, *, in_groups: bool
+        self, request: WebRequest, selection: AlertFilter, *, in_groups: bool
     ) -> Response | Awaitable[Response]:
-        response = json_in_portions(self._portions(wanted, in_groups=in_groups))
+        response = json_in_portions(self._portions(selection, in_groups=in_groups))
         if response.parts is None or request.header(b"if-none-match") is None:
             return response
-        return self._tagged(wanted, in_groups=in_groups)
+        return self._tagged(selection, in_groups=in_groups)
 
-    async def _tagged(self, wanted: AlertFilter, *, in_groups: bool) -> Response:
+    async def _tagged(self, selection: AlertFilter, *, in_groups: bool) -> Response:
         """Return a streamed list with an ``ETag``, which has to be computed before the list is sent."""
-        tag = await self._reader.tag(wanted, in_groups=in_groups)
-        response = json_in_portions(self._portions(wanted, in_groups=in_groups))
+        tag = await self._reader.tag(selection, in_groups=in_groups)
+        response = json_in_portions(self._portions(selection, in_groups=in_groups))
         response.headers = (*response.headers, ("ETag", f'W/"{tag}"'))
         return response
 
-    def _portions(self, wanted: AlertFilter, *, in_groups: bool) -> Iterator[Part]:
-        return self._reader.groups(wanted) if in_groups else self._reader.alerts(wanted)
+    def _portions(self, selection: AlertFilter, *, in_groups: bool) -> Iterator[Part]:
+        return self._reader.groups(selection) if in_groups else self._reader.alerts(selection)
 
     def get_summary(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Return a page of the summary of groups, the worst first."""
@@ -145,7 +145,7 @@ class AlertsApi:
                 _with_acknowledged(self.read_filter(request, budget, OF_FILTER)),
                 read_page(params_of(query)),
             ),
-            lambda asked: _as_json(summary(*asked)),
+            lambda arguments: _as_json(summary(*arguments)),
         )
 
     def get_labels(self, request: WebRequest) -> Response | Awaitable[Response]:
@@ -155,22 +155,22 @@ class AlertsApi:
                 self.read_filter(request, budget, OF_FILTER),
                 read_labels_asked(params_of(request.target.query)),
             ),
-            lambda asked: _as_json(self._reader.labels(*asked)),
+            lambda arguments: _as_json(self._reader.labels(*arguments)),
         )
 
     def get_silenced(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Return how many of the requested alerts each silence matches."""
         return self._large.answer(
-            partial(self.read_filter, request, what=OF_FILTER),
-            lambda wanted: _as_json(self._reader.silenced(wanted)),
+            partial(self.read_filter, request, error_prefix=OF_FILTER),
+            lambda selection: _as_json(self._reader.silenced(selection)),
         )
 
-    def read_filter(self, request: WebRequest, budget: Budget | None, what: str = "") -> AlertFilter:
+    def read_filter(self, request: WebRequest, budget: Budget | None, error_prefix: str = "") -> AlertFilter:
         """The alerts that a query selects. Raises BadParameter."""
         if not request.target.query:
             return _EVERYTHING
         return read_filter(
-            params_of(request.target.query), self._mode, dict(self._status.receivers()), budget, what
+            params_of(request.target.query), self._mode, dict(self._status.receivers()), budget, error_prefix
         )
 
     def metrics(self) -> Iterator[Family]:
@@ -194,10 +194,10 @@ class AlertsApi:
         )
 
 
-def _with_acknowledged(wanted: AlertFilter) -> AlertFilter:
+def _with_acknowledged(selection: AlertFilter) -> AlertFilter:
     """Keep acknowledged alerts in a summary of the active ones, unless the query says otherwise."""
-    is_implied = wanted.acknowledged is None and wanted.active
-    return replace(wanted, acknowledged=True) if is_implied else wanted
+    is_implied = selection.acknowledged is None and selection.active
+    return replace(selection, acknowledged=True) if is_implied else selection
 
 
 async def _as_json(text: Awaitable[bytes]) -> Response:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Final
 
-from amfast.model.cluster_health import AbsentPeer, ClusterHealth, Finding, MemberHealth
+from amfast.model.cluster_health import AbsentPeer, ClusterHealth, Finding, MemberHealth, Report
 from amfast.model.timestamp import Time, format_ms
 from amfast.runtime.clock import Clock
 from amfast.web.json_out import JSON_HEADERS, json_response
@@ -16,7 +16,7 @@ from amfast.web.params import params_of
 RECENT_US: Final = 1_000_000
 """Clients that ask for a recent answer share one for this long."""
 MEANWHILE_US: Final = 10_000_000
-"""They get one of up to this age while the next is being made, or a dead member would let them fill all places."""
+"""They get one of up to this age while the next is being made, or a dead member would let them fill all slots."""
 
 
 class ClusterApi:
@@ -30,30 +30,31 @@ class ClusterApi:
         self._asking: asyncio.Future[bytes] | None = None
 
     async def get(self, request: WebRequest) -> Response:
-        """Answer anew, unless the client asks for what is ``recent``, as every open page does."""
+        """Answer anew, unless the client asks for what is ``recent``, as every open web UI does."""
         if params_of(request.target.query).last("recent") != "true":
             return Response(200, await self._ask(), JSON_HEADERS)
         is_asking = self._asking is not None and not self._asking.done()
         if self._latest is not None:
-            made_us, body = self._latest
-            if self._clock.monotonic_us() - made_us < (MEANWHILE_US if is_asking else RECENT_US):
+            answered_us, body = self._latest
+            max_age_us = MEANWHILE_US if is_asking else RECENT_US
+            if self._clock.monotonic_us() - answered_us < max_age_us:
                 return Response(200, body, JSON_HEADERS)
         if self._asking is None or not is_asking:
             self._asking = asyncio.ensure_future(self._ask())
         return Response(200, await asyncio.shield(self._asking), JSON_HEADERS)
 
     async def _ask(self) -> bytes:
-        found = await self._health()
+        health = await self._health()
         shown = {
-            "absent": [_absent(peer, found.now_ns) for peer in found.absent],
-            "health": found.verdict,
-            "members": [_member(member) for member in found.members],
-            "name": found.name,
-            "problems": [_finding(finding) for finding in found.problems],
-            "time": format_ms(Time(found.now_ns)),
+            "absent": [_absent(peer, health.now_ns) for peer in health.absent],
+            "health": health.verdict,
+            "members": [_member(member) for member in health.members],
+            "name": health.name,
+            "problems": [_finding(finding) for finding in health.problems],
+            "time": format_ms(Time(health.now_ns)),
             "title": self._title,
-            "unknown": [_finding(finding) for finding in found.unknown],
-            "warnings": [_finding(finding) for finding in found.warnings],
+            "unknown": [_finding(finding) for finding in health.unknown],
+            "warnings": [_finding(finding) for finding in health.warnings],
         }
         self._latest = self._clock.monotonic_us(), json_response(200, shown).body
         return self._latest[1]
@@ -67,20 +68,23 @@ def _member(member: MemberHealth) -> dict[str, object]:
         "name": member.name,
         "position": member.position,
         "reason": member.reason,
-        "report": report
-        and {
-            "configHash": report.config_hash,
-            "failingFiles": list(report.failing_files),
-            "failingIntegrations": [
-                {"error": failing.error, "integration": failing.integration, "receiver": failing.receiver}
-                for failing in report.failing_integrations
-            ],
-            "notSharingWith": dict(report.not_sharing_with),
-            "peerWaitSeconds": report.peer_wait_ms / 1000,
-            "reloadFailed": report.reload_failed,
-            "settled": report.is_settled,
-            "version": report.version,
-        },
+        "report": None if report is None else _report(report),
+    }
+
+
+def _report(report: Report) -> dict[str, object]:
+    return {
+        "configHash": report.config_hash,
+        "failingFiles": list(report.failing_files),
+        "failingIntegrations": [
+            {"error": failing.error, "integration": failing.integration, "receiver": failing.receiver}
+            for failing in report.failing_integrations
+        ],
+        "notSharingWith": dict(report.not_sharing_with),
+        "peerWaitSeconds": report.peer_wait_ms / 1000,
+        "reloadFailed": report.reload_failed,
+        "settled": report.is_settled,
+        "version": report.version,
     }
 
 
@@ -90,8 +94,14 @@ def _absent(peer: AbsentPeer, now_ns: int) -> dict[str, object]:
         "missing": peer.is_missing,
         "name": peer.name,
         "since": peer.since(now_ns),
-        "state": "left" if peer.has_left else "lost" if peer.name else "unreachable",
+        "state": _state(peer),
     }
+
+
+def _state(peer: AbsentPeer) -> str:
+    if peer.has_left:
+        return "left"
+    return "lost" if peer.name else "unreachable"
 
 
 def _finding(finding: Finding) -> dict[str, object]:

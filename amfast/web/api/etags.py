@@ -9,18 +9,18 @@ from xxhash import xxh3_64
 from amfast.web.message import Handler, Response, WebRequest
 
 
-def tagging(handler: Handler, known: str) -> Handler:
-    """Wrap a handler so that its responses have an ``ETag``. ``known`` is the client's ``If-None-Match``.
+def tagging(handler: Handler, client_tags: str) -> Handler:
+    """Wrap a handler so that its responses have an ``ETag``. ``client_tags`` is the client's ``If-None-Match``.
 
     The tag is a hash of the whole body, so it is right whatever the body depends on. A streamed response keeps the tag
     that its handler gave it, because its head is sent before the body is known.
     """
-    tags = {tag.strip().removeprefix("W/") for tag in known.split(",")}
+    tags = {tag.strip().removeprefix("W/") for tag in client_tags.split(",")}
 
     def tagged(response: Response) -> Response:
         if response.status != 200:  # noqa: PLR2004
             return response
-        header = next((one for one in response.headers if one[0] == "ETag"), None)
+        header = next((pair for pair in response.headers if pair[0] == "ETag"), None)
         if header is None:
             if response.parts is not None:
                 return response

@@ -14,7 +14,7 @@ from amfast.web.server.streaming import Feed
 LOOK_S: Final = 1.0
 """The node checks for changes at this interval, and announces those in between as one."""
 CLIENTS_PER_LOOK: Final = 250
-"""Each event makes all clients ask. So alerts that change constantly are announced less often to more than these."""
+"""Each event makes all clients ask, so announcing alerts costs one interval of credit for every so many clients."""
 BUSY_LOOKS_MAX: Final = 5
 """However many clients listen, changed alerts are announced once in this many intervals."""
 SAVED_LOOKS_MAX: Final = 3 * BUSY_LOOKS_MAX
@@ -37,7 +37,7 @@ class EventsApi:
         self._clock = clock
         self._feeds: set[Feed] = set()
         self._timer: Timer | None = None
-        self._known: dict[str, object] = {}
+        self._last_states: dict[str, object] = {}
         self._silences_seen = -1
         self._silences_steady_until_ns = 0
         self._silences_changes = 0
@@ -51,7 +51,7 @@ class EventsApi:
     def get(self, _request: WebRequest) -> Response:
         """Open a stream that announces all kinds of data at once, and from then on those that change."""
         if self._timer is None:
-            self._known = {}
+            self._last_states = {}
             self._look()  # This sets the baseline for later changes.
         feed = Feed(_events((_ALERTS, _SILENCES, _CLUSTER)), self._feeds.discard)
         self._feeds.add(feed)
@@ -80,16 +80,16 @@ class EventsApi:
 
     def _note_changes(self) -> None:
         cluster = self._status.cluster()
-        seen = {_ALERTS: self._reader.alerts_state(), _SILENCES: self._silences_state(), _CLUSTER: cluster}
+        states = {_ALERTS: self._reader.alerts_state(), _SILENCES: self._silences_state(), _CLUSTER: cluster}
         # A node that comes or goes may have given clients other alerts and silences than this one has.
-        has_other_peers = self._known.get(_CLUSTER) != cluster
-        for name, state in seen.items():
-            if has_other_peers or self._known[name] != state:
+        has_other_peers = self._last_states.get(_CLUSTER) != cluster
+        for name, state in states.items():
+            if has_other_peers or self._last_states[name] != state:
                 self._changed_in[name] = self._looks
                 self._due.add(name)
             elif len(cluster.peers) > 1 and self._looks - self._changed_in[name] in REPEAT_LOOKS:
                 self._due.add(name)
-        self._known = seen
+        self._last_states = states
 
     def _broadcast(self, text: bytes) -> None:
         """Queue an event for every client. Their streams pause before they write it."""

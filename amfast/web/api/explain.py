@@ -51,8 +51,8 @@ class ExplainApi:
         if self._members is not None and at_ns is None:
             return json_response(200, {**await self._members.explain(matchers, limit), "time": now})
         total, alerts = await self._explain(matchers, limit, at_ns=at_ns)
-        at = {} if at_ns is None else {"at": format_ms(Time(at_ns))}
-        return json_response(200, {"alerts": alerts, **at, "time": now, "total": total})
+        at_field = {} if at_ns is None else {"at": format_ms(Time(at_ns))}
+        return json_response(200, {"alerts": alerts, **at_field, "time": now, "total": total})
 
 
 def _at(text: str, now_ns: int) -> int | None:

@@ -13,7 +13,7 @@ from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, parse_ma
 from amfast.matching.regex import CompileBudget, Pattern, PatternError
 from amfast.model.labels import Labels
 from amfast.web.params import Params
-from amfast.web.ports import STATES, AlertFilter, GroupPlace, LabelsAsked, ReceiverFilter, SummaryPage
+from amfast.web.ports import STATES, AlertFilter, GroupSortKey, LabelsAsked, ReceiverFilter, SummaryPage
 
 ReceiverLabels: TypeAlias = Mapping[str, Labels]
 
@@ -34,7 +34,7 @@ MATCHES_MAX: Final = 2_000_000
 """With more than a few, matchers times alerts may be this much. Each pair takes a byte of memory and a test."""
 _QUOTED = re.compile(r'\\[^,]|"(?:[^"\\]++|\\.)*+"?', re.DOTALL)
 _NUMBER = re.compile(r"[0-9]{1,6}")
-_PLACE = re.compile(r"([0-4])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
+_CURSOR = re.compile(r"([0-4])\.([0-9])\.(-?[0-9]{1,21})\.([0-9a-f]{16})")
 
 
 class BadParameter(Exception):  # noqa: N818 - an answer more than an error
@@ -58,9 +58,9 @@ def check_matcher_counts(params: Params, alerts: int) -> None:
     if matchers > MATCHERS_MAX:
         raise BadParameter(f"filter takes up to {MATCHERS_MAX} matchers, and this request has {matchers}")
     if matchers > FEW_MATCHERS and matchers * alerts > MATCHES_MAX:
-        most = max(FEW_MATCHERS, MATCHES_MAX // alerts)
+        maximum = max(FEW_MATCHERS, MATCHES_MAX // alerts)
         raise BadParameter(
-            f"filter takes up to {most} matchers while the node has {alerts} alerts, and this request has {matchers}"
+            f"filter takes up to {maximum} matchers while the node has {alerts} alerts, and this request has {matchers}"
         )
     if sum(map(_matchers_in, params.many("receiver_matchers"))) > FEW_MATCHERS:
         raise BadParameter(f"receiver_matchers takes up to {FEW_MATCHERS} matchers")
@@ -68,7 +68,9 @@ def check_matcher_counts(params: Params, alerts: int) -> None:
 
 def _matchers_in(text: str) -> int:
     """In both grammars, the commas outside quotes divide a list. One more may stand at its end."""
-    return _QUOTED.sub("_", text).removesuffix(",}").count(",") + 1 if _is_list(text) else 1
+    if not _is_list(text):
+        return 1
+    return _QUOTED.sub("_", text).removesuffix(",}").count(",") + 1
 
 
 def _is_list(text: str) -> bool:
@@ -82,15 +84,15 @@ def prepare_filter(texts: Iterable[str], mode: MatcherMode) -> ParsedFilter:
     return parsed
 
 
-def parse_filter(texts: Iterable[str], mode: MatcherMode, what: str = "") -> list[Matcher]:
-    """One matcher a text, or several in braces, as of a series in Prometheus.
+def parse_filter(texts: Iterable[str], mode: MatcherMode, error_prefix: str = "") -> list[Matcher]:
+    """Parse texts that each hold one matcher, or several in braces as in a selector of Prometheus.
 
-    Raises BadParameter, whose text begins with ``what``.
+    Raises BadParameter, whose text begins with ``error_prefix``.
     """
     key = tuple(texts), mode
     parsed = _prepared.get(key) or _parse(*key)
     if parsed.error:
-        raise BadParameter(what + parsed.error)
+        raise BadParameter(error_prefix + parsed.error)
     return list(parsed.matchers)
 
 
@@ -99,7 +101,8 @@ def _parse(texts: Iterable[str], mode: MatcherMode) -> ParsedFilter:
     effort = CompileBudget()
     try:
         for text in texts:
-            for matcher in parse_matchers(text, mode) if _is_list(text) else [parse_matcher(text, mode)]:
+            parsed = parse_matchers(text, mode) if _is_list(text) else [parse_matcher(text, mode)]
+            for matcher in parsed:
                 effort.take(matcher.pattern)
                 matchers.append(matcher)
     except (MatcherError, PatternError) as error:
@@ -112,10 +115,10 @@ def read_filter(
     mode: MatcherMode,
     receiver_labels: ReceiverLabels,
     budget: Budget | None = None,
-    what: str = "",
+    error_prefix: str = "",
 ) -> AlertFilter:
     """What is to be listed. Raises BadParameter for the first parameter that is wrong."""
-    matchers = parse_filter(params.many("filter"), mode, what)
+    matchers = parse_filter(params.many("filter"), mode, error_prefix)
     return AlertFilter(
         matchers,
         params.flag("active"),
@@ -144,13 +147,13 @@ def read_labels_asked(params: Params) -> LabelsAsked:
     return LabelsAsked(part, params.last("name"), read_limit(params, LABELS, LABELS_MAX))
 
 
-def read_limit(params: Params, usual: int, most: int, name: str = "limit") -> int:
-    """A number from 1 to ``most``. Raises BadParameter."""
+def read_limit(params: Params, default: int, maximum: int, name: str = "limit") -> int:
+    """A number from 1 to ``maximum``. Raises BadParameter."""
     limit = params.last(name)
     if not limit:
-        return usual
-    if not _NUMBER.fullmatch(limit) or not 1 <= int(limit) <= most:
-        raise BadParameter(f"{name} must be a number from 1 to {most}")
+        return default
+    if not _NUMBER.fullmatch(limit) or not 1 <= int(limit) <= maximum:
+        raise BadParameter(f"{name} must be a number from 1 to {maximum}")
     return int(limit)
 
 
@@ -161,13 +164,13 @@ def read_page(params: Params) -> SummaryPage:
     if limit * alerts > PAGE_ALERTS_MAX:
         raise BadParameter(f"limit times alerts must be at most {PAGE_ALERTS_MAX}")
     after = params.last("after")
-    place = _PLACE.fullmatch(after)
-    if after and place is None:
+    match = _CURSOR.fullmatch(after)
+    if after and match is None:
         raise BadParameter('after must be the "next" of another page')
     states = frozenset(params.many("state"))
     if not states.issubset(STATES):
         raise BadParameter(f"state must be one of {', '.join(STATES)}")
-    cursor = GroupPlace(int(place[1]), -int(place[2]), -int(place[3]), place[4]) if place else None
+    cursor = GroupSortKey(int(match[1]), -int(match[2]), -int(match[3]), match[4]) if match else None
     as_incidents = bool(params.many("incidents")) and params.flag("incidents")
     with_heartbeats = not as_incidents or bool(params.last("id"))
     if params.many("heartbeats"):
@@ -178,7 +181,7 @@ def read_page(params: Params) -> SummaryPage:
 def _receiver_filter(
     params: Params, mode: MatcherMode, receiver_labels: ReceiverLabels, budget: Budget | None
 ) -> ReceiverFilter | None:
-    """Whether any of the receivers named passes; None when all do, even no receiver at all."""
+    """Return a test of whether any of some receivers fits the query; None if the query does not select receivers."""
     pattern = receiver_pattern(params)
     matchers = parse_filter(
         params.many("receiver_matchers"), mode, "failed to parse receiver_matchers param: "
@@ -191,7 +194,7 @@ def _receiver_filter(
     by_labels = {
         name
         for name, labels in receiver_labels.items()
-        if all(one.matches_filter(labels, budget) for one in matchers)
+        if all(matcher.matches_filter(labels, budget) for matcher in matchers)
     }
 
     def has_name(name: str) -> bool:

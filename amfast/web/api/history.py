@@ -67,7 +67,8 @@ class HistoryApi:
         """Return the numbers of entries in steps of time, and the noisiest alerts."""
         if self._history is None:
             return json_response(404, _OFF)
-        params, now_ns = params_of(request.target.query), self._clock.now_ns()
+        params = params_of(request.target.query)
+        now_ns = self._clock.now_ns()
         try:
             matchers = parse_filter(params.many("filter"), self._mode, OF_FILTER)
             until_ns = _time(params, "until", now_ns, now_ns)
@@ -98,8 +99,8 @@ def read_question(params: Params, mode: MatcherMode, now_ns: int) -> HistoryQuer
     """Parse the query. Raises BadParameter for the first invalid parameter."""
     receiver = receiver_pattern(params)
     kinds = list(dict.fromkeys(params.many("event")))
-    if strange := [kind for kind in kinds if kind not in KINDS]:
-        raise BadParameter(f"there is no event {strange[0][:64]!r}, but {', '.join(KINDS)}")
+    if unknown_kinds := [kind for kind in kinds if kind not in KINDS]:
+        raise BadParameter(f"there is no event {unknown_kinds[0][:64]!r}, but {', '.join(KINDS)}")
     return HistoryQuery(
         matchers=parse_filter(params.many("filter"), mode, OF_FILTER),
         receiver="" if receiver is None else receiver.text,
@@ -116,18 +117,16 @@ def read_question(params: Params, mode: MatcherMode, now_ns: int) -> HistoryQuer
 def _after(text: str) -> Position | int | None:
     if not text:
         return None
-    found = _AFTER.fullmatch(text)
-    if found is None:
+    match = _AFTER.fullmatch(text)
+    if match is None:
         raise BadParameter('after must be the "next" of another page, or the id of an entry')
-    return (
-        min(int(found[1]), LAST_NS - IDS_A_TIME)
-        if found[1]
-        else Position(min(int(found[2]), LAST_NS), int(found[3]))
-    )
+    if entry_id := match[1]:
+        return min(int(entry_id), LAST_NS - IDS_A_TIME)
+    return Position(min(int(match[2]), LAST_NS), int(match[3]))
 
 
 def _time(params: Params, name: str, now_ns: int, default: int) -> int:
-    """Parse a time, or a duration before now. One beyond the times that the history can hold is their limit."""
+    """Parse a time, or a duration before now. It is clamped to the times that the history can hold."""
     text = params.last(name)
     if not text:
         return default

@@ -71,7 +71,7 @@ _ESCAPED = json.JSONDecoder(
 
 
 def first_value(body: bytes) -> Any:  # noqa: ANN401 - any JSON value
-    """The first JSON value in ``body``. Raises JsonBodyEmpty and BodyError."""
+    """The first JSON value in ``body``. Raises JsonBodyEmpty and JsonBodyError."""
     if len(body) > VALUES_MAX and sum(map(body.count, (b",", b"[", b"{"))) > VALUES_MAX:
         raise JsonBodyError(f"it holds more than {VALUES_MAX} values; send fewer at a time")
     text = body.decode("utf-8", _ONE_EACH)
@@ -118,8 +118,8 @@ def boolean(value: Any, where: str) -> bool:  # noqa: ANN401 - any JSON value
 
 def time(value: Any, where: str) -> Time:  # noqa: ANN401 - any JSON value
     written = text(value, where)
-    if (found := read_time(written)) is not None:
-        return Time(*found)
+    if (ns_and_offset := read_time(written)) is not None:
+        return Time(*ns_and_offset)
     try:
         return parse_rfc3339(written)
     except ValueError as error:
@@ -131,8 +131,8 @@ def label_map(value: Any, where: str, before: Mapping[str, str] | None) -> dict[
     if value is None:
         return None
     merged = dict(before or {})
-    for name, item in pairs(value, where):
-        merged[name] = "" if item is None else text(item, f"{where}.{name}")
+    for name, label_value in pairs(value, where):
+        merged[name] = "" if label_value is None else text(label_value, f"{where}.{name}")
     return merged
 
 

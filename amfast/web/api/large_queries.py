@@ -43,7 +43,7 @@ class LargeQueries:
             alerts = len(self._alerts) if filters_alerts else 0
             if len(query) > LARGE_QUERY_BYTES or may_be_large(unquote_plus(query)):
                 # Nothing is parsed or compiled again as long as the result of the thread refers to it.
-                return self._later(partial(self._prepare, query, alerts), lambda _kept: handler(request))
+                return self._later(partial(self._prepare, query, alerts), lambda _compiled: handler(request))
             try:
                 check_matcher_counts(params_of(query), alerts)
             except BadParameter as error:
@@ -56,27 +56,27 @@ class LargeQueries:
         """Raises BadParameter for too many matchers. The handler says what else is wrong."""
         params = params_of(query)
         check_matcher_counts(params, alerts)
-        kept: list[object] = [
+        compiled: list[object] = [
             prepare_filter(params.many(name), self._mode) for name in ("filter", "receiver_matchers")
         ]
         with suppress(BadParameter):
-            kept.append(receiver_pattern(params))
-        return kept
+            compiled.append(receiver_pattern(params))
+        return compiled
 
     def answer(self, read: Callable[[Budget | None], T], respond: Callable[[T], Answer]) -> Answer:
         """Respond to what is read from a query. Reading may match expressions, and may raise BadParameter."""
         try:
-            found = read(Budget())
+            parsed = read(Budget())
         except BadParameter as error:
             return json_response(400, str(error))
         except OverBudgetError:
             return self._later(partial(read, None), respond)
-        return respond(found)
+        return respond(parsed)
 
     async def _later(self, read: Callable[[], T], respond: Callable[[T], Answer]) -> Response:
         try:
-            found = await self._thread.run(read)
+            parsed = await self._thread.run(read)
         except BadParameter as error:
             return json_response(400, str(error))
-        response = respond(found)
+        response = respond(parsed)
         return response if isinstance(response, Response) else await response

@@ -13,12 +13,12 @@ from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import DurationError, parse_duration
 from amfast.model.silence import NO_COMMENT, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
-from amfast.oncall.acknowledgements import AT_MOST_NS, Made, NotConfirmed, OnlyMuted, TakenBack
+from amfast.oncall.acknowledgements import AT_MOST_NS, NewAcknowledgement, NotConfirmed, OnlyMuted, TakenBack
 from amfast.web.api import json_in
 from amfast.web.api.filters import BadParameter
 from amfast.web.api.large_queries import Answer, LargeQueries
 from amfast.web.errors import RequestRefused, body_unreadable, required, short_body
-from amfast.web.json_out import json_response
+from amfast.web.json_out import json_response, unless_empty
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, Decisions, SilenceStore
@@ -31,7 +31,7 @@ _COVERS_NO_OTHERS: Final = {"firingAlerts": 0, "combinations": 0, "examples": []
 _FIELDS: Final = ("createdBy", "comment", "atMost")
 
 
-class _Wish(NamedTuple):
+class _PostedAcknowledgement(NamedTuple):
     author: str
     comment: str
     at_most_ns: int
@@ -56,25 +56,26 @@ class OnCallApi:
 
     def _post(self, request: WebRequest) -> Answer:
         user = request.user or ""
-        wish, params = _read_wish(short_body(request), user), params_of(request.target.query)
-        wish = wish._replace(author=request.grants.author(wish.author))
+        posted = _read_body(short_body(request), user)
+        params = params_of(request.target.query)
+        posted = posted._replace(author=request.grants.author(posted.author))
         also = [state for state in (*_MUTES, "recovered") if params.last(state) and params.flag(state)]
         is_confirmed = bool(params.last("confirm")) and params.flag("confirm")
 
-        async def acknowledge(wanted: AlertFilter) -> Response:
-            made = await self._decisions.acknowledge(
-                wanted, *wish, user, also=also, is_confirmed=is_confirmed, grants=request.grants
+        async def acknowledge(selection: AlertFilter) -> Response:
+            acknowledgements = await self._decisions.acknowledge(
+                selection, *posted, user, also=also, is_confirmed=is_confirmed, grants=request.grants
             )
-            if not made:
-                where = "" if wanted.takes_receivers is None else " in a route to that receiver"
+            if not acknowledgements:
+                where = "" if selection.takes_receivers is None else " in a route to that receiver"
                 return json_response(404, f"no such alert fires{where}, so there is nothing to acknowledge")
-            return json_response(200, list(map(_made, made)))
+            return json_response(200, list(map(_acknowledged, acknowledgements)))
 
         return self._change(request, acknowledge)
 
     def _delete(self, request: WebRequest) -> Answer:
-        async def unacknowledge(wanted: AlertFilter) -> Response:
-            ended = await self._decisions.unacknowledge(wanted, _who_takes_back(request), request.grants)
+        async def unacknowledge(selection: AlertFilter) -> Response:
+            ended = await self._decisions.unacknowledge(selection, _who_takes_back(request), request.grants)
             if not ended:
                 return json_response(404, "no such alert fires and is acknowledged")
             return json_response(200, list(map(_taken_back, ended)))
@@ -82,9 +83,9 @@ class OnCallApi:
         return self._change(request, unacknowledge)
 
     def _change(self, request: WebRequest, change: Callable[[AlertFilter], Awaitable[Response]]) -> Answer:
-        async def once_kept(wanted: AlertFilter) -> Response:
+        async def once_written(selection: AlertFilter) -> Response:
             try:
-                response = await change(wanted)
+                response = await change(selection)
             except OnlyMuted as error:
                 return json_response(404, str(error))
             except NotConfirmed as error:
@@ -96,14 +97,14 @@ class OnCallApi:
 
         # The change is completed even if the client does not wait for the response.
         return self._large.answer(
-            partial(self._selection, request), lambda wanted: asyncio.shield(once_kept(wanted))
+            partial(self._selection, request), lambda selection: asyncio.shield(once_written(selection))
         )
 
     def _selection(self, request: WebRequest, budget: Budget | None) -> AlertFilter:
-        wanted = self._read_filter(request, budget)
-        if not (wanted.matchers or wanted.group_id or wanted.words or wanted.takes_receivers):
+        selection = self._read_filter(request, budget)
+        if not (selection.matchers or selection.group_id or selection.words or selection.takes_receivers):
             raise BadParameter("name the alerts with filter, or their group with id")
-        return replace(wanted, without=frozenset(params_of(request.target.query).many("without")))
+        return replace(selection, without=frozenset(params_of(request.target.query).many("without")))
 
 
 def _who_takes_back(request: WebRequest) -> str:
@@ -114,24 +115,24 @@ def _who_takes_back(request: WebRequest) -> str:
     return request.user or named
 
 
-def _read_wish(body: bytes, user: str) -> _Wish:
+def _read_body(body: bytes, user: str) -> _PostedAcknowledgement:
     """Raises RequestRefused."""
-    given = dict.fromkeys(_FIELDS, "")
+    fields = dict.fromkeys(_FIELDS, "")
     try:
         for name, value in json_in.pairs(json_in.first_value(body.strip() or b"{}"), "the body"):
-            if name not in given:
+            if name not in fields:
                 raise json_in.JsonBodyError(f"{name[:40]!r} is none of {', '.join(_FIELDS)}")  # noqa: TRY301
-            given[name] = "" if value is None else json_in.text(value, name)
-        at_most_ns = parse_duration(given["atMost"]) if given["atMost"] else AT_MOST_NS
+            fields[name] = "" if value is None else json_in.text(value, name)
+        at_most_ns = parse_duration(fields["atMost"]) if fields["atMost"] else AT_MOST_NS
     except json_in.JsonBodyError as error:
         raise body_unreadable("acknowledgement", str(error)) from None
     except DurationError as error:
         raise body_unreadable("acknowledgement", f"atMost: {error}") from None
     if not NS <= at_most_ns <= LONGEST_NS:
         raise RequestRefused(400, 400, "an acknowledgement must last between 1s and 366d")
-    if not (author := given["createdBy"] or user):
+    if not (author := fields["createdBy"] or user):
         raise required("createdBy")
-    return _Wish(author, given["comment"] or NO_COMMENT, at_most_ns)
+    return _PostedAcknowledgement(author, fields["comment"] or NO_COMMENT, at_most_ns)
 
 
 def brief(silence: Silence) -> dict[str, object]:
@@ -146,19 +147,19 @@ def brief(silence: Silence) -> dict[str, object]:
 
 
 def _taken_back(ended: TakenBack) -> dict[str, object]:
-    not_allowed = {"notAllowed": ended.not_allowed} if ended.not_allowed else {}
+    not_allowed = unless_empty("notAllowed", ended.not_allowed)
     return brief(ended.silence) | {"restores": ended.restores, **not_allowed}
 
 
-def _made(made: Made) -> dict[str, object]:
-    alerts, receivers = made.not_notified
-    return brief(made.silence) | {
-        "endsAt": format_ms(Time(made.silence.ends_at_ns)),
-        "alerts": len(made.silence.named_alerts or ()),
-        "leftOut": made.left_out,
-        **({"notAllowed": made.not_allowed} if made.not_allowed else {}),
-        **({"recovered": made.recovered} if made.recovered else {}),
+def _acknowledged(outcome: NewAcknowledgement) -> dict[str, object]:
+    alerts, receivers = outcome.not_notified
+    return brief(outcome.silence) | {
+        "endsAt": format_ms(Time(outcome.silence.ends_at_ns)),
+        "alerts": len(outcome.silence.named_alerts or ()),
+        "leftOut": outcome.left_out,
+        **unless_empty("notAllowed", outcome.not_allowed),
+        **unless_empty("recovered", outcome.recovered),
         "notNotified": {"alerts": len(alerts), "examples": alerts[:_EXAMPLES], "receivers": receivers},
-        "replaces": made.replaces,
+        "replaces": outcome.replaces,
         "alsoCovers": _COVERS_NO_OTHERS,
     }

@@ -13,7 +13,7 @@ from amfast.web.ports import SilenceStore, StatusReader
 READ_WAIT_S: Final = 0.3
 """A request that reads waits this long for gossip. After that, another node is likely to be quicker."""
 CHANGE_WAIT_S: Final = 2.0
-_LOOK_S: Final = 0.01
+_POLL_S: Final = 0.01
 VERSIONS_MAX: Final = 16
 _SEARCHED_BYTES: Final = 256 * 1024
 _ID: Final = r"[0-9a-f]{8}-[0-9a-f-]{27}"
@@ -55,7 +55,7 @@ class OwnChanges:
         while versions and self._clock.monotonic_us() < until_us:
             if self._has(versions) and self._silences.are_indexed:
                 break
-            await self._clock.sleep(_LOOK_S)
+            await self._clock.sleep(_POLL_S)
         is_behind = not self._has(versions) or self._reads_too_early(request)
         result = handler(request)
         response = result if isinstance(result, Response) else await result

@@ -54,7 +54,9 @@ def parse_silence(body: bytes, now_ns: int, is_name: NameCheck, user: str = "") 
         posted.created_by = user
     if posted.annotations and REPEAT in posted.annotations:
         _plan(posted, posted.annotations, now_ns)
-    matchers, starts_at, ends_at = posted.matchers, posted.starts_at, posted.ends_at
+    matchers = posted.matchers
+    starts_at = posted.starts_at
+    ends_at = posted.ends_at
     if posted.comment is None:
         raise required("comment")
     if posted.created_by is None:
@@ -106,12 +108,15 @@ def _matchers(matchers: list[_Matcher]) -> tuple[MatcherSpec, ...]:
             raise required(f"matchers.{index}.name")
         if value is None:
             raise required(f"matchers.{index}.value")
-        specs.append(MatcherSpec((_EQUAL if is_equal else _NOT_EQUAL) + is_regex, name, value))
+        plain_type = _EQUAL if is_equal else _NOT_EQUAL
+        # The number of each type for regular expressions follows that of its plain type.
+        specs.append(MatcherSpec(plain_type + is_regex, name, value))
     return tuple(specs)
 
 
 def _check_matchers(specs: tuple[MatcherSpec, ...], is_name: NameCheck) -> None:
-    all_match_empty, effort = True, CompileBudget()
+    all_match_empty = True
+    effort = CompileBudget()
     for index, spec in enumerate(specs):
         if not is_name(spec.name):
             raise _invalid(index, f"invalid label name {quote(spec.name)}")
@@ -165,43 +170,43 @@ def _read(body: bytes) -> _Posted:
 
 def _read_silence(value: Any) -> _Posted:  # noqa: ANN401 - any JSON value
     posted = _Posted()
-    for name, item in json_in.pairs(value, "the silence"):
-        known = name if name in _NAMES else _FIELDS.get(json_in.fold(name))
-        if known == "annotations":
-            posted.annotations = json_in.label_map(item, "annotations", posted.annotations)
-        elif known == "matchers":
-            posted.matchers = _read_matchers(item)
-        elif known == "startsAt":
-            posted.starts_at = None if item is None else json_in.time(item, "startsAt")
-        elif known == "endsAt":
-            posted.ends_at = None if item is None else json_in.time(item, "endsAt")
-        elif known == "comment":
-            posted.comment = None if item is None else json_in.text(item, "comment")
-        elif known == "createdBy":
-            posted.created_by = None if item is None else json_in.text(item, "createdBy")
-        elif known == "id" and item is not None:
-            posted.id = json_in.text(item, "id")
+    for name, field_value in json_in.pairs(value, "the silence"):
+        field_name = name if name in _NAMES else _FIELDS.get(json_in.fold(name))
+        if field_name == "annotations":
+            posted.annotations = json_in.label_map(field_value, "annotations", posted.annotations)
+        elif field_name == "matchers":
+            posted.matchers = _read_matchers(field_value)
+        elif field_name == "startsAt":
+            posted.starts_at = None if field_value is None else json_in.time(field_value, "startsAt")
+        elif field_name == "endsAt":
+            posted.ends_at = None if field_value is None else json_in.time(field_value, "endsAt")
+        elif field_name == "comment":
+            posted.comment = None if field_value is None else json_in.text(field_value, "comment")
+        elif field_name == "createdBy":
+            posted.created_by = None if field_value is None else json_in.text(field_value, "createdBy")
+        elif field_name == "id" and field_value is not None:
+            posted.id = json_in.text(field_value, "id")
     return posted
 
 
 def _read_matchers(value: Any) -> list[_Matcher] | None:  # noqa: ANN401 - any JSON value
     if value is None:
         return None
-    items = json_in.array(value, "matchers")
-    return [_read_matcher(item, f"matcher {index}") for index, item in enumerate(items)]
+    elements = json_in.array(value, "matchers")
+    return [_read_matcher(element, f"matcher {index}") for index, element in enumerate(elements)]
 
 
 def _read_matcher(value: Any, where: str) -> _Matcher:  # noqa: ANN401 - any JSON value
     label = pattern = is_regex = None
     is_equal = True
-    for name, item in json_in.pairs(value, where):
-        known = name if name in _MATCHER_NAMES else _MATCHER_FIELDS.get(json_in.fold(name))
-        if known == "name":
-            label = None if item is None else json_in.text(item, f"{where}: name")
-        elif known == "value":
-            pattern = None if item is None else json_in.text(item, f"{where}: value")
-        elif known == "isRegex":
-            is_regex = None if item is None else json_in.boolean(item, f"{where}: isRegex")
-        elif known == "isEqual":
-            is_equal = True if item is None else json_in.boolean(item, f"{where}: isEqual")
+    for name, field_value in json_in.pairs(value, where):
+        field_name = name if name in _MATCHER_NAMES else _MATCHER_FIELDS.get(json_in.fold(name))
+        if field_name == "name":
+            label = None if field_value is None else json_in.text(field_value, f"{where}: name")
+        elif field_name == "value":
+            pattern = None if field_value is None else json_in.text(field_value, f"{where}: value")
+        elif field_name == "isRegex":
+            is_regex = None if field_value is None else json_in.boolean(field_value, f"{where}: isRegex")
+        elif field_name == "isEqual":
+            is_equal = True if field_value is None else json_in.boolean(field_value, f"{where}: isEqual")
     return label, pattern, is_regex, is_equal

@@ -48,12 +48,12 @@ class SeriesApi:
             return json_in_portions(_portions([series for series in planned if not series.has_ended]))
         series_id = await in_steps(self._decisions.series_edits.search(any_id), self._clock.pause)
         # Earlier versions ignore the parameter and list all series, so a client needs to see that it was used.
-        found = [
+        matching = [
             _planned(series) | {"foundBy": any_id, "hasEnded": series.has_ended}
             for series in planned
             if series.id == series_id
         ]
-        return json_response(200, found)
+        return json_response(200, matching)
 
     def finish(self, request: WebRequest) -> Awaitable[Response]:
         """End the running window of a series. Raises RequestRefused."""
@@ -101,9 +101,10 @@ def _times(starts_ns: int, ends_ns: int) -> dict[str, str]:
 
 def _portions(series: Sequence[Planned]) -> Iterator[bytes]:
     yield b"["
-    for number, some in enumerate(batches(series)):
-        text = encode_for_html(list(map(_planned, some)))[1:-1]
-        yield (b"," if number else b"") + text.encode("utf-8", "replace")
+    for number, batch in enumerate(batches(series)):
+        text = encode_for_html(list(map(_planned, batch)))[1:-1]
+        comma = b"," if number else b""
+        yield comma + text.encode("utf-8", "replace")
     yield b"]\n"
 
 

@@ -53,28 +53,32 @@ class SilencesApi:
         self._is_name = partial(valid_label_name, mode=mode)
 
     def get(self, request: WebRequest) -> Response | Awaitable[Response]:
-        """List the silences that the filter and the wanted states leave."""
+        """List the silences that the filter and the requested states leave."""
         params = params_of(request.target.query)
         try:
             matchers = parse_filter(params.many("filter"), self._mode)
         except BadParameter as error:
             return json_response(400, str(error))
         specs = {MatcherSpec(int(matcher.type), matcher.name, matcher.value) for matcher in matchers}
-        wanted = {state for state in _STATES if params.flag(state)}
+        states = {state for state in _STATES if params.flag(state)}
         now_ns = self._clock.now_ns()
         silences = iter(self._store.list())
         digest = None if request.header(b"if-none-match") is None else xxh3_64()
 
         def choose() -> list[Silence] | None:
             """Filter and sort the silences of the next step. Returns None at the end."""
-            some = list(islice(silences, STEP_ITEMS))
-            chosen = [one for one in some if one.state(now_ns) in wanted and _has(one, specs)]
+            batch = list(islice(silences, STEP_ITEMS))
+            chosen = [
+                silence for silence in batch if silence.state(now_ns) in states and _has(silence, specs)
+            ]
             if digest is not None:
                 digest.update(
-                    repr([(one.id, one.updated_at_ns, one.state(now_ns)) for one in chosen]).encode()
+                    repr(
+                        [(silence.id, silence.updated_at_ns, silence.state(now_ns)) for silence in chosen]
+                    ).encode()
                 )
             chosen.sort(key=partial(_order, now_ns=now_ns))
-            return chosen if some else None
+            return chosen if batch else None
 
         first = choose()
         second = choose()
@@ -89,14 +93,15 @@ class SilencesApi:
         now_ns: int,
         digest: xxh3_64 | None,
     ) -> Response:
-        while (more := choose()) is not None:
-            chosen.append(more)
+        while (batch := choose()) is not None:
+            chosen.append(batch)
             await self._clock.pause()
         return _tagged(_listing(chosen, now_ns), digest)
 
     def post(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Create or update a silence. Raises RequestRefused."""
-        body, user = bytes(request.body), request.user or ""
+        body = bytes(request.body)
+        user = request.user or ""
         if len(body) > LARGE_BYTES or may_be_large(body.decode("latin-1")):
             return self._post_large(body, user, request.grants)
         return self._set(partial(self._read, body, user), user, request.grants)
@@ -106,11 +111,12 @@ class SilencesApi:
             return patterns_in(body), self._read(body, user)
 
         try:
-            kept, silence = await self._thread.run(read)  # Patterns that are kept are not compiled again.
+            # Patterns are not compiled again as long as something refers to them.
+            patterns, silence = await self._thread.run(read)
         except SilenceRefused as error:
             return json_response(400, str(error))
         answer = self._set(lambda: silence, user, grants)
-        del kept
+        del patterns
         return answer if isinstance(answer, Response) else await answer
 
     def _read(self, body: bytes, user: str) -> Silence:
@@ -122,7 +128,9 @@ class SilencesApi:
             if grants.is_scoped:
                 silence = self._within_scope(silence, grants)
             silence_id = (self._series or self._store).set(silence, user)
-            return self._once_kept(Response(200, b'{"silenceID":%b}\n' % json_text(silence_id), JSON_HEADERS))
+            return self._once_written(
+                Response(200, b'{"silenceID":%b}\n' % json_text(silence_id), JSON_HEADERS)
+            )
         except SilenceRefused as error:
             return json_response(400, str(error))
         except SilenceNotFound:
@@ -173,9 +181,9 @@ class SilencesApi:
         silence = self._store.get(silence_id)
         if silence is None:
             return Response(404)
-        return _unshowable(silence) or Response(
-            200, _shown(silence, self._clock.now_ns()) + b"\n", JSON_HEADERS
-        )
+        if (refusal := _unshowable(silence)) is not None:
+            return refusal
+        return Response(200, _shown(silence, self._clock.now_ns()) + b"\n", JSON_HEADERS)
 
     def delete(self, request: WebRequest) -> Response | Awaitable[Response]:
         """End one silence, or the series that has a window with this id. Raises RequestRefused."""
@@ -190,13 +198,13 @@ class SilencesApi:
                 return Response(404)
             request.grants.check(silence)
         is_known = self._store.expire(silence_id, request.user or "")
-        return self._once_kept(Response(200)) if is_known else Response(404)
+        return self._once_written(Response(200)) if is_known else Response(404)
 
     async def _end_acknowledgement(
         self, decisions: Decisions, silence_id: str, request: WebRequest
     ) -> Response:
         await decisions.end_acknowledgement(silence_id, request.user or "", request.grants)
-        answer = self._once_kept(Response(200))
+        answer = self._once_written(Response(200))
         return answer if isinstance(answer, Response) else await answer
 
     async def _end_series(self, series: SeriesEdits, any_id: str, request: WebRequest) -> Response:
@@ -208,12 +216,12 @@ class SilencesApi:
             series.end(series_id, request.user or "")
         except SilenceNotFound:
             return Response(404)
-        answer = self._once_kept(
+        answer = self._once_written(
             json_response(200, {"seriesID": series_id, "message": "the series has ended"})
         )
         return answer if isinstance(answer, Response) else await answer
 
-    def _once_kept(self, response: Response) -> Response | Awaitable[Response]:
+    def _once_written(self, response: Response) -> Response | Awaitable[Response]:
         """Return the response once the change is on disk. If the disk fails, the change still holds in memory."""
         return self._after_write(response) if self._store.is_write_pending else response
 
@@ -265,8 +273,8 @@ def _unshowable(silence: Silence) -> Response | None:
 
 def _listing(chosen: Sequence[Sequence[Silence]], now_ns: int) -> Response:
     """Merge sorted lists into one response."""
-    for some in chosen:
-        for silence in some:
+    for batch in chosen:
+        for silence in batch:
             if (refused := _unshowable(silence)) is not None:
                 return refused
     return json_in_portions(_portions(merge(*chosen, key=partial(_order, now_ns=now_ns)), now_ns))

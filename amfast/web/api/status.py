@@ -19,7 +19,7 @@ from amfast.model.labels import Labels, make_labels
 from amfast.model.timestamp import Time, format_ms
 from amfast.web.api.filters import OF_FILTER, BadParameter, parse_filter
 from amfast.web.api.large_queries import Answer, LargeQueries
-from amfast.web.json_out import json_response
+from amfast.web.json_out import json_response, unless_empty
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import BuildInfo, ClusterReader, IntegrationStatus, Retest, RouteStatus, StatusReader
@@ -53,14 +53,15 @@ class StatusApi:
             for name, address in sorted(cluster.peers, key=lambda peer: peer[0])
         ]
         shown["status"] = cluster.status
-        build, extra = self._build, self._status.extra_config_text()
+        build = self._build
+        extra = self._status.extra_config_text()
         return json_response(
             200,
             {
                 "cluster": shown,
-                "config": {"original": self._status.config_text()} | ({"extra": extra} if extra else {}),
+                "config": {"original": self._status.config_text()} | unless_empty("extra", extra),
                 "uptime": format_ms(self._status.uptime),
-                **({"user": request.user} if request.user else {}),
+                **unless_empty("user", request.user),
                 "versionInfo": {
                     "branch": build.branch,
                     "buildDate": build.build_date,
@@ -92,15 +93,23 @@ class StatusApi:
     def _show_receivers(self, receivers: Sequence[tuple[str, Labels]]) -> Answer:
         if self._members is not None:
             return self._show_for_cluster(self._members, receivers)
-        return json_response(200, [_receiver(*one, self._status.integrations(one[0])) for one in receivers])
+        return json_response(
+            200, [_receiver(name, labels, self._status.integrations(name)) for name, labels in receivers]
+        )
 
     async def _show_for_cluster(
         self, members: ClusterReader, receivers: Sequence[tuple[str, Labels]]
     ) -> Response:
         """Each receiver names the members that could not be asked, because the answer has to remain a list."""
         integrations, unasked = await members.integrations()
-        more = {"unasked": [one.as_json() for one in unasked]} if unasked else {}
-        return json_response(200, [_receiver(*one, integrations.get(one[0], ())) | more for one in receivers])
+        unasked_field = {"unasked": [member.as_json() for member in unasked]} if unasked else {}
+        return json_response(
+            200,
+            [
+                _receiver(name, labels, integrations.get(name, ())) | unasked_field
+                for name, labels in receivers
+            ],
+        )
 
     def get_routes(self, request: WebRequest) -> Answer:
         """Return the tree of routes. Given the labels of an alert as ``filter=name="value"``, mark those that match."""
@@ -119,7 +128,8 @@ class StatusApi:
 async def retest_receiver(status: StatusReader, retest: Retest, request: WebRequest) -> Response:
     """Send a test alert through the failing integrations of the receiver that the request names."""
     params = params_of(request.target.query)
-    receiver, pairs = params.last("receiver"), [text.partition("=") for text in params.many("label")]
+    receiver = params.last("receiver")
+    pairs = [text.partition("=") for text in params.many("label")]
     if all(receiver != name for name, _ in status.receivers()):
         return json_response(404, f"no receiver is named {receiver[:_NAME_CHARS_MAX]!r}")
     try:
@@ -143,22 +153,30 @@ def _route(route: RouteStatus) -> dict[str, object]:
 
 
 def _receiver(name: str, labels: Labels, integrations: Iterable[IntegrationStatus]) -> dict[str, object]:
-    return {"integrations": [_integration(one) for one in integrations], "labels": dict(labels), "name": name}
+    return {
+        "integrations": [_integration(status) for status in integrations],
+        "labels": dict(labels),
+        "name": name,
+    }
 
 
 def _integration(status: IntegrationStatus) -> dict[str, object]:
     """Return the status under the field names of Grafana's and Mimir's Alertmanagers, where they have any."""
+    failing_since = _time(status.failing_since_ns) if status.failing_since_ns else None
+    # An attempt that is known from the log has the field even if its node is unknown.
+    has_node = status.node or status.is_from_log
+    node_field = {"node": status.node} if has_node else {}
     return {
-        **({"failingSince": _time(status.failing_since_ns)} if status.failing_since_ns else {}),
+        **unless_empty("failingSince", failing_since),
         "index": status.index,
         "lastNotifyAttempt": _time(status.attempted_at_ns),
         "lastNotifyAttemptDuration": None if status.took_ns is None else format_go_duration(status.took_ns),
         "lastNotifyAttemptError": status.error,
-        **({"lastNotifyAttemptWarning": status.warning} if status.warning else {}),
+        **unless_empty("lastNotifyAttemptWarning", status.warning),
         "name": status.name,
         "nextNotifyAttempt": _time(status.next_at_ns),
-        **({"node": status.node} if status.node or status.is_from_log else {}),
-        **({"fromLog": True} if status.is_from_log else {}),
+        **node_field,
+        **unless_empty("fromLog", status.is_from_log),
         "sendResolved": status.send_resolved,
     }
 
@@ -178,4 +196,4 @@ def _sharing(objection: str | None) -> dict[str, object]:
     """Return the fields that say whether this node gets alerts from a peer. The node's own entry has none."""
     if objection is None:
         return {}
-    return {"sharesAlerts": not objection} | ({"notSharingBecause": objection} if objection else {})
+    return {"sharesAlerts": not objection} | unless_empty("notSharingBecause", objection)

@@ -52,7 +52,8 @@ class AnswerHeads:
 
 
 def _written(status: int, headers: Headers, framing: str, *, is_http10: bool) -> bytes:
-    lines = [f"HTTP/1.{0 if is_http10 else 1} {status} {reason(status)}\r\n"]
+    version = "1.0" if is_http10 else "1.1"
+    lines = [f"HTTP/{version} {status} {reason(status)}\r\n"]
     lines += [f"{name}: {value.translate(_ONE_LINE)}\r\n" for name, value in headers]
     return ("".join(lines) + framing).encode("latin-1", "replace")
 

@@ -155,7 +155,7 @@ class ServerConnection(RequestReader):
     def on_result(self, request: WebRequest, size: int, result: Response | Awaitable[Response]) -> None:
         self._hold(size)
         self._body_bytes = 0
-        self._give(request, result)
+        self._respond(request, result)
 
     def _owe_continue(self) -> None:
         if self._is_idle:
@@ -163,8 +163,8 @@ class ServerConnection(RequestReader):
         else:
             self._owes_continue = True
 
-    def _on_foreign(self, first: int) -> None:
-        why = _TLS_HERE if first == _TLS_HANDSHAKE else _NO_HTTP
+    def _on_foreign(self, first_byte: int) -> None:
+        why = _TLS_HERE if first_byte == _TLS_HANDSHAKE else _NO_HTTP
         self._context.log_refusal(why, self._transport.get_extra_info("peername"))
 
     def _refuse(self, response: Response) -> None:
@@ -185,29 +185,29 @@ class ServerConnection(RequestReader):
     def _is_idle(self) -> bool:
         return self._is_free and not self._waiting
 
-    def _take(self, item: WebRequest | Response) -> None:
+    def _take(self, message: WebRequest | Response) -> None:
         if self._is_idle:
-            self._handle(item)
+            self._handle(message)
         else:
-            if isinstance(item, WebRequest):
-                item.body = bytes(item.body)
-            self._waiting.append(item)
+            if isinstance(message, WebRequest):
+                message.body = bytes(message.body)
+            self._waiting.append(message)
 
-    def _handle(self, item: WebRequest | Response) -> None:
-        if isinstance(item, Response):
-            self._write(None, item)
+    def _handle(self, message: WebRequest | Response) -> None:
+        if isinstance(message, Response):
+            self._write(None, message)
             return
         try:
-            result = self._context.handler(item)
+            result = self._context.handler(message)
         except Exception as error:  # noqa: BLE001 - it is logged
-            result = self.on_error(item, error)
-        self._give(item, result)
+            result = self.on_error(message, error)
+        self._respond(message, result)
 
     def on_error(self, request: WebRequest, error: BaseException) -> Response:
         self._context.log.error("%s %s failed", request.method, request.target.raw_path, exc_info=error)
         return refusal(500)
 
-    def _give(self, request: WebRequest, result: Response | Awaitable[Response]) -> None:
+    def _respond(self, request: WebRequest, result: Response | Awaitable[Response]) -> None:
         if (settings := self._context.settings) is not None:
             self._admitted_by = settings.config
         if isinstance(result, Response):
@@ -240,28 +240,32 @@ class ServerConnection(RequestReader):
         """Keep reading unless much output is pending, so that a disconnect is noticed even during a response."""
         is_busy = self._answering is not None or self._stream is not None
         owes_much = self._write_paused or self._waiting or (is_busy and self._io.in_message)
-        wants = self._ending or not owes_much
-        if wants != self._reading and not self._transport.is_closing():
-            self._reading = wants
-            (self._transport.resume_reading if wants else self._transport.pause_reading)()
+        should_read = self._ending or not owes_much
+        if should_read != self._reading and not self._transport.is_closing():
+            self._reading = should_read
+            if should_read:
+                self._transport.resume_reading()
+            else:
+                self._transport.pause_reading()
 
     def _write(self, request: WebRequest | None, response: Response) -> None:
         if request is not None:
             self._release(len(request.body))
-        self._request, self._sending = request, response
+        self._request = request
+        self._sending = response
         if self._transport.is_closing():
             if response.parts is not None:
                 close_parts(response.parts)
             self._sent()
             return
-        keep = request is not None and request.keep_alive and not response.close
-        keep = keep and not self._context.draining and not self._ending and not self._is_last
+        keep_alive = request is not None and request.keep_alive and not response.close
+        keep_alive = keep_alive and not self._context.draining and not self._ending and not self._is_last
         if response.parts is not None:
-            self._write_parts(request, response, response.parts, keep=keep)
+            self._write_parts(request, response, response.parts, keep_alive=keep_alive)
             return
         is_http10 = request is not None and request.is_http10
         has_body = request is None or request.method != "HEAD"
-        framing = _connection_line(keep=keep, is_http10=is_http10)
+        framing = _connection_line(keep_alive=keep_alive, is_http10=is_http10)
         if has_body and response.status not in BODILESS:
             framing = f"Content-Length: {len(response.body)}\r\n{framing}"
         head = self._context.answer_heads.head(
@@ -273,23 +277,24 @@ class ServerConnection(RequestReader):
             self._transport.write(head + response.body)
         else:
             self._transport.writelines((head, response.body))
-        self._written(keep=keep)
+        self._written(keep_alive=keep_alive)
 
-    def _written(self, *, keep: bool) -> None:
+    def _written(self, *, keep_alive: bool) -> None:
         """Finish a response whose bytes are all with the transport."""
         if not self._write_paused:
             self._sent()
         if not self._io.in_message:
             self._since_us = self._context.clock.monotonic_us()
-        if not keep:
+        if not keep_alive:
             self._end()
 
     def _write_parts(
-        self, request: WebRequest | None, response: Response, parts: Iterator[Part], *, keep: bool
+        self, request: WebRequest | None, response: Response, parts: Iterator[Part], *, keep_alive: bool
     ) -> None:
         is_http10 = request is not None and request.is_http10
-        keep = keep and not is_http10  # In HTTP/1.0, closing the connection marks the end of the body.
-        framing = _connection_line(keep=keep, is_http10=is_http10)
+        # In HTTP/1.0, closing the connection marks the end of the body.
+        keep_alive = keep_alive and not is_http10
+        framing = _connection_line(keep_alive=keep_alive, is_http10=is_http10)
         if not is_http10:
             framing = f"Transfer-Encoding: chunked\r\n{framing}"
         head = self._context.answer_heads.head(
@@ -298,13 +303,13 @@ class ServerConnection(RequestReader):
         if request is not None and request.method == "HEAD":
             close_parts(parts)
             self._transport.write(head)
-            self._written(keep=keep)
+            self._written(keep_alive=keep_alive)
             return
         name = "" if request is None else f"{request.method} {request.target.raw_path}"
 
         def done() -> None:
             self._stream = None
-            self._written(keep=keep and not self._context.draining and not self._ending)
+            self._written(keep_alive=keep_alive and not self._context.draining and not self._ending)
             self._advance()
 
         def broken(error: Exception) -> None:
@@ -368,14 +373,16 @@ class ServerConnection(RequestReader):
 
     def _expel(self) -> None:
         """Cut a response that is being sent, so that it does not look complete."""
-        attrs = {"user": (self._request and self._request.user) or ""}
+        user = None if self._request is None else self._request.user
+        attrs = {"user": user or ""}
         self._context.log.info(
             "Ended an answer, as the access of its client has changed", extra={"attrs": attrs}
         )
         cut(self._transport)
 
     def _is_still_allowed(self, request: WebRequest) -> bool:
-        settings, earlier = self._context.settings, self._admitted_by
+        settings = self._context.settings
+        earlier = self._admitted_by
         if settings and earlier and not settings.still_admits(request.user, earlier):
             return False
         return self._context.still_allows(request)
@@ -407,7 +414,8 @@ class ServerConnection(RequestReader):
     def _check_peer(self, waited_us: int) -> None:
         if not self._io.in_message:
             is_crowded = len(self._context.connections) > bounds.CROWD
-            if waited_us > (bounds.CROWDED_TIMEOUT_US if is_crowded else bounds.IDLE_TIMEOUT_US):
+            timeout_us = bounds.CROWDED_TIMEOUT_US if is_crowded else bounds.IDLE_TIMEOUT_US
+            if waited_us > timeout_us:
                 self._end()
             self._is_last = waited_us > bounds.IDLE_NOTICE_US
             return
@@ -418,7 +426,7 @@ class ServerConnection(RequestReader):
             self._refuse(refusal(408))
 
 
-def _connection_line(*, keep: bool, is_http10: bool) -> str:
-    if not keep:
+def _connection_line(*, keep_alive: bool, is_http10: bool) -> str:
+    if not keep_alive:
         return "Connection: close\r\n"
     return "Connection: keep-alive\r\n" if is_http10 else ""

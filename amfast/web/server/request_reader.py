@@ -37,7 +37,7 @@ _TEXT: Final = frozenset((*range(0x20, 0x7F), *b"\r\n"))
 _ROOM_BYTES_MIN: Final = 4096
 
 
-Known: TypeAlias = tuple[str, RequestTarget, list[tuple[bytes, bytes]], dict[bool, Handler]]
+KnownHead: TypeAlias = tuple[str, RequestTarget, list[tuple[bytes, bytes]], dict[bool, Handler]]
 """A known head stands for a method, a target, headers, and the handlers for requests with and without a body."""
 
 
@@ -91,7 +91,7 @@ class RequestReader(asyncio.BufferedProtocol):
 
     # Methods of the writing half
 
-    def _take(self, item: WebRequest | Response) -> None:
+    def _take(self, message: WebRequest | Response) -> None:
         """Handle a request or send a refusal. The memory of the body is valid only during this call."""
         raise NotImplementedError
 
@@ -99,7 +99,7 @@ class RequestReader(asyncio.BufferedProtocol):
         """Send an error after the pending responses, ignore further input, and close."""
         raise NotImplementedError
 
-    def _on_foreign(self, first: int) -> None:
+    def _on_foreign(self, first_byte: int) -> None:
         """Log that the peer speaks another protocol, whose first byte is given."""
         raise NotImplementedError
 
@@ -109,11 +109,11 @@ class RequestReader(asyncio.BufferedProtocol):
 
     # Known heads
 
-    def on_partial_body(self, meaning: Known, start: int, end: int, whole: int) -> None:
+    def on_partial_body(self, head: KnownHead, start: int, end: int, whole: int) -> None:
         self._begin_message()
         self._since_us = self._context.clock.monotonic_us()
         self._headers_done = True
-        self._method = meaning[0]
+        self._method = head[0]
         if whole - start > bounds.BODY_BYTES_MAX:
             self._refuse(_BIG_BODY)
             return
@@ -122,10 +122,10 @@ class RequestReader(asyncio.BufferedProtocol):
         pad = self._context.pad
         lent = self._context.lend_pad() if whole <= len(pad) else None
         if lent is not None:
-            self._io.body_buffer = BodyBuffer(meaning, lent, start, end, whole, is_lent=True)
+            self._io.body_buffer = BodyBuffer(head, lent, start, end, whole, is_lent=True)
         else:
             self._io.body_buffer = BodyBuffer(
-                meaning, pad[start:end], 0, end - start, whole - start, is_lent=False
+                head, pad[start:end], 0, end - start, whole - start, is_lent=False
             )
 
     def on_body_bytes(self, size: int) -> None:
@@ -140,7 +140,7 @@ class RequestReader(asyncio.BufferedProtocol):
         self._body_bytes = 0
         try:
             with memoryview(buffer.data)[buffer.start : buffer.whole] as body:
-                self._io.handle(buffer.known, body)
+                self._io.handle(buffer.head, body)
         finally:
             self._return_pad(buffer)
 
@@ -173,8 +173,8 @@ class RequestReader(asyncio.BufferedProtocol):
         if self._is_usual and self._length_seen == digits:
             target = parse_target(self._url)
             if target is not None:
-                known: Known = (self._method, target, self._headers, self._answers)
-                self._io.last_head = heads.learn(before, after, known)
+                head: KnownHead = (self._method, target, self._headers, self._answers)
+                self._io.last_head = heads.learn(before, after, head)
         return head_end
 
     # Unknown heads
@@ -369,12 +369,12 @@ class RequestReader(asyncio.BufferedProtocol):
 class BodyBuffer:
     """Collects a body of known size."""
 
-    __slots__ = ("data", "end", "is_lent", "known", "start", "whole")
+    __slots__ = ("data", "end", "head", "is_lent", "start", "whole")
 
     def __init__(
-        self, known: Known, data: bytearray, start: int, end: int, whole: int, *, is_lent: bool
+        self, head: KnownHead, data: bytearray, start: int, end: int, whole: int, *, is_lent: bool
     ) -> None:
-        self.known = known
+        self.head = head
         self.data = data
         self.start = start
         """In ``data``, the body begins at ``start``, is received up to ``end``, and is complete at ``whole``."""
@@ -383,7 +383,7 @@ class BodyBuffer:
         self.is_lent = is_lent
 
     def room(self) -> memoryview:
-        """Return the place for the next bytes. The buffer grows with what was received, not with what was announced.
+        """Return the room for the next bytes. The buffer grows with what was received, not with what was announced.
 
         Thousands of connections may have announced a body and sent a byte of it.
         """

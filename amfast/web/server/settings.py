@@ -14,7 +14,7 @@ from amfast.config.web_config import WebConfig, parse_web_config
 from amfast.model.errors import AmfastError, ConfigError
 from amfast.runtime.tls import certificates_in, subject_names
 
-_WHAT: Final = "the file of --web.config.file"
+_FILE_DESCRIPTION: Final = "the file of --web.config.file"
 
 
 class Demands(NamedTuple):
@@ -49,7 +49,7 @@ class WebSettings:
         self._certificates: RenewedContext | None = None
         self.version = 0
         """This number changes whenever other settings come into force."""
-        self._data = read_bytes(path, _WHAT)
+        self._data = read_bytes(path, _FILE_DESCRIPTION)
         self.config = self._parse(self._data)
         self.tls = self.config.tls
         if self.tls.pair:
@@ -70,7 +70,7 @@ class WebSettings:
     def look(self) -> None:
         """Read the files again, and apply what has changed."""
         try:
-            data = read_bytes(self._path, _WHAT)
+            data = read_bytes(self._path, _FILE_DESCRIPTION)
             if data != self._data:
                 self._take(data)
             if self._certificates is not None:
@@ -124,7 +124,8 @@ class WebSettings:
         elif config.tls.pair or self.has_tls:
             word = "begin" if config.tls.pair else "cease"
             self._complain(f"{self._path}: to {word} to speak TLS takes a restart")
-        self._data, self.config = data, config
+        self._data = data
+        self.config = config
         self.version += 1
         self._log.info("Took the changed configuration of the web server", extra=_attrs(file=str(self._path)))
 

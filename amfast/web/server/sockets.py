@@ -52,12 +52,14 @@ async def bound(address: str) -> list[socket.socket]:
     try:
         if is_vsock:
             return [_bound(socket.AF_VSOCK, (socket.VMADDR_CID_ANY, port or socket.VMADDR_PORT_ANY))]
-        found = await _look_up(host, port)
-        for family, _, _, _, where in dict.fromkeys(found):
+        infos = await _look_up(host, port)
+        for family, _, _, _, socket_address in dict.fromkeys(infos):
             try:
-                sockets.append(_bound(family, (where[0], port, *where[2:])))
+                sockets.append(_bound(family, (socket_address[0], port, *socket_address[2:])))
             except OSError as error:
-                if host is not None or error.errno not in _NOT_THERE or family == socket.AF_INET:
+                # "Every address" does without IPv6 on a machine that lacks it.
+                is_optional = host is None and error.errno in _NOT_THERE and family != socket.AF_INET
+                if not is_optional:
                     raise
             port = sockets[0].getsockname()[1]
     except OSError as error:
@@ -78,14 +80,14 @@ async def _look_up(host: str | None, port: int) -> list[Any]:
     return await loop.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE)
 
 
-def _bound(family: int, where: Any) -> socket.socket:  # noqa: ANN401 - it depends on the family
+def _bound(family: int, socket_address: Any) -> socket.socket:  # noqa: ANN401 - it depends on the family
     sock = socket.socket(family, socket.SOCK_STREAM)
     try:
         if family in _INTERNET:
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         if family == socket.AF_INET6:
             sock.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
-        sock.bind(where)
+        sock.bind(socket_address)
     except BaseException:
         sock.close()
         raise
@@ -106,7 +108,8 @@ def inherited(environment: MutableMapping[str, str]) -> list[socket.socket]:
 
     Raises AmfastError when there are none, or one is of another kind.
     """
-    process, count = environment.pop("LISTEN_PID", ""), environment.pop("LISTEN_FDS", "")
+    process = environment.pop("LISTEN_PID", "")
+    count = environment.pop("LISTEN_FDS", "")
     environment.pop("LISTEN_FDNAMES", None)
     if process != str(os.getpid()) or not count.isdigit() or count == "0":
         raise AmfastError("--web.systemd-socket: systemd has handed over no sockets, see systemd.socket(5)")
@@ -127,20 +130,22 @@ def inherited(environment: MutableMapping[str, str]) -> list[socket.socket]:
 
 def port_of(sock: socket.socket) -> int:
     """Return the port of a socket, or 0 if it has none."""
-    where = sock.getsockname()
-    return int(where[1]) if isinstance(where, tuple) else 0
+    socket_address = sock.getsockname()
+    return int(socket_address[1]) if isinstance(socket_address, tuple) else 0
 
 
 def name_of(sock: socket.socket) -> str:
     """Return the address of a socket, as host and port or as a file name."""
-    where = sock.getsockname()
-    return format_address(where) if isinstance(where, tuple) else os.fsdecode(where)
+    socket_address = sock.getsockname()
+    if isinstance(socket_address, tuple):
+        return format_address(socket_address)
+    return os.fsdecode(socket_address)
 
 
-def format_address(where: tuple[Any, ...]) -> str:
+def format_address(socket_address: tuple[Any, ...]) -> str:
     """Format an address as ``host:port``."""
-    host = str(where[0]).partition("%")[0]
-    return f"[{host}]:{where[1]}" if ":" in host else f"{host}:{where[1]}"
+    host = str(socket_address[0]).partition("%")[0]
+    return f"[{host}]:{socket_address[1]}" if ":" in host else f"{host}:{socket_address[1]}"
 
 
 def why(error: OSError) -> str:

@@ -36,10 +36,10 @@ class Feed:
         """Return the parts that were added since the last call, which may be none."""
         if self._has_ended:
             raise StopIteration
-        taken = b"".join(self._waiting)
+        joined = b"".join(self._waiting)
         self._waiting.clear()
         self._has_more.clear()
-        return taken
+        return joined
 
     def put(self, part: bytes) -> None:
         """Add a part. A client that is not reading gets each distinct part only once."""

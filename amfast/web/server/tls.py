@@ -41,13 +41,13 @@ class TlsListener:
         self._socket = sock
         self._context = context
         self._settings = settings
-        self._greeted: set[asyncio.Task[None]] = set()
+        self._handshakes: set[asyncio.Task[None]] = set()
         self._is_open = True
 
     async def start_serving(self) -> None:
         """Begin to accept connections."""
         self._socket.listen(BACKLOG)
-        self._go_on()
+        self._resume_accepting()
 
     def close(self) -> None:
         """Stop accepting, and close the connections that have not finished their handshake."""
@@ -55,10 +55,10 @@ class TlsListener:
             self._is_open = False
             asyncio.get_running_loop().remove_reader(self._socket)
             self._socket.close()
-            for task in self._greeted:
+            for task in self._handshakes:
                 task.cancel()
 
-    def _go_on(self) -> None:
+    def _resume_accepting(self) -> None:
         if self._is_open:
             asyncio.get_running_loop().add_reader(self._socket, self._accept)
 
@@ -72,14 +72,14 @@ class TlsListener:
             except OSError as error:
                 self._context.log.error("cannot accept connections", extra={"attrs": {"err": str(error)}})  # noqa: TRY400
                 loop.remove_reader(self._socket)
-                self._context.clock.call_later(_PAUSE_S, self._go_on)
+                self._context.clock.call_later(_PAUSE_S, self._resume_accepting)
                 return
             accepted.setblocking(False)
-            task = loop.create_task(self._greet(accepted, address))
-            self._greeted.add(task)
-            task.add_done_callback(self._greeted.discard)
+            task = loop.create_task(self._shake_hands(accepted, address))
+            self._handshakes.add(task)
+            task.add_done_callback(self._handshakes.discard)
 
-    async def _greet(self, accepted: socket.socket, address: Any) -> None:  # noqa: ANN401 - it depends on the family
+    async def _shake_hands(self, accepted: socket.socket, address: Any) -> None:  # noqa: ANN401 - it depends on the family
         """Perform the handshake, after which the connection manages itself."""
         loop = asyncio.get_running_loop()
         is_handed_over = False
