@@ -41,9 +41,8 @@ class AnsweringParts:
         self.members = None
         if peer is not None:
             self.members = ClusterMembers(peer, clock, recording)
-            self.members.serve(
-                private(KIND, BYTES, BYTES), _switched_off if history is None else history.serve
-            )
+            serve_history = _switched_off if history is None else history.serve
+            self.members.serve(private(KIND, BYTES, BYTES), serve_history)
         self.history = None if history is None else ClusterHistory(history, self.members)
         self.logged: PeerNotifications | None = None
         """This knows what other nodes have notified. It is None if clustering is off."""
@@ -70,11 +69,9 @@ class AnsweringParts:
         self, explain: Explain, status: StatusReader, thread: SearchThread
     ) -> ClusterAnswers | None:
         """Return the cluster's explanations and status of receivers, given those of this node."""
-        return (
-            None
-            if self.members is None
-            else ClusterAnswers(self.members, explain, status, thread, self._clock)
-        )
+        if self.members is None:
+            return None
+        return ClusterAnswers(self.members, explain, status, thread, self._clock)
 
     def writer(self, entry: EntryFields) -> Writer:
         """Return when an entry of the log was written, and by whom unless this node is the only one."""

@@ -1,7 +1,7 @@
 """Connects the parts of the node, and starts and stops them in order. No other module knows all of them.
 
-The order of the start is Alertmanager's (docs/development/alertmanager/process.md, Start): gossip listens before the configuration
-is read, silences and log are read before the node joins the cluster, and HTTP is served last.
+The order of the start is Alertmanager's (docs/development/alertmanager/process.md, Start): gossip listens before
+the configuration is read, silences and log are read before the node joins the cluster, and HTTP is served last.
 """
 
 from __future__ import annotations
@@ -111,7 +111,8 @@ class App:
         flush_clock: Clock | None = None,
     ) -> None:
         self._options = options
-        self._clock, self._flush_clock = clock, flush_clock or clock
+        self._clock = clock
+        self._flush_clock = flush_clock or clock
         self._random = rng
         self._started_us = clock.monotonic_us()
         self._recording = Recording(self._new_uuid)
@@ -141,7 +142,7 @@ class App:
         self._history = parts.history(
             options, clock, environment, self._recording, self._store, history_store
         )
-        self._muted_by = LastMutes(), LastMutes()
+        self._last_inhibited, self._last_silenced = LastMutes(), LastMutes()
         """What inhibition and silences have muted, as far as the history knows."""
         self._mutes_in_force = MutesInForce()
         self._explain_thread = SearchThread(clock)
@@ -161,12 +162,14 @@ class App:
         self.health: Health
         """This exists once the node has started."""
         self._is_up = False
-        self._upkeep = Maintenance(clock, self._store, self._queries.mutes, self._config_file)
+        self._maintenance = Maintenance(clock, self._store, self._queries.mutes, self._config_file)
         self.on_call = OnCall(self._queries, self._store.incidents, self._peer, self._extra, clock)
         self._set_callbacks()
 
     def _build_installation(self, environment: Environment) -> Installation | None:
-        options, peer, asks_credentials = self._options, self._peer, self._web.asks_credentials
+        options = self._options
+        peer = self._peer
+        asks_credentials = self._web.asks_credentials
         if peer is None:
             return None
         return Installation(
@@ -186,7 +189,7 @@ class App:
         self._store.report_freed(self._forget_alerts)
         self._silences.check = self._check_silence
         if self.sharing is not None:
-            self.sharing.watch_clock = self._upkeep.watch_clock
+            self.sharing.watch_clock = self._maintenance.watch_clock
         read_all = partial(self._silences.large.read_all, self._environment.run)
         self._silences.large.on_unread = partial(self._tasks.keep, read_all)
 
@@ -226,7 +229,7 @@ class App:
         url = external_url(
             options.web_external_url, socket.gethostname(), port, is_https=self._server.has_tls
         )
-        self._upkeep.trust_clock()  # the times of restored alerts and groups are judged by it
+        self._maintenance.trust_clock()  # The times of restored alerts and groups are judged by it.
         restored = await self._restore_alerts(config)
         self._coordinator = Coordinator(
             replace(self._coordinator_parts(url, restored), prepare_access=self._prepare_access)
@@ -244,17 +247,17 @@ class App:
         await self.on_call.begin(self._tasks, self._cluster)
         await self._serve()
         self._is_up = True
-        self._upkeep.begin(self._tasks, options, self._coordinator, self._web.settings)
+        self._maintenance.begin(self._tasks, options, self._coordinator, self._web.settings)
         watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
         await watchers.begin(self._tasks, self._is_settled)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
 
     def _open_folder(self) -> None:
-        collects = gc.isenabled()
+        was_collecting = gc.isenabled()
         # What is read now stays in memory. To look through it for cycles again and again costs more than to read it.
         gc.disable()
         self._folder.open()
-        if collects:
+        if was_collecting:
             gc.freeze()
             gc.enable()
         if not self._options.history_size:
@@ -268,7 +271,8 @@ class App:
 
     async def _follow_failures(self, coordinator: Coordinator) -> None:
         """Have the failures of integrations follow the changes of the configuration, and of the network."""
-        folder, members = Path(self._options.storage_path), self._answers.members
+        folder = Path(self._options.storage_path)
+        members = self._answers.members
         changes = IntegrationChanges(folder, coordinator, members, self._environment, self._clock)
         await changes.recall()
         self._folder.on_taken = partial(self._begin_writing, changes)
@@ -285,13 +289,16 @@ class App:
     def _replicate(self, peer: Peer) -> None:
         """Have the notification log and the silences gossiped."""
         nflog, silences = self._nflog, self._silences
-        nflog.on_change, nflog.on_hurry = peer.add_state("nfl", nflog, nflog.merging), peer.hurry
+        nflog.on_change = peer.add_state("nfl", nflog, nflog.merging)
+        nflog.on_hurry = peer.hurry
         silences.on_change = peer.add_state("sil", silences, silences.merging, is_urgent=True)
 
     async def _restore_alerts(self, config: Config) -> Restored:
-        """Read the saved alerts, and hold them against what was notified since."""
+        """Read the saved alerts, and compare them with what was notified since."""
         restored = await self._folder.restore_alerts()
-        missed, table, clock = self._missed, self._store.table, self._clock
+        missed = self._missed
+        table = self._store.table
+        clock = self._clock
         if restored.saved_at_ns and not restored.has_incidents:
             self._store.incidents.assume_starts()
         if restored.alerts:
@@ -313,25 +320,29 @@ class App:
 
         With ``has_files`` it reads the data folder, and :meth:`stop` writes it for the next process.
         """
-        url, warm = self._options.web_external_url, Restored(saved_at_ns=self._clock.now_ns())
+        url = self._options.web_external_url
+        # As if the alerts had been saved just now, so that a replay does not begin with a cold start.
+        restored = Restored(saved_at_ns=self._clock.now_ns())
         if has_files:
             self._folder.open()
             self._missed.begin()
-            restored = await self._restore_alerts(config)
-            warm, self._is_up = restored if restored.saved_at_ns else warm, True
-        self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, warm)))
-        await coordinator.apply(config, warm.timers)
+            from_files = await self._restore_alerts(config)
+            if from_files.saved_at_ns:
+                restored = from_files
+            self._is_up = True
+        self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, restored)))
+        await coordinator.apply(config, restored.timers)
         return coordinator, Watchers(
             coordinator, self._store, self._queries, None, self._clock, url, is_replay=True
         )
 
     async def _listen(self) -> int:
         """Take the addresses of the web server; returns the port under which people reach it."""
-        given = self._options.web_listen_address
+        addresses = self._options.web_listen_address
         if self._options.web_systemd_socket:
             log.info("Listening on systemd activated listeners instead of port listeners.")
-            return await self._server.listen_on(inherited(os.environ)) or split_address(given[0])[1]
-        ports = [await self._server.listen(address) for address in given]
+            return await self._server.listen_on(inherited(os.environ)) or split_address(addresses[0])[1]
+        ports = [await self._server.listen(address) for address in addresses]
         return ports[0] if ports else 0
 
     # The simulator uses the parts below directly, where others use HTTP.
@@ -379,7 +390,7 @@ class App:
         """See :class:`amfast.web.ports.Explain`."""
         history = self._answers.history if with_history else None
         started_ns = self._clock.now_ns() - (self._clock.monotonic_us() - self._started_us) * 1000
-        its_parts = explainer.ExplainerParts(
+        explainer_parts = explainer.ExplainerParts(
             clock=self._clock,
             store=self._store,
             routing=self._queries,
@@ -396,7 +407,7 @@ class App:
             loaded_ns=0 if self._coordinator is None else self._coordinator.loaded_ns,
             delay=Span(started_ns, started_ns + int(self._options.dispatch_start_delay_s * NS)),
         )
-        return await explainer.answer(its_parts, matchers, limit, at_ns)
+        return await explainer.answer(explainer_parts, matchers, limit, at_ns)
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns of its next flush."""
@@ -408,7 +419,12 @@ class App:
 
     def _forget_alerts(self, keys: Sequence[int]) -> None:
         """Drop what was cached about alerts that are gone, or it would pile up while alerts come and go."""
-        for cache in (self._silences, self._queries.mutes.inhibitor, *self._muted_by):
+        for cache in (
+            self._silences,
+            self._queries.mutes.inhibitor,
+            self._last_inhibited,
+            self._last_silenced,
+        ):
             cache.forget_alerts(keys)
 
     async def _apply_recorder(self, config: EventRecorder) -> None:
@@ -464,7 +480,8 @@ class App:
         )
 
     def _cold_start(self) -> ColdStart:
-        clock, mutes = self._flush_clock, self._queries.mutes
+        clock = self._flush_clock
+        mutes = self._queries.mutes
         return ColdStart(
             clock,
             clock.now_ns(),
@@ -476,7 +493,9 @@ class App:
 
     def _stages(self, config: Config, inhibitor: Inhibitor) -> list[Stage]:
         """The stages that every flush passes under a configuration."""
-        mutes, clock, recording = self._queries.mutes, self._flush_clock, self._recording
+        mutes = self._queries.mutes
+        clock = self._flush_clock
+        recording = self._recording
         marks = partial(mutes.inhibition_marks, inhibitor)
         in_force = self._mutes_in_force.note(config, clock.now_ns())
         return build_stages(
@@ -486,7 +505,7 @@ class App:
                     marks,
                     clock,
                     recording,
-                    self._muted_by[0],
+                    self._last_inhibited,
                     may_block=self._environment.may_block,
                     rules_since_ns=in_force.inhibitions_ns,
                 ),
@@ -495,7 +514,7 @@ class App:
                     mutes.silence_marks,
                     clock,
                     recording,
-                    self._muted_by[1],
+                    self._last_silenced,
                     may_block=self._environment.may_block,
                 ),
                 IntervalsByName(config.intervals),
@@ -519,12 +538,13 @@ class App:
     def _build_site(self, coordinator: Coordinator, url: str) -> Site:
         now_ns = self._clock.now_ns()
         uptime = Time(now_ns, local_offset_s(now_ns))
+        gets_max = self._options.web_get_concurrency
+        if gets_max <= 0:
+            gets_max = max(os.cpu_count() or 1, GETS_MIN)
         options = SiteOptions(
             build=_build_info(),
             route_prefix=route_prefix(self._options.web_route_prefix, url) or "/",
-            gets_max=self._options.web_get_concurrency
-            if self._options.web_get_concurrency > 0
-            else max(os.cpu_count() or 1, GETS_MIN),
+            gets_max=gets_max,
             timeout_ns=int(self._options.web_timeout_s * 1e9),
             mode=matcher_mode(self._options),
             origins=self._web.origins,
@@ -611,15 +631,15 @@ class App:
         return 0.0 if self._peer is None else self._peer.position() * self._options.cluster_peer_timeout_s
 
     def _last_peer_wait_s(self) -> float:
-        others = 0 if self._peer is None else len(self._peer.members()) - 1
-        return others * self._options.cluster_peer_timeout_s
+        peer_count = 0 if self._peer is None else len(self._peer.members()) - 1
+        return peer_count * self._options.cluster_peer_timeout_s
 
     def _has_first_member_flushed(self, since_us: int) -> bool:
         return self.sharing is not None and self.sharing.has_first_member_flushed(since_us)
 
     def reload_soon(self) -> None:
         """Ask for a reload. It begins as soon as no other one is running."""
-        self._upkeep.reload_soon()
+        self._maintenance.reload_soon()
 
     # Stop
 

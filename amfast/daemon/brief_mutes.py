@@ -1,4 +1,4 @@
-"""Takes up a notification again when a mute ends that has stopped it on its way.
+"""Flushes a group again when a mute ends that had stopped one of its notifications between two attempts.
 
 Alertmanager does not look at mutes between its attempts, and amfast does. Say the pager is down at a flush, the alert
 is silenced for a minute, and the pager comes back. Alertmanager pages then, so amfast must not wait for the next flush.
@@ -19,10 +19,10 @@ from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
 from amfast.runtime.tasks import Tasks
 
-_LOOK_NS: Final = 5 * NS
-"""Nodes look at whole multiples of this wall time, so that they flush together and their peer waits keep them apart."""
+_CHECK_INTERVAL_NS: Final = 5 * NS
+"""Nodes check at whole multiples of this wall time, so they flush together and their peer waits keep them apart."""
 _AFTER_END_NS: Final = NS // 10
-"""They look this much later, as silences end at round times and Alertmanager counts their last moment."""
+"""They check this much later, as silences end at round times and Alertmanager counts their last moment."""
 _MESSAGES_MAX: Final = 3
 """A watch ends after so many messages in an interval, or hosts that come back one by one would each make a page."""
 
@@ -36,7 +36,7 @@ class _GroupOf(NamedTuple):
 
 @dataclass(slots=True)
 class _Watch:
-    """The muted alerts of one group by their hashes, and the monotonic limit of the last flush that lacked one."""
+    """The muted alerts of one group by their hashes, and the deadline of the last flush that left any out."""
 
     alerts: dict[int, Labels]
     deadline_us: int
@@ -61,7 +61,8 @@ class BriefMutes:
         audible = await self._audible(alerts)  # These were dropped for their age, or by a time interval.
         muted = {hashed: labels for hashed, labels in alerts.items() if hashed not in audible}
         if (watch := self._watches.get(name)) is not None:
-            watch.alerts, watch.deadline_us = watch.alerts | muted, max(watch.deadline_us, deadline_us)
+            watch.alerts = watch.alerts | muted
+            watch.deadline_us = max(watch.deadline_us, deadline_us)
             watch.messages_ns.clear()
         elif muted:
             watch = self._watches[name] = _Watch(muted, deadline_us)
@@ -73,7 +74,9 @@ class BriefMutes:
     async def _flush_when_audible(self, name: _GroupOf, watch: _Watch) -> None:
         clock = self._clock
         while watch.alerts:
-            await clock.sleep((_LOOK_NS - (clock.now_ns() - _AFTER_END_NS) % _LOOK_NS) / NS)
+            await clock.sleep(
+                (_CHECK_INTERVAL_NS - (clock.now_ns() - _AFTER_END_NS) % _CHECK_INTERVAL_NS) / NS
+            )
             if clock.monotonic_us() >= watch.deadline_us:
                 return
             if audible := await self._audible(watch.alerts):
@@ -91,7 +94,8 @@ class BriefMutes:
 
     async def _audible(self, alerts: Mapping[int, Labels]) -> frozenset[int]:
         """The hashes of the alerts that are neither silenced nor inhibited now."""
-        mutes, audible = self._queries.mutes, set()
+        mutes = self._queries.mutes
+        audible = set()
         deadline_us = mutes.search_deadline_us()
         for hashed, labels in alerts.items():
             if not await mutes.is_muted(labels, deadline_us):
@@ -99,11 +103,12 @@ class BriefMutes:
             await self._clock.pause()
         return frozenset(audible)
 
-    def _groups(self, name: _GroupOf, member: Labels) -> Iterator[tuple[Group, Pipeline]]:
+    def _groups(self, name: _GroupOf, labels: Labels) -> Iterator[tuple[Group, Pipeline]]:
         """The groups of the configuration in force that have this name. Twin routes have one each."""
         if (dispatcher := self._queries.dispatcher) is None:
             return
-        for route in dispatcher.root.match(member):
-            group, pipeline = dispatcher.group_of(route, member), dispatcher.pipeline_of(route)
+        for route in dispatcher.root.match(labels):
+            group = dispatcher.group_of(route, labels)
+            pipeline = dispatcher.pipeline_of(route)
             if group and isinstance(pipeline, Pipeline) and (route.options.receiver, group.key) == name:
                 yield group, pipeline

@@ -15,13 +15,13 @@ class ClockWatch:
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
-        self._apart_ns = self._look()
+        self._offset_ns = self._read_offset_ns()
 
     def step_ns(self) -> int:
         """Return by how much the clock was set since the last call, or 0 if it was not."""
-        before_ns, self._apart_ns = self._apart_ns, self._look()
-        step_ns = self._apart_ns - before_ns
+        before_ns, self._offset_ns = self._offset_ns, self._read_offset_ns()
+        step_ns = self._offset_ns - before_ns
         return step_ns if abs(step_ns) >= STEP_NS_MIN else 0
 
-    def _look(self) -> int:
+    def _read_offset_ns(self) -> int:
         return self._clock.now_ns() - self._clock.monotonic_us() * 1000

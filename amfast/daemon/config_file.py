@@ -38,7 +38,9 @@ class ConfigFile:
 
     def load(self) -> Config:
         """Read the files. Raises AmfastError, after all errors were logged."""
-        attrs = {"file": self._path} | ({"extra": self._extra} if self._extra else {})
+        attrs = {"file": self._path}
+        if self._extra:
+            attrs["extra"] = self._extra
         _log.info("Loading configuration file", extra={"attrs": attrs})
         self._watch.reading()
         self._token_watch.reading()
@@ -77,10 +79,10 @@ class ConfigFile:
             recorder.check_can_record(config.event_recorder)
 
 
-def log_lines(log: logging.Logger, what: str, error: AmfastError, **attrs: str) -> None:
+def log_lines(log: logging.Logger, message: str, error: AmfastError, **attrs: str) -> None:
     """Log a line for each error."""
     for line in str(error).splitlines():
-        log.error(what, extra={"attrs": {**attrs, "err": line}})
+        log.error(message, extra={"attrs": {**attrs, "err": line}})
 
 
 def matcher_mode(options: Options) -> MatcherMode:

@@ -59,7 +59,7 @@ class SafetyNets:
         """The routes that take a heartbeat, as far as the configuration shows its labels."""
 
     def warnings(self) -> list[str]:
-        """Return a line for each finding, except those that reading the files has given with their place."""
+        """Return a line for each finding, except those that reading the files has given with a line number."""
         return [
             *self._unheard_heartbeats(),
             *self._heartbeats_beyond_their_teams(),
@@ -99,13 +99,14 @@ class SafetyNets:
         scopes = sorted({rule.only for rule in access.rules}) if access else []
         for expectation in self._config.extra.expect:
             alarm = missing_labels(expectation)
-            asked = {
+            heartbeat_labels = {
                 matcher.name: matcher.value
                 for matcher in expectation.matchers
                 if matcher.type is MatchType.EQUAL
             }
             for scope in map(dict, scopes):
-                if scope.items() <= {**asked, **alarm}.items() and not scope.items() <= alarm.items():
+                is_of_team = scope.items() <= {**heartbeat_labels, **alarm}.items()
+                if is_of_team and not scope.items() <= alarm.items():
                     yield (
                         f"who may silence only {format_labels(scope)} cannot acknowledge {format_labels(alarm)}. "
                         "Add those labels to its entry under expect"
@@ -139,13 +140,17 @@ class SafetyNets:
     def _unreached_escalations(self) -> Iterator[str]:
         """An escalation needs two routes for the same alerts, and the first has to let them go on."""
         leads = self._leads
-        for parent in self._root.walk() if leads else ():
+        if not leads:
+            return
+        for parent in self._root.walk():
             escalating = {
                 route
                 for route in parent.children
-                if any(below.options.receiver in leads for below in route.walk())
+                if any(descendant.options.receiver in leads for descendant in route.walk())
             }
-            for position, route in enumerate(parent.children if escalating else ()):
+            if not escalating:
+                continue
+            for position, route in enumerate(parent.children):
                 for earlier in parent.children[:position]:
                     if (route in escalating or earlier in escalating) and _takes_all(earlier, route):
                         yield (
@@ -156,9 +161,14 @@ class SafetyNets:
 
     def _shadowed_escalations(self) -> Iterator[str]:
         """``continue`` leads to the next sibling, and never back to a lead who is the receiver of the root."""
-        lead, children = self._root.options.receiver, self._root.children
-        for position, route in enumerate(children if lead in self._leads else ()):
-            reached = {below.options.receiver for later in children[position:] for below in later.walk()}
+        lead = self._root.options.receiver
+        children = self._root.children
+        if lead not in self._leads:
+            return
+        for position, route in enumerate(children):
+            reached = {
+                descendant.options.receiver for later in children[position:] for descendant in later.walk()
+            }
             if route.options.receiver in self._pagers and self._leads.isdisjoint(reached):
                 yield (
                     f"the alerts of the route {route.name} to {route.options.receiver!r} never escalate to {lead!r}, "
@@ -171,20 +181,24 @@ class SafetyNets:
         if all(route.options.receiver not in self._pagers for route in self._paths):
             return
         for route, beside in self._beside.items():
-            if not (above := self._paths[route][:-1]):
+            if not (ancestors := self._paths[route][:-1]):
                 continue
-            pager, lead = above[-1].options.receiver, route.options.receiver
-            others = {other.options.receiver for other in beside}
-            inherited = [matcher for parent in above for matcher in parent.matchers]
+            pager, lead = ancestors[-1].options.receiver, route.options.receiver
+            receivers_beside = {neighbour.options.receiver for neighbour in beside}
+            inherited = [matcher for parent in ancestors for matcher in parent.matchers]
             # A parent that only bundles routes inherits a receiver, which nobody has meant for its alerts.
-            is_cut_off = above[-1].names_receiver and pager in self._pagers and pager not in others
+            is_cut_off = (
+                ancestors[-1].names_receiver and pager in self._pagers and pager not in receivers_beside
+            )
             advice = "put a route to the pager with continue: true before it"
             if is_cut_off and _imply(inherited, route.matchers):
                 victim = f"{pager!r} gets none of them"
                 advice = f"put a route to {pager!r} with continue: true before it"
-                if not self._pagers.isdisjoint(others):
-                    advice += f", or give the route above the receiver {min(self._pagers & others)!r}"
-            elif self._pagers.isdisjoint(others):
+                if not self._pagers.isdisjoint(receivers_beside):
+                    advice += (
+                        f", or give the route above the receiver {min(self._pagers & receivers_beside)!r}"
+                    )
+            elif self._pagers.isdisjoint(receivers_beside):
                 victim = "nobody is notified of them at once"
             elif labels := self._reaching_no_pager(route):
                 victim = f"nobody is notified at once of one such as {format_labels(labels)}"
@@ -193,19 +207,20 @@ class SafetyNets:
             yield f"the route {route.name} takes alerts for {lead!r}, which has a min_age, and {victim}: {advice}"
 
     def _reaching_no_pager(self, lead: Route) -> Labels | None:
-        """An alert that a lead's route takes and no pager does, as one without a team beside the pagers of teams.
+        """Find an alert that reaches a lead but no pager, such as one without a team where each team has a pager.
 
-        The plainest alert is tried first. Then it is changed by what its pagers ask for, and the routes to nobody.
+        The plainest alert of the route is tried first. Its labels are then varied by the matchers of its pagers, and
+        by those of the routes that notify nobody.
         """
-        asked = [matcher for route in self._paths[lead] for matcher in route.matchers]
-        if (plainest := next(samples(asked, []), None)) is None:
+        path_matchers = [matcher for route in self._paths[lead] for matcher in route.matchers]
+        if (plainest := next(samples(path_matchers, []), None)) is None:
             return None
         pagers = [route for route in self._root.match(plainest) if route.options.receiver in self._pagers]
-        deciding = [other.matchers for route in pagers for other in (*self._paths[route], *route.walk())]
+        deciding = [related.matchers for route in pagers for related in (*self._paths[route], *route.walk())]
         deciding += [
             route.matchers for route in self._beside[lead] if route.options.receiver not in self._notifying
         ]
-        for labels in islice(samples(asked, deciding), _SAMPLES_MAX):
+        for labels in islice(samples(path_matchers, deciding), _SAMPLES_MAX):
             if labels["alertname"] in _WITHOUT_SEVERITY and labels.get("severity", "none") != "none":
                 continue
             routes = self._root.match(labels)
@@ -217,7 +232,8 @@ class SafetyNets:
         """An alert waits for the pager's first or next flush, and ages meanwhile."""
         min_ages_ns = {receiver.name: receiver.extra.min_age_ns for receiver in self._config.receivers}
         for route in self._beside:
-            lead, waits_ns = route.options.receiver, _shortest_waits_ns(self._pagers_beside(route), route)
+            lead = route.options.receiver
+            waits_ns = _shortest_waits_ns(self._pagers_beside(route), route)
             setting, wait_ns = max(waits_ns, key=itemgetter(1), default=("", 0))
             if min_ages_ns[lead] <= wait_ns:
                 yield (
@@ -279,7 +295,8 @@ def _beside(path: Sequence[Route]) -> Iterator[Route]:
     for parent, route in pairwise(path):
         position = parent.children.index(route)
         earlier = [sibling for sibling in parent.children[:position] if sibling.goes_on]
-        for sibling in (*earlier, *(parent.children[position + 1 :] if route.goes_on else ())):
+        later = parent.children[position + 1 :] if route.goes_on else ()
+        for sibling in (*earlier, *later):
             if all(
                 matcher.matches(labels[matcher.name])
                 for matcher in sibling.matchers
@@ -295,10 +312,12 @@ def _has_quiet_times(route: Route) -> bool:
 def _shortest_waits_ns(pagers: Sequence[Route], lead: Route) -> Iterator[tuple[str, int]]:
     """For each shift of the pagers, the shortest ``group_interval`` and ``group_wait`` of those that notify in it."""
     hours = {pager: (pager.active_time_intervals, pager.mute_time_intervals) for pager in pagers}
-    of_lead = lead.active_time_intervals, lead.mute_time_intervals
+    lead_hours = lead.active_time_intervals, lead.mute_time_intervals
     # A route without intervals belongs to every shift, and makes one of its own only if there is no other.
     shifts = dict.fromkeys(filter(any, hours.values())) or dict.fromkeys(hours.values())
-    for shift in [of_lead] if of_lead in shifts else shifts:
+    if lead_hours in shifts:
+        shifts = {lead_hours: None}
+    for shift in shifts:
         on_duty = [pager.options for pager in pagers if hours[pager] in (shift, ((), ()))]
         yield "group_interval", min(options.group_interval_ns for options in on_duty)
         yield "group_wait", min(options.group_wait_ns for options in on_duty)
@@ -315,12 +334,12 @@ def _takes_all(earlier: Route, later: Route) -> bool:
     return not earlier.goes_on and _imply(later.matchers, earlier.matchers)
 
 
-def _imply(given: Sequence[Matcher], asked: Sequence[Matcher]) -> bool:
-    """Whether every alert that fulfils the given matchers is sure to fulfil the asked ones."""
-    labels = _fixed_labels(given)
+def _imply(premises: Sequence[Matcher], conclusions: Sequence[Matcher]) -> bool:
+    """Whether every alert that fulfils all ``premises`` is sure to fulfil all ``conclusions``."""
+    labels = _fixed_labels(premises)
     return all(
-        matcher in given or (matcher.name in labels and matcher.matches(labels[matcher.name]))
-        for matcher in asked
+        matcher in premises or (matcher.name in labels and matcher.matches(labels[matcher.name]))
+        for matcher in conclusions
     )
 
 

@@ -35,18 +35,14 @@ from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
-from amfast.notify.attempts import Known, carried_over, note_changes
+from amfast.notify.attempts import TrackedIntegration, carried_over, note_changes
 from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.failed_addresses import FailedAddresses
-from amfast.notify.failing import (
-    Failing,
-    IntegrationName,
-    failing,
-    named_integrations,
-)
+from amfast.notify.failing import Failing, failing, named_integrations
 from amfast.notify.failure_log import renew_outage
 from amfast.notify.fallback import FallbackSettings
+from amfast.notify.log_keys import IntegrationName, key_of_integration
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.outage_changes import excuse_unreached, follow_configuration, follow_moves
 from amfast.notify.outgoing import Outgoing
@@ -116,7 +112,7 @@ class PreparedConfig:
     inhibitor: Inhibitor
     pipelines: Mapping[str, Pipeline]
     integrations: int
-    known: Mapping[str, Sequence[Known]]
+    known: Mapping[str, Sequence[TrackedIntegration]]
     """The integrations of each receiver, with the state of sending through them."""
 
 
@@ -130,7 +126,7 @@ class Coordinator:
         """The ``resolve_timeout`` in force. Every posted alert without an end needs it."""
         self._lock = asyncio.Lock()
         self._tasks = Tasks(parts.clock)
-        self._late = WorkQueue(parts.clock)
+        self._late_inhibitions = WorkQueue(parts.clock)
         """Finds out whether alerts with large labels inhibit others."""
         self._is_halted = False
         self._leaving: list[Dispatcher] = []
@@ -189,7 +185,7 @@ class Coordinator:
         """For how long ``--dispatch.start-delay`` still holds back all flushes."""
         return max(self._parts.not_before_us - self._parts.clock.monotonic_us(), 0)
 
-    def integrations(self, receiver: str) -> Sequence[Known]:
+    def integrations(self, receiver: str) -> Sequence[TrackedIntegration]:
         """The integrations of a receiver in their order, with the state of sending through them."""
         return () if self._in_force is None else self._in_force.known[receiver]
 
@@ -207,10 +203,10 @@ class Coordinator:
 
         A receiver that nothing leads to loses no page. Its failure shows again when a route comes back.
         """
-        known = {} if self._in_force is None else self._in_force.known
+        by_receiver = {} if self._in_force is None else self._in_force.known
         return {
             name: failure
-            for receiver, integrations in known.items()
+            for receiver, integrations in by_receiver.items()
             if self.is_used(receiver)
             for name, _, attempts in named_integrations(receiver, integrations)
             if (failure := failing(self.nflog, name, attempts, self._parts.clock))
@@ -226,7 +222,9 @@ class Coordinator:
     async def follow_moves(self, since_ns: int) -> None:
         """See :func:`amfast.notify.outage_changes.follow_moves`."""
         used = {
-            one.name: self.integrations(one.name) for one in self.config.receivers if self.is_used(one.name)
+            receiver.name: self.integrations(receiver.name)
+            for receiver in self.config.receivers
+            if self.is_used(receiver.name)
         }
         await in_steps(follow_moves(self.nflog, used, since_ns), self._parts.clock.pause)
 
@@ -238,12 +236,12 @@ class Coordinator:
     async def renew_outages(self) -> None:
         """Keep the entries of the failing integrations from expiring."""
         for name in self.failing():
-            renew_outage(self.nflog, (b"", *name), self._parts.clock.now_ns())
+            renew_outage(self.nflog, key_of_integration(name), self._parts.clock.now_ns())
 
     async def log_hanging(self) -> None:
         """Put the failures of attempts that hang into the notification log, so that they outlast a kill."""
-        for some in batches(list(self._parts.context.outbox.sending.values())):
-            for sending in [sending for by_group in some for sending in by_group.values()]:
+        for batch in batches(list(self._parts.context.outbox.sending.values())):
+            for sending in [sending for by_group in batch for sending in by_group.values()]:
                 if isinstance(sending, Outgoing):
                     sending.note_if_hanging(is_down=False)
             await self._parts.clock.pause()
@@ -261,11 +259,11 @@ class Coordinator:
                 raise AmfastError("the node is about to end")
             succeeded = False
             try:
-                before, config = self._in_force, await self._parts.run(self._parts.load_config)
+                previous = self._in_force
+                config = await self._parts.run(self._parts.load_config)
                 await self.apply(config)
-                self._keep_reload(
-                    user, {"changed": before is None or config.hash_of_both != before.config.hash_of_both}
-                )
+                has_changed = previous is None or config.hash_of_both != previous.config.hash_of_both
+                self._keep_reload(user, {"changed": has_changed})
                 succeeded = True
             except AmfastError as error:
                 self._log_failure(user, str(error))
@@ -280,14 +278,16 @@ class Coordinator:
             finally:
                 self._succeeded = succeeded
 
-    def _log_failure(self, user: str, why: str, for_history: str = "") -> None:
-        attrs = {"err": why.partition("\n")[0]}
+    def _log_failure(self, user: str, reason: str, for_history: str = "") -> None:
+        attrs = {"err": reason.partition("\n")[0]}
         self._parts.log.error("Reloading failed, the configuration stays as it was", extra={"attrs": attrs})
         self._keep_reload(user, {"changed": False, "error": for_history or attrs["err"], IS_SAFE: True})
 
-    def _keep_reload(self, user: str, members: Mapping[str, object]) -> None:
+    def _keep_reload(self, user: str, fields: Mapping[str, object]) -> None:
         if (keep := self._parts.context.recording.keep) is not None:
-            keep(NodeChanged("reloaded", {**members, "user": user} if user else members))
+            if user:
+                fields = {**fields, "user": user}
+            keep(NodeChanged("reloaded", fields))
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns of its next flush."""
@@ -296,12 +296,12 @@ class Coordinator:
 
     async def halt(self) -> None:
         """Flush no group any more and give up what is being sent. Alerts that still come are only stored."""
-        async with self._lock:  # waits for the end of a reload
+        async with self._lock:  # This waits for the end of a reload.
             self._is_halted = True
             self._parts.store.place = lambda _unplaced: None
             if self._parts.queries.dispatcher is not None:
                 await self._parts.queries.dispatcher.halt()
-            await self._late.stop()
+            await self._late_inhibitions.stop()
 
     async def stop(self) -> None:
         """Forget the groups."""
@@ -315,8 +315,9 @@ class Coordinator:
         Everything that can be wrong with a configuration fails before anything changes. If a later step fails all the
         same, the old configuration is put in force again.
         """
-        old, began_ns = self._in_force, self._parts.clock.now_ns()
-        new = self._prepare(config, *await self._parts.run(partial(self._file_matchers, config)))
+        old = self._in_force
+        began_ns = self._parts.clock.now_ns()
+        new = self._prepare(config, *await self._parts.run(partial(self._index_matchers, config)))
         findings = await self._parts.run(partial(examine, config, new.root))
         enforce_access = self._parts.prepare_access(config)
         await self._parts.trace(config.tracing)
@@ -335,14 +336,14 @@ class Coordinator:
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
         self.on_applied()
 
-    def _file_matchers(self, config: Config) -> tuple[Route, Destinations, Inhibitor]:
+    def _index_matchers(self, config: Config) -> tuple[Route, Destinations, Inhibitor]:
         """Build the routes and the indexes of matchers.
 
         This runs in a thread, as there may be mebibytes of matchers.
         """
         root = build_routes(config.route)
         inhibitor = Inhibitor(
-            config.inhibit_rules, self._parts.clock, StoredAlert.report_again, self._late.add
+            config.inhibit_rules, self._parts.clock, StoredAlert.report_again, self._late_inhibitions.add
         )
         return root, Destinations(root), inhibitor
 
@@ -351,18 +352,20 @@ class Coordinator:
     ) -> PreparedConfig:
         templates = self._parts.load_templates(config)
         stages = self._parts.stages(config, inhibitor)
-        before = {} if self._in_force is None else self._in_force.known
-        known = {
-            one.name: carried_over(one.integrations, before.get(one.name, ())) for one in config.receivers
+        previous = {} if self._in_force is None else self._in_force.known
+        by_receiver = {
+            receiver.name: carried_over(receiver.integrations, previous.get(receiver.name, ()))
+            for receiver in config.receivers
         }
-        pipelines, integrations = self._pipelines(config, root, stages, templates, known)
+        pipelines, integrations = self._pipelines(config, root, stages, templates, by_receiver)
         return PreparedConfig(
-            config, templates, root, destinations, inhibitor, pipelines, integrations, known
+            config, templates, root, destinations, inhibitor, pipelines, integrations, by_receiver
         )
 
     async def _put_in_force(self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None) -> None:
-        """Give posted alerts to the new groups at once, and then, in slices, the stored ones."""
-        parts, intervals = self._parts, IntervalsByName(new.config.intervals)
+        """Give posted alerts to the new groups at once, and then, in steps, the stored ones."""
+        parts = self._parts
+        intervals = IntervalsByName(new.config.intervals)
         dispatcher = Dispatcher(
             new.root,
             new.pipelines,
@@ -392,11 +395,11 @@ class Coordinator:
         parts.store.place = dispatcher.place
         parts.store.record(None if parts.context.recording.record is None else dispatcher.record)
         dispatcher.begin()
-        before, self._in_force = self._in_force, new
+        previous, self._in_force = self._in_force, new
         for receiver_name, integrations in new.known.items():
-            earlier = () if before is None else before.known.get(receiver_name, ())
+            earlier = () if previous is None else previous.known.get(receiver_name, ())
             follow_configuration(self.nflog, receiver_name, integrations, earlier)
-            if before is not None:
+            if previous is not None:
                 note_changes(integrations, earlier, parts.clock.now_ns())
         parts.context.counts.show(
             (integration.kind, receiver.name)
@@ -412,7 +415,7 @@ class Coordinator:
             for name, pipeline in new.pipelines.items()
             if pipeline.fallback
         }
-        self._warn_of_removed(before, new)
+        self._warn_of_removed(previous, new)
         self.resolve_timeout_ns = new.config.global_.resolve_timeout_ns
         await parts.store.place_all()
         await dispatcher.routed()
@@ -421,8 +424,8 @@ class Coordinator:
         while self._leaving:
             await self._leaving[-1].let_go()
             self._leaving.pop()
-        if before is not None and before is not new:
-            await in_steps(before.inhibitor.let_go(), parts.clock.pause)
+        if previous is not None and previous is not new:
+            await in_steps(previous.inhibitor.let_go(), parts.clock.pause)
         await dispatcher.record_all()
         if timers:
             dispatcher.resume(timers, may_have_ended=parts.context.restored.has_missed_repeats)
@@ -431,11 +434,12 @@ class Coordinator:
 
     async def _observe_all(self, inhibitor: Inhibitor) -> None:
         """Show the inhibition rules all stored alerts, before any group notifies by these rules."""
-        store, mutes = self._parts.store, self._parts.queries.mutes
-        before = store.on_news
+        store = self._parts.store
+        mutes = self._parts.queries.mutes
+        previous = store.on_news
 
         def observe_both(stored: StoredAlert) -> None:
-            before(stored)
+            previous(stored)
             inhibitor.observe(stored)
 
         store.on_news = observe_both
@@ -451,7 +455,7 @@ class Coordinator:
         root: Route,
         stages: Sequence[Stage],
         templates: Renderer,
-        known: Mapping[str, Sequence[Known]],
+        by_receiver: Mapping[str, Sequence[TrackedIntegration]],
     ) -> tuple[dict[str, Pipeline], int]:
         """Make a pipeline for each receiver that can be notified, and count all their integrations."""
         used = {route.options.receiver for route in root.walk()} | config.notified_without_route
@@ -478,17 +482,17 @@ class Coordinator:
                 target(
                     integration,
                     attempts,
-                    destination_of(its_config, templates, receiver),
+                    destination_of(integration_config, templates, receiver),
                     failed_addresses=self._failed_addresses(
-                        address_of(its_config, templates), receiver.name, sharers
+                        address_of(integration_config, templates), receiver.name, sharers
                     ),
                 )
-                for integration, (its_config, attempts) in zip(
-                    integrations, known[receiver.name], strict=True
+                for integration, (integration_config, attempts) in zip(
+                    integrations, by_receiver[receiver.name], strict=True
                 )
             ]
-        if without := used - targets.keys():
-            raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(without))}")
+        if missing := used - targets.keys():
+            raise AmfastError(f"routes name receivers that are not there: {', '.join(sorted(missing))}")
         for lead, kinds in _colliding_kinds_of_leads(config, root).items():
             suffix = f" (escalation to {lead})"
             targets[lead] = [
@@ -497,15 +501,15 @@ class Coordinator:
             ]
         colliding = _with_colliding_fallback(config, root)
         pipelines = {
-            one.name: pipeline(
+            receiver.name: pipeline(
                 stages,
-                targets[one.name],
+                targets[receiver.name],
                 self._parts.context,
-                _fallback(one, targets, has_own_key=one.name in colliding),
-                one.extra.min_age_ns,
+                _fallback(receiver, targets, has_own_key=receiver.name in colliding),
+                receiver.extra.min_age_ns,
             )
-            for one in config.receivers
-            if one.name in targets
+            for receiver in config.receivers
+            if receiver.name in targets
         }
         return pipelines, sum(map(len, targets.values()))
 
@@ -520,8 +524,10 @@ class Coordinator:
 
     def _warn(self, new: PreparedConfig, findings: Findings) -> None:
         """Log what cannot work in a configuration, beyond what reading it has logged, and keep it for the health."""
-        log, broken_texts = self._parts.log, list(typos(new.config, new.templates))
-        self.warnings, self.holes = (*new.config.warnings, *broken_texts, *findings.warnings), findings.holes
+        log = self._parts.log
+        broken_texts = list(typos(new.config, new.templates))
+        self.warnings = (*new.config.warnings, *broken_texts, *findings.warnings)
+        self.holes = findings.holes
         self.templates_digest = new.templates.digest
         for typo in broken_texts:
             log.warning("A text of a receiver can never be rendered", extra={"attrs": {"err": typo}})
@@ -539,10 +545,10 @@ class Coordinator:
                 )
                 log.warning(text, extra={"attrs": {"route": route.key}})
 
-    def _warn_of_removed(self, before: PreparedConfig | None, new: PreparedConfig) -> None:
+    def _warn_of_removed(self, previous: PreparedConfig | None, new: PreparedConfig) -> None:
         """Log the alerts that have waited for a receiver which the routes no longer name."""
         for (name, kind, index), count in self._parts.context.outbox.renamed_groups.owed().items():
-            if before is not None and name in before.pipelines and name not in new.pipelines:
+            if previous is not None and name in previous.pipelines and name not in new.pipelines:
                 attrs = {"receiver": name, "integration": f"{kind}[{index}]", "alerts": count}
                 text = "Alerts wait for a receiver that the configuration no longer has, those that have ended are lost"
                 self._parts.log.warning(text, extra={"attrs": attrs})
@@ -654,7 +660,9 @@ def _colliding_kinds_of_leads(config: Config, root: Route) -> dict[str, set[str]
             senders[route.key, integration.kind].add(route.options.receiver)
     kinds: dict[str, set[str]] = defaultdict(set)
     for (_, kind), names in senders.items():
-        for name in names if len(names) > 1 and kind in WITH_ONE_INCIDENT else ():
+        if len(names) <= 1 or kind not in WITH_ONE_INCIDENT:
+            continue
+        for name in names:
             if receivers[name].extra.min_age_ns:
                 kinds[name].add(kind)
     return kinds

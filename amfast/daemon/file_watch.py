@@ -22,8 +22,9 @@ class FileWatch:
     def changed(self) -> bool:
         """Return whether the files differ from what was read but not from the last check, so that they are complete."""
         states = self._states()
-        still, self._seen = states == self._seen, states
-        return None not in states and still and states != self._read
+        is_steady = states == self._seen
+        self._seen = states
+        return None not in states and is_steady and states != self._read
 
     def _states(self) -> list[State]:
         return [_state(path) for path in self._paths]
@@ -31,7 +32,7 @@ class FileWatch:
 
 def _state(path: Path) -> State:
     try:
-        found = path.stat()
+        stat = path.stat()
     except OSError:
         return None
-    return found.st_mtime_ns, found.st_size, found.st_ino
+    return stat.st_mtime_ns, stat.st_size, stat.st_ino

@@ -27,7 +27,7 @@ LEAKED_OBJECTS: Final = 1_000
 """If a full collection frees fewer objects than this, memory has grown for another reason than cycles."""
 
 
-def settle() -> None:
+def freeze_after_start() -> None:
     """Exempt the objects that exist after the start from all later collections."""
     gc.collect()
     gc.freeze()
@@ -66,10 +66,10 @@ class LeakGuard:
 
     async def look(self) -> None:
         """Collect if memory has grown by half. The node calls this every :data:`GUARD_INTERVAL_S`."""
-        taken = self._memory()
-        if (
-            self._needed is None
-            or taken < self._needed
-            or (taken > GROWTH * self._needed and gc.collect() < LEAKED_OBJECTS)
-        ):
-            self._needed = taken
+        in_use = self._memory()
+        if self._needed is None or in_use < self._needed:
+            self._needed = in_use
+        elif in_use > GROWTH * self._needed:
+            freed_objects = gc.collect()
+            if freed_objects < LEAKED_OBJECTS:
+                self._needed = in_use

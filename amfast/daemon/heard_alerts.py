@@ -10,7 +10,7 @@ from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
-from amfast.notify.delivery import LastWord
+from amfast.notify.ledger import LastWord
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import CancelledNotifications
 from amfast.queries.alert_queries import AlertQueries
@@ -47,7 +47,7 @@ class HeardAlerts:
             await self._clock.pause()
         async for _, group_key, receiver, pipeline, hashes in self._by_group(by_hash):
             heard[receiver].update(
-                pipeline.told_of(group_key, receiver, {one: starts[one] for one in hashes})
+                pipeline.told_of(group_key, receiver, {hashed: starts[hashed] for hashed in hashes})
             )
             if pipeline.deliveries and not pipeline.min_age_ns:
                 owed[receiver].update(hashes)
@@ -79,7 +79,8 @@ class HeardAlerts:
 
         Each is given by its hash, with the begin of its incident. A pager that fails may have been sent anything.
         """
-        intervals, now_ns = self._queries.intervals, self._clock.now_ns()
+        intervals = self._queries.intervals
+        now_ns = self._clock.now_ns()
         watched: set[int] = set()
         paged: set[int] = set()
         labels_by_hash = {hashed: labels for hashed, (labels, _) in alerts.items()}
@@ -97,7 +98,7 @@ class HeardAlerts:
     async def handed_over(self, alerts: Mapping[int, tuple[Labels, int]], change_ns: int) -> set[int]:
         """The alerts that a lead with time intervals has got. They are given as for :meth:`unpaged`.
 
-        Only a forecast asks before the change. It takes alerts to fire on, so that lead will get them.
+        Only a forecast asks before the change. It assumes that the alerts keep firing, so that lead will get them.
         """
         if change_ns > self._clock.now_ns():
             return set(alerts)
@@ -121,6 +122,7 @@ class HeardAlerts:
             await self._clock.pause()
         for (route, values), hashes in by_group.items():
             if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline):
-                group_key, receiver = route.group_key(route.group_labels(values)), route.options.receiver
+                group_key = route.group_key(route.group_labels(values))
+                receiver = route.options.receiver
                 yield _Routed(route, group_key, receiver, pipeline, hashes)
             await self._clock.pause()

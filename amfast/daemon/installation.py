@@ -101,22 +101,24 @@ class Installation:
         async def save() -> None:
             while True:
                 is_changed.clear()
-                others = (member.fields for member in self._peer.roster.others())
-                if folder.is_ours() and any(map(self._policy.is_same_installation, others)):
+                peer_fields = (member.fields for member in self._peer.roster.others())
+                if folder.is_ours() and any(map(self._policy.is_same_installation, peer_fields)):
                     await self._file.save(self._policy.configurations)
                 await is_changed.wait()
 
         if self.sharing is not None:
-            left_s = self._options.cluster_settle_timeout_s - (self._clock.monotonic_us() - joined_us) / _US
-            self.sharing.begin(left_s)
+            settle_left_s = (
+                self._options.cluster_settle_timeout_s - (self._clock.monotonic_us() - joined_us) / _US
+            )
+            self.sharing.begin(settle_left_s)
         tasks.every(WATCH_INTERVAL_S, update)
         # The file is written when the first member is met: without it, a restart can look like another installation.
         self._peer.roster.watch(lambda _: is_changed.set())
         tasks.keep(save)  # It is a task of its own, because the disk may hang.
 
     def _update(self, config: Config) -> None:
-        others = (member.fields for member in self._peer.roster.others())
-        self._policy.update(f"{config.hash:012x}", others, self._clock.monotonic_us())
+        peer_fields = (member.fields for member in self._peer.roster.others())
+        self._policy.update(f"{config.hash:012x}", peer_fields, self._clock.monotonic_us())
         self._peer.roster.announce(**{INSTALLATION: self._policy.field, ACCESS: _digest(config.extra.access)})
         if self.sharing is not None:
             self._offer(self.sharing)

@@ -55,7 +55,8 @@ class IntegrationChanges:
 
     async def recall(self) -> None:
         """Compare the first configuration with the last one of the process before, and have failures follow."""
-        self._lines, began_ns = self._file.read(), self._clock.now_ns()
+        self._lines = self._file.read()
+        began_ns = self._clock.now_ns()
         if self._lines:
             await in_steps(self._compare(self._lines, is_own=True), self._clock.pause)
         await self._coordinator.follow_moves(began_ns)
@@ -78,35 +79,42 @@ class IntegrationChanges:
         return "\n".join(self._lines).encode()
 
     def _compare(self, lines: Sequence[str], *, is_own: bool) -> Generator[None, None, None]:
-        """An integration that a member lacks is not taken for new, as that member may be of another installation."""
+        """Note for each integration when it got its settings, and whether it had them at another index before.
+
+        A slot is the beginning of a line: the digest of receiver and kind, and the index. An integration that a member
+        lacks is not taken for new, as that member may be of another installation.
+        """
         times_ns: dict[str, dict[str, int]] = defaultdict(dict)
-        for place, settings, at_ns in (line.rsplit(" ", 2) for line in lines):
-            times_ns[place][settings] = max(int(at_ns), times_ns[place].get(settings, 0))
+        for slot, settings, at_ns in (line.rsplit(" ", 2) for line in lines):
+            times_ns[slot][settings] = max(int(at_ns), times_ns[slot].get(settings, 0))
         in_receivers = {
-            (place.partition(" ")[0], settings) for place in times_ns for settings in times_ns[place]
+            (slot.partition(" ")[0], settings) for slot in times_ns for settings in times_ns[slot]
         }
-        for place, config, attempts in self._integrations():
-            if is_own or place in times_ns:
+        for slot, config, attempts in self._integrations():
+            if is_own or slot in times_ns:
                 settings = _short_digest(config)
-                attempts.changed_ns = times_ns[place].get(settings, self._clock.now_ns())
+                attempts.changed_ns = times_ns[slot].get(settings, self._clock.now_ns())
                 attempts.has_moved = (
-                    settings not in times_ns[place] and (place.partition(" ")[0], settings) in in_receivers
+                    settings not in times_ns[slot] and (slot.partition(" ")[0], settings) in in_receivers
                 )
             yield
 
     def _present_lines(self) -> Generator[None, None, list[str]]:
         lines = []
-        for place, config, attempts in self._integrations():
-            lines.append(f"{place} {_short_digest(config)} {attempts.changed_ns}")
+        for slot, config, attempts in self._integrations():
+            lines.append(f"{slot} {_short_digest(config)} {attempts.changed_ns}")
             yield
         return lines
 
     def _integrations(self) -> Iterator[tuple[str, IntegrationConfig, Attempts]]:
         """Each integration that is in force now, with the beginning of its line."""
         coordinator = self._coordinator
-        receivers = [(one.name, coordinator.integrations(one.name)) for one in coordinator.config.receivers]
-        for receiver, known in receivers:
-            for (_, kind, index), config, attempts in named_integrations(receiver, known):
+        receivers = [
+            (receiver.name, coordinator.integrations(receiver.name))
+            for receiver in coordinator.config.receivers
+        ]
+        for receiver, integrations in receivers:
+            for (_, kind, index), config, attempts in named_integrations(receiver, integrations):
                 yield f"{name_digest(receiver, kind)} {index}", config, attempts
 
 

@@ -39,11 +39,11 @@ class Maintenance:
         self._mutes = mutes
         self._config_file = config_file
         self._clock_watch = ClockWatch(clock)
-        self._reload_wanted = asyncio.Event()
+        self._reload_requested = asyncio.Event()
 
     def reload_soon(self) -> None:
         """Ask for a reload. Several requests before it begins lead to one reload."""
-        self._reload_wanted.set()
+        self._reload_requested.set()
 
     def trust_clock(self) -> None:
         """Take the wall clock as right from now on."""
@@ -74,9 +74,9 @@ class Maintenance:
 
     async def _reload_when_asked(self, coordinator: Coordinator) -> None:
         while True:
-            await self._reload_wanted.wait()
-            self._reload_wanted.clear()
-            with contextlib.suppress(AmfastError):  # the error is logged already
+            await self._reload_requested.wait()
+            self._reload_requested.clear()
+            with contextlib.suppress(AmfastError):  # The error is logged already.
                 await coordinator.reload()
 
     async def watch_clock(self) -> None:
@@ -86,9 +86,8 @@ class Maintenance:
         """
         if step_ns := self._clock_watch.step_ns():
             _log.warning("The system clock was set", extra={"attrs": {"by": f"{step_ns / NS:+.0f}s"}})
-            await asyncio.shield(
-                self._correct_times(step_ns)
-            )  # A step is seen once, even if the caller ends.
+            # A step is noticed only once, so the correction goes on even if the caller is cancelled.
+            await asyncio.shield(self._correct_times(step_ns))
 
     async def _correct_times(self, step_ns: int) -> None:
         self._mutes.silences.clock_set()

@@ -43,12 +43,14 @@ class MemberRights:
 
     def may_offer_alerts(self) -> bool:
         """Return whether this node may announce that it shares alerts."""
-        is_wanted = self._options.cluster_share_alerts
-        return not self._exposure() if is_wanted is None else is_wanted
+        if self._options.cluster_share_alerts is not None:
+            return self._options.cluster_share_alerts
+        return not self._exposure()
 
     def _exposure(self) -> str:
         """Refuse if the port of the gossip would be a way around the web server's authentication."""
-        return Refusal.EXPOSED if not self._peer.is_protected and self._asks_credentials() else ""
+        is_exposed = not self._peer.is_protected and self._asks_credentials()
+        return Refusal.EXPOSED if is_exposed else ""
 
     def _distrust(self, member: LiveMember) -> str:
         """Refuse unless the answers are switched on and the member is of this installation."""

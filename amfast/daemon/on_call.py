@@ -26,7 +26,7 @@ from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
     AT_MOST_NS,
     Acknowledgements,
-    Made,
+    NewAcknowledgement,
     NotConfirmed,
     OnlyMuted,
     TakenBack,
@@ -81,7 +81,9 @@ class OnCall:
     async def _on_older_incidents(self) -> None:
         await self._queries.wait_loaded()
         dispatcher = self._queries.dispatcher
-        for groups in batches([] if dispatcher is None else list(dispatcher.groups())):
+        if dispatcher is None:
+            return
+        for groups in batches(list(dispatcher.groups())):
             for group in groups:
                 group.on_older_incidents()
             await self._clock.pause()
@@ -94,13 +96,13 @@ class OnCall:
         while True:
             await in_steps(self._series.check(), self._clock.pause)
             await self._incident_ends.check()
-            if (left_s := self._incident_ends.next_end_s()) >= CHECK_INTERVAL_S:
+            if (until_end_s := self._incident_ends.next_end_s()) >= CHECK_INTERVAL_S:
                 return
-            await self._clock.sleep(max(left_s + TIMER_RESOLUTION_US / 1e6, _CHECK_SPACING_S))
+            await self._clock.sleep(max(until_end_s + TIMER_RESOLUTION_US / 1e6, _CHECK_SPACING_S))
 
     async def acknowledge(
         self,
-        wanted: AlertFilter,
+        selection: AlertFilter,
         author: str,
         comment: str,
         at_most_ns: int,
@@ -109,8 +111,8 @@ class OnCall:
         also: Collection[str] = (),
         is_confirmed: bool = False,
         grants: Grants = ALL_GRANTS,
-    ) -> Sequence[Made]:
-        firing, in_gaps, left_out = await self._seen_by_people(wanted, also)
+    ) -> Sequence[NewAcknowledgement]:
+        firing, in_gaps, left_out = await self._seen_by_people(selection, also)
         selected = [*firing, *in_gaps]
         alerts = self._within_scope(selected, grants)
         if not alerts and any(left_out.values()):
@@ -119,13 +121,17 @@ class OnCall:
         if not is_confirmed:
             await self._refuse_heartbeats(alerts)
         not_notified = await self.heard.not_notified(alerts)
-        made, earlier = await self._acknowledgements.make(
+        silences, earlier = await self._acknowledgements.make(
             alerts, author, comment, self._allowed_ns(at_most_ns), user, grants
         )
         await self._incident_ends.look()
-        others = sorted({silence.created_by for silence in earlier} - {author})
-        not_allowed, recovered = len(selected) - len(alerts), len({*map(id, in_gaps)} & {*map(id, alerts)})
-        return [Made(silence, left_out, not_notified, others, not_allowed, recovered) for silence in made]
+        other_authors = sorted({silence.created_by for silence in earlier} - {author})
+        not_allowed = len(selected) - len(alerts)
+        recovered = len({*map(id, in_gaps)} & {*map(id, alerts)})
+        return [
+            NewAcknowledgement(silence, left_out, not_notified, other_authors, not_allowed, recovered)
+            for silence in silences
+        ]
 
     def is_acknowledgement(self, silence_id: str) -> bool:
         silences = self._queries.mutes.silences
@@ -140,38 +146,42 @@ class OnCall:
         return self._incident_ends.labels.get(fingerprint) if alert is None else alert.labels
 
     async def unacknowledge(
-        self, wanted: AlertFilter, user: str = "", grants: Grants = ALL_GRANTS
+        self, selection: AlertFilter, user: str = "", grants: Grants = ALL_GRANTS
     ) -> Sequence[TakenBack]:
-        alerts = [*await self._selected(replace(wanted, active=False)), *await self._in_gaps(wanted)]
+        alerts = [*await self._selected(replace(selection, active=False)), *await self._in_gaps(selection)]
         ended = await self._acknowledgements.take_back(self._within_scope(alerts, grants), user, grants)
         not_allowed = await self._acknowledgements.count_out_of_reach(alerts, grants)
         return [taken_back._replace(not_allowed=not_allowed) for taken_back in ended]
 
-    async def _in_gaps(self, wanted: AlertFilter) -> Sequence[Labels]:
-        """The wanted alerts that are acknowledged and do not fire at the moment. No list has them."""
-        silences, in_gaps = self._queries.mutes.silences, []
-        for silence in filter(
-            None, map(silences.get, silences.active(tuple(silences.kinds.acknowledgements)))
-        ):
+    async def _in_gaps(self, selection: AlertFilter) -> Sequence[Labels]:
+        """The selected alerts that are acknowledged and do not fire at the moment. No list has them."""
+        silences = self._queries.mutes.silences
+        in_gaps = []
+        active_ids = silences.active(tuple(silences.kinds.acknowledgements))
+        for silence in filter(None, map(silences.get, active_ids)):
             for fingerprint in silence.named_alerts or ():
-                alert, labels = self._incidents.alert(fingerprint), self._labels_of(fingerprint)
+                alert = self._incidents.alert(fingerprint)
+                labels = self._labels_of(fingerprint)
                 is_firing = alert is not None and alert.ends_at_ns > self._clock.now_ns()
-                if labels is not None and not is_firing and self._is_wanted(labels, wanted):
+                if labels is not None and not is_firing and self._is_selected(labels, selection):
                     in_gaps.append(labels)
                 await self._clock.pause()
         return in_gaps
 
-    def _is_wanted(self, labels: Labels, wanted: AlertFilter) -> bool:
-        dispatcher, takes = self._queries.dispatcher, wanted.takes_receivers
-        values, fingerprint = " ".join(labels.values()).lower(), f"{label_fingerprint(labels):016x}"
+    def _is_selected(self, labels: Labels, selection: AlertFilter) -> bool:
+        dispatcher = self._queries.dispatcher
+        takes_receivers = selection.takes_receivers
+        values = " ".join(labels.values()).lower()
+        fingerprint = f"{label_fingerprint(labels):016x}"
         return (
-            all(matcher.matches_filter(labels, None) for matcher in wanted.matchers)
-            and not self._is_in_other_row(labels, wanted)
-            and all(word in values or word == fingerprint for word in map(str.lower, wanted.words))
+            all(matcher.matches_filter(labels, None) for matcher in selection.matchers)
+            and not self._is_in_other_row(labels, selection)
+            and all(word in values or word == fingerprint for word in map(str.lower, selection.words))
+            and dispatcher is not None
             and any(
-                (takes is None or takes((route.options.receiver,)))
-                and wanted.group_id in ("", id_of((route.name, route.group_values(labels))))
-                for route in (() if dispatcher is None else dispatcher.root.match(labels))
+                (takes_receivers is None or takes_receivers((route.options.receiver,)))
+                and selection.group_id in ("", id_of((route.name, route.group_values(labels))))
+                for route in dispatcher.root.match(labels)
             )
         )
 
@@ -189,48 +199,50 @@ class OnCall:
     async def planned(self, count: int) -> Sequence[Planned]:
         return await in_steps(self._series.planned(count), self._clock.pause)
 
-    async def _selected(self, wanted: AlertFilter) -> Sequence[Labels]:
-        alerts = await self._queries.label_sets(wanted, ALERTS_MAX + 1)
+    async def _selected(self, selection: AlertFilter) -> Sequence[Labels]:
+        alerts = await self._queries.label_sets(selection, ALERTS_MAX + 1)
         if len(alerts) > ALERTS_MAX:
             raise SilenceRefused(f"more than {ALERTS_MAX} alerts are meant: name fewer, or make a silence")
-        if not wanted.without:
+        if not selection.without:
             return alerts
-        kept = []
+        in_row = []
         for labels in alerts:
-            if not self._is_in_other_row(labels, wanted):
-                kept.append(labels)
+            if not self._is_in_other_row(labels, selection):
+                in_row.append(labels)
             await self._clock.pause()
-        return kept
+        return in_row
 
-    def _is_in_other_row(self, labels: Labels, wanted: AlertFilter) -> bool:
+    def _is_in_other_row(self, labels: Labels, selection: AlertFilter) -> bool:
         dispatcher = self._queries.dispatcher
-        routes = dispatcher.root.match(labels) if wanted.without and dispatcher is not None else ()
-        return any(route.public_id in wanted.without for route in routes)
+        if not selection.without or dispatcher is None:
+            return False
+        return any(route.public_id in selection.without for route in dispatcher.root.match(labels))
 
     async def _matching(self, matchers: Sequence[Matcher]) -> Sequence[Labels]:
         return await self._queries.label_sets(AlertFilter(matchers), ALERTS_MAX)
 
     async def _seen_by_people(
-        self, wanted: AlertFilter, also: Collection[str]
+        self, selection: AlertFilter, also: Collection[str]
     ) -> tuple[Sequence[Labels], Sequence[Labels], dict[str, int]]:
-        """The wanted alerts that fire, those in gaps, and by state how many are left out because they are muted."""
-        acknowledged = wanted.silenced if wanted.acknowledged is None else wanted.acknowledged
+        """The selected alerts that fire, those in gaps, and by state how many are left out because they are muted."""
+        acknowledged = selection.silenced if selection.acknowledged is None else selection.acknowledged
         narrow = replace(
-            wanted, silenced="silenced" in also, inhibited="inhibited" in also, acknowledged=acknowledged
+            selection, silenced="silenced" in also, inhibited="inhibited" in also, acknowledged=acknowledged
         )
         alerts = await self._selected(narrow)
         with_silenced = await self._queries.count_of(replace(narrow, silenced=True))
         with_all = await self._queries.count_of(replace(narrow, silenced=True, inhibited=True))
-        audible = alerts if "muted" in also else await self._outside_intervals(alerts, wanted)
+        audible = alerts if "muted" in also else await self._outside_intervals(alerts, selection)
         problems: set[Hashable] = set()
-        for labels in audible if "recovered" in also else ():
-            problems.add(self._problem_of(labels))
-            await self._clock.pause()
+        if "recovered" in also:
+            for labels in audible:
+                problems.add(self._problem_of(labels))
+                await self._clock.pause()
         paged = await self._paged_in_gaps(
-            wanted, problems, is_alone=not with_all, with_acknowledged=acknowledged
+            selection, problems, is_alone=not with_all, with_acknowledged=acknowledged
         )
-        flapping = await self._outside_intervals(paged, wanted)
-        unmuted = await self._queries.count_of(narrow) if wanted.without else len(alerts)
+        flapping = await self._outside_intervals(paged, selection)
+        unmuted = await self._queries.count_of(narrow) if selection.without else len(alerts)
         counts = with_silenced - unmuted, with_all - with_silenced, len(alerts) - len(audible)
         by_state = zip(("silenced", "inhibited", "muted"), counts, strict=True)
         return audible, flapping, {state: max(count, 0) for state, count in by_state}
@@ -244,21 +256,31 @@ class OnCall:
         )
 
     async def _paged_in_gaps(
-        self, wanted: AlertFilter, problems: Collection[Hashable], *, is_alone: bool, with_acknowledged: bool
+        self,
+        selection: AlertFilter,
+        problems: Collection[Hashable],
+        *,
+        is_alone: bool,
+        with_acknowledged: bool,
     ) -> Sequence[Labels]:
-        """The wanted alerts that people have heard of and that do not fire at the moment.
+        """The selected alerts that people have heard of and that do not fire at the moment.
 
-        Beside wanted alerts that fire, one is meant only if it is acknowledged already, or if its recovery has yet to
-        be notified: at all, or to a receiver that it has escalated to. Otherwise people take it for recovered, and its
-        next failure has to page, unless it has one of the ``problems`` that are acknowledged as a whole.
+        If none of the selected alerts fires (``is_alone``), all of these are meant. Otherwise such an alert is meant
+        only if it is acknowledged already, or if its recovery has yet to be notified: at all, or to a receiver that it
+        has escalated to. People take any other for recovered, so its next failure has to page, unless it has one of
+        the ``problems`` that are acknowledged as a whole.
         """
-        silences, paged, unmuted, began_ns = self._queries.mutes.silences, [], {}, {}
+        silences = self._queries.mutes.silences
+        paged = []
+        unmuted = {}
+        began_ns = {}
         for alert in await self._incidents.in_gaps():
-            if self._is_wanted(labels := alert.labels, wanted):
+            if self._is_selected(labels := alert.labels, selection):
                 muting = silences.active((await silences.search(labels, label_key(labels)))[0])
                 if not muting:
                     hashed = alert_hash(labels)
-                    unmuted[hashed], began_ns[hashed] = labels, alert.incident_began_ns
+                    unmuted[hashed] = labels
+                    began_ns[hashed] = alert.incident_began_ns
                 elif with_acknowledged and all(map(silences.kinds.acknowledgements.__contains__, muting)):
                     paged.append(labels)
             await self._clock.pause()
@@ -271,14 +293,12 @@ class OnCall:
             await self._clock.pause()
         return paged[:ALERTS_MAX]
 
-    async def _outside_intervals(self, alerts: Sequence[Labels], wanted: AlertFilter) -> Sequence[Labels]:
-        """The alerts of which time intervals do not mute every wanted route that notifies somebody."""
-        dispatcher, intervals, now_ns = (
-            self._queries.dispatcher,
-            self._queries.intervals,
-            self._clock.now_ns(),
-        )
-        takes = wanted.takes_receivers
+    async def _outside_intervals(self, alerts: Sequence[Labels], selection: AlertFilter) -> Sequence[Labels]:
+        """Leave out the alerts for which time intervals mute every selected route that notifies somebody."""
+        dispatcher = self._queries.dispatcher
+        intervals = self._queries.intervals
+        now_ns = self._clock.now_ns()
+        takes_receivers = selection.takes_receivers
         routes = [] if dispatcher is None else list(dispatcher.root.walk())
         muted = {
             route
@@ -287,9 +307,13 @@ class OnCall:
         }
         if dispatcher is None or not muted:
             return alerts
-        unwanted = {route for route in routes if takes is not None and not takes((route.options.receiver,))}
-        muted -= unwanted
-        pipelines = {route: dispatcher.pipeline_of(route) for route in set(routes) - muted - unwanted}
+        unselected = {
+            route
+            for route in routes
+            if takes_receivers is not None and not takes_receivers((route.options.receiver,))
+        }
+        muted -= unselected
+        pipelines = {route: dispatcher.pipeline_of(route) for route in set(routes) - muted - unselected}
         heard = {
             route
             for route, pipeline in pipelines.items()
@@ -329,9 +353,9 @@ class OnCall:
         return min(at_most_ns, longest_ns)
 
     def _within_scope(self, alerts: Sequence[Labels], grants: Grants) -> Sequence[Labels]:
-        """Raises OutOfScopeError if all of some alerts are other people's."""
+        """Return the alerts that the user may change. Raises OutOfScopeError if that leaves none of them."""
         if not (alerts and grants.is_scoped):
             return alerts
-        if own := [labels for labels in alerts if self._acknowledgements.is_allowed(labels, grants)]:
-            return own
+        if allowed := [labels for labels in alerts if self._acknowledgements.is_allowed(labels, grants)]:
+            return allowed
         raise grants.refusal("the alerts that this would change do not have those labels")

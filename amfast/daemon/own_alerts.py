@@ -63,10 +63,8 @@ class Watchers:
 
     async def begin(self, tasks: Tasks, is_settled: Callable[[], bool]) -> None:
         """Begin the checks. Before ``is_settled`` the node may not know the other members, or what they have."""
-        heartbeats, has_reminders = (
-            self._heartbeats,
-            self._coordinator.config.extra.silences.remind_before > 0,
-        )
+        heartbeats = self._heartbeats
+        has_reminders = self._coordinator.config.extra.silences.remind_before > 0
         tasks.keep(heartbeats.listener.run)
         await heartbeats.alerts.adopt_restored(
             lambda alert: heartbeats.would_raise(alert.labels) or self._cannot_be_a_copy(alert)

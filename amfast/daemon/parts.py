@@ -105,6 +105,9 @@ def peer(
     """The node's membership of the cluster; None if ``--cluster.listen-address`` is empty."""
     if not options.cluster_listen_address:
         return None
+    tls = None
+    if options.cluster_tls_config:
+        tls = cluster_tls.load_cluster_tls(options.cluster_tls_config)
     return Peer(
         ClusterOptions(
             listen_address=options.cluster_listen_address,
@@ -125,9 +128,7 @@ def peer(
             allow_insecure_public_advertise=(
                 options.cluster_allow_insecure_public_advertise_address_discovery
             ),
-            tls=cluster_tls.load_cluster_tls(options.cluster_tls_config)
-            if options.cluster_tls_config
-            else None,
+            tls=tls,
         ),
         clock=clock,
         log=logger("cluster"),
@@ -169,7 +170,7 @@ def data_folder(
     clock: Clock,
     environment: Environment,
     nflog: NotificationLog,
-    its_silences: Silences,
+    silence_store: Silences,
     contents: Contents,
     history_store: HistoryStore,
 ) -> DataFolder:
@@ -179,7 +180,7 @@ def data_folder(
     file = partial(SnapshotFile, path, clock=clock, run=environment.run, disk=disk)
     files = (
         file("nflog", nflog, log=logger("nflog"), spacing_s=LOG_SPACING_S),
-        file("silences", its_silences, log=logger("silences")),
+        file("silences", silence_store, log=logger("silences")),
     )
     alerts = AlertsFile(
         path,
@@ -211,13 +212,13 @@ def history(
     environment: Environment,
     recording: Recording,
     store: AlertStore,
-    its_store: HistoryStore,
+    on_disk: HistoryStore,
 ) -> History | None:
     """The history; None if it is switched off."""
     if not options.history_size or environment.history is None:
         return None
     return History(
-        its_store,
+        on_disk,
         recording,
         lambda: ChangeFinder(store.places),
         environment.history,
@@ -282,6 +283,6 @@ def web_settings(options: Options) -> WebSettings | None:
     try:
         return WebSettings(options.web_config_file, logger("api"))
     except AmfastError as error:
-        what = "The configuration of the web server is not in force"
-        log_lines(logger("api"), what, error, file=options.web_config_file)
+        message = "The configuration of the web server is not in force"
+        log_lines(logger("api"), message, error, file=options.web_config_file)
         raise

@@ -39,16 +39,16 @@ _ASKED_MAX: Final = 10_000
 class _Slice(NamedTuple):
     """A part of a member's incidents."""
 
-    following: int
+    next_start: int
     written_ns: int
     records: bytes
 
 
 def _slice_in(data: bytes) -> _Slice:
-    following, written_ns = _HEAD.unpack_from(data)
+    next_start, written_ns = _HEAD.unpack_from(data)
     if not 0 < written_ns < _TIMES_END_NS:
         raise ValueError("the member's clock is out of range")
-    return _Slice(following, written_ns, data[_HEAD.size :])
+    return _Slice(next_start, written_ns, data[_HEAD.size :])
 
 
 def _numbers(layout: struct.Struct) -> Form[Sequence[int]]:
@@ -62,7 +62,7 @@ _ALL: Final[Question[int, _Slice]] = Question(
     "incidents",
     TIMEOUT_S,
     Form(_START.pack, lambda data: _START.unpack(data)[0]),
-    Form(lambda part: _HEAD.pack(part.following, part.written_ns) + part.records, _slice_in),
+    Form(lambda part: _HEAD.pack(part.next_start, part.written_ns) + part.records, _slice_in),
     Topic.INCIDENTS,
 )
 _QUIET: Final = Question(
@@ -79,7 +79,7 @@ class PeerIncidents:
         self._clock = clock
         self._unasked: dict[str, int] = {}
         """The members whose incidents are to be fetched, each with the attempts that are left."""
-        self._is_wanted = asyncio.Event()
+        self._is_due = asyncio.Event()
 
     def begin(
         self,
@@ -90,85 +90,94 @@ class PeerIncidents:
         """Begin, once the saved incidents are read. ``on_earlier`` is awaited if some began earlier than was known."""
         self._peer.questions.serve(_ALL, self._answer_all)
         self._peer.questions.serve(_QUIET, self._answer_quiet)
-        self._peer.roster.watch(self._want)
+        self._peer.roster.watch(self._schedule)
 
-        async def fetch_when_wanted() -> None:
-            # The first flushes need the incidents. But only so many are kept before their alerts are here.
-            await self._want_all()
-            if await self._fetch_wanted():
+        async def fetch_when_due() -> None:
+            # The first flushes need the incidents, so they are fetched at once. Only a limited number is kept while
+            # their alerts are missing, so they are fetched again when the cluster has settled.
+            await self._schedule_all()
+            if await self._fetch_due():
                 await on_earlier()
             if not cluster.is_settled:
                 await cluster.wait_settled()
-                await self._want_all()
-            while await self._is_wanted.wait():
-                if await self._fetch_wanted():
+                await self._schedule_all()
+            while await self._is_due.wait():
+                if await self._fetch_due():
                     await on_earlier()
                 if self._unasked:
                     await self._clock.sleep(_RETRY_S)
                 else:
-                    self._is_wanted.clear()
+                    self._is_due.clear()
 
-        tasks.keep(fetch_when_wanted)
-        tasks.every(FETCHED_EVERY_S, self._want_all)
+        tasks.keep(fetch_when_due)
+        tasks.every(FETCHED_EVERY_S, self._schedule_all)
 
-    def _want(self, name: str) -> None:
+    def _schedule(self, name: str) -> None:
         self._unasked[name] = _ATTEMPTS
-        self._is_wanted.set()
+        self._is_due.set()
 
-    async def _want_all(self) -> None:
+    async def _schedule_all(self) -> None:
         for member in self._peer.roster.others():
-            self._want(member.name)
+            self._schedule(member.name)
 
-    async def _fetch_wanted(self) -> int:
+    async def _fetch_due(self) -> int:
         """Return the number of incidents that began earlier. A member that has just started may not answer yet."""
-        earlier, wanted, self._unasked = 0, self._unasked, {}
-        for name, attempts in wanted.items():
+        earlier = 0
+        due, self._unasked = self._unasked, {}
+        for name, attempts in due.items():
             member = self._peer.roster.get(name)
             try:
-                earlier += await self._fetch(name) if member and understands_requests(member) else 0
+                if member and understands_requests(member):
+                    earlier += await self._fetch(name)
             except (RequestError, ValueError):
                 if attempts > 1:
                     self._unasked.setdefault(name, attempts - 1)
         return earlier
 
     async def _fetch(self, name: str) -> int:
-        earlier, start = 0, 0
+        earlier = 0
+        start = 0
         while True:
             part = await self._peer.questions.ask(_ALL, name, start)
             if isinstance(part, Unanswered):
                 raise RequestError(part.reason)
             earlier += self._incidents.merge(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
-            if part.following <= start:
+            if part.next_start <= start:
                 return earlier
-            start = part.following
+            start = part.next_start
 
     async def _answer_all(self, start: int) -> _Slice:
-        following, records = self._incidents.dump(start)
-        return _Slice(following, self._clock.now_ns(), records)
+        next_start, records = self._incidents.dump(start)
+        return _Slice(next_start, self._clock.now_ns(), records)
 
     async def view(self, fingerprints: Sequence[int]) -> PeersView:
         """See :data:`amfast.oncall.incident_ends.AskPeers`."""
         fingerprints = fingerprints[:_ASKED_MAX]
+        replies = await self._peer.questions.ask_all(_QUIET, fingerprints)
         answers = [
-            None if isinstance(answer, Unanswered) or len(answer) != 2 * len(fingerprints) else answer
-            for answer in (await self._peer.questions.ask_all(_QUIET, fingerprints)).values()
+            reply
+            for reply in replies.values()
+            if not isinstance(reply, Unanswered) and len(reply) == 2 * len(fingerprints)
         ]
         now_ns = self._clock.now_ns()
-        known: dict[int, list[tuple[int, int]]] = {fingerprint: [] for fingerprint in fingerprints}
-        for ages_ns in filter(None, answers):
+        times_by_alert: dict[int, list[tuple[int, int]]] = {fingerprint: [] for fingerprint in fingerprints}
+        for ages_ns in answers:
             for fingerprint, began_ns, quiet_ns in zip(
                 fingerprints, ages_ns[::2], ages_ns[1::2], strict=True
             ):
                 if began_ns != _UNKNOWN:
-                    known[fingerprint].append((now_ns - began_ns, now_ns - quiet_ns))
-        is_complete = None not in answers and not any(gone.is_missing for gone in self._peer.absent())
-        return PeersView(known, is_complete)
+                    times_by_alert[fingerprint].append((now_ns - began_ns, now_ns - quiet_ns))
+        is_complete = len(answers) == len(replies) and not any(
+            peer.is_missing for peer in self._peer.absent()
+        )
+        return PeersView(times_by_alert, is_complete)
 
     async def _answer_quiet(self, fingerprints: Sequence[int]) -> Sequence[int]:
         """For each fingerprint: how long ago its incident began, and for how long its alert has not fired."""
         if len(fingerprints) > _ASKED_MAX:
             raise RequestError("it cannot read the request")
-        now_ns, ages_ns = self._clock.now_ns(), []
+        now_ns = self._clock.now_ns()
+        ages_ns = []
         for fingerprint in fingerprints:
             incident = self._incidents.of(fingerprint)
             times_ns = (None, None) if incident is None else incident[:2]
@@ -177,5 +186,5 @@ class PeerIncidents:
 
 
 def _skew_ns(difference_ns: int) -> int:
-    """How far a member's clock is behind. A difference that the answer's way may explain counts as none."""
+    """How far a member's clock is behind. A difference that the answer's travel time may explain counts as none."""
     return difference_ns if abs(difference_ns) > TIMEOUT_S * 1e9 else 0

@@ -77,7 +77,7 @@ async def _run(options: Options) -> int:
         await asyncio.wait((starting, signalled), return_when=asyncio.FIRST_COMPLETED)
         if starting.done():
             starting.result()
-            garbage.settle()
+            garbage.freeze_after_start()
             tasks.every(garbage.GUARD_INTERVAL_S, garbage.LeakGuard().look)
             systemd.notify("READY=1")
             await signalled

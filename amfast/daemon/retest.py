@@ -19,8 +19,9 @@ from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import FIRST
 from amfast.notify.delivery import Delivery
 from amfast.notify.failed_addresses import FailedAddress
-from amfast.notify.failing import IntegrationName, failing, has_one_address, note_overdue, untried_outage
+from amfast.notify.failing import failing, has_one_address, note_overdue, untried_outage
 from amfast.notify.failure_log import LoggedOutage, end_outage, logged_outage
+from amfast.notify.log_keys import IntegrationName, key_of_integration
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.template.data import data_in_steps
@@ -60,7 +61,8 @@ class Retests:
             return await asyncio.gather(*retests)
 
     def _needs_test(self, name: IntegrationName, delivery: Delivery) -> bool:
-        nflog, attempts = self._coordinator.nflog, delivery.attempts
+        nflog = self._coordinator.nflog
+        attempts = delivery.attempts
         return bool(
             failing(nflog, name, attempts, self._clock)
             or untried_outage(nflog, name, attempts)
@@ -68,31 +70,34 @@ class Retests:
             or _addresses(delivery)
         )
 
-    async def _retest(self, name: IntegrationName, delivery: Delivery, given: Labels) -> Retested:
-        nflog, key, attempts = self._coordinator.nflog, (b"", *name), delivery.attempts
+    async def _retest(self, name: IntegrationName, delivery: Delivery, extra_labels: Labels) -> Retested:
+        nflog = self._coordinator.nflog
+        key = key_of_integration(name)
+        attempts = delivery.attempts
         addresses = _addresses(delivery)
-        address = next((one for one in addresses if _agree(one.labels, given)), None)
-        outage = logged_outage(nflog, key) or (attempts.doubt.outage if attempts.doubt else None)
+        address = next((failed for failed in addresses if _agree(failed.labels, extra_labels)), None)
+        doubted_outage = attempts.doubt.outage if attempts.doubt else None
+        outage = logged_outage(nflog, key) or doubted_outage
         if (failure := address or outage or next(iter(addresses), None)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
         is_fixed = has_one_address(attempts, delivery.destination)
-        labels = (
-            given if is_fixed else make_labels({**sample_alerts.labels_in_key(failure.group_key), **given})
-        )
+        labels = extra_labels if is_fixed else _with_labels_of_group(extra_labels, failure.group_key)
         route = self._route_of(name[0], failure.group_key, labels)
         is_same_address = True
         if address is not None:
             labels, is_same_address = await self._labels_for(address, name[0], route, delivery, labels)
         body = sample_alerts.body_of(labels, {})
         if error := await self._send(name[0], route, delivery, body):
-            # That one of many addresses is still dead is no news, and it keeps its warning.
+            # An address that is still dead, among many, keeps its warning and does not begin an outage.
             if address is None or untried_outage(nflog, name, attempts):
-                now_ns, send_resolved = self._clock.now_ns(), delivery.integration.send_resolved
+                now_ns = self._clock.now_ns()
+                send_resolved = delivery.integration.send_resolved
                 outage = LoggedOutage(now_ns, 0, send_resolved, error, group_key=failure.group_key)
                 note_overdue(nflog, name, attempts, outage, now_ns)
             return Retested(*name[1:], error)
         end_outage(nflog, key)
-        attempts.doubt, attempts.outages_begun = None, 0
+        attempts.doubt = None
+        attempts.outages_begun = 0
         warnings = [attempts.flaw]
         if not is_fixed:
             tried = format_labels(labels)
@@ -102,18 +107,15 @@ class Retests:
         if address is not None and delivery.failed_addresses is not None and not is_same_address:
             delivery.failed_addresses.forget(address.digest)
             warnings.append("labels alone do not lead to the address that has failed, so check that by hand")
-        if left := ", ".join(format_labels(one.labels) for one in _addresses(delivery)):
-            warnings.append(f"the address for {left} has failed too, which a further retest tries")
+        if untried := ", ".join(format_labels(failed.labels) for failed in _addresses(delivery)):
+            warnings.append(f"the address for {untried} has failed too, which a further retest tries")
         if delivery.integration.send_resolved:
             await self._clock.sleep(_PAUSE_S)
             resolved = sample_alerts.resolved(body, self._clock.now_ns())
             if error := await self._send(name[0], route, delivery, resolved):
                 warnings.append(f"its resolution has failed, so close its incident by hand: {error}")
-        error = (
-            f"the test alert has arrived, but {_OVERDUE}"
-            if failing(nflog, name, attempts, self._clock)
-            else ""
-        )
+        still_failing = failing(nflog, name, attempts, self._clock)
+        error = f"the test alert has arrived, but {_OVERDUE}" if still_failing else ""
         return Retested(*name[1:], error, "; ".join(filter(None, warnings)))
 
     async def _labels_for(
@@ -124,8 +126,8 @@ class Retests:
         A test should not look like the real alert, so its name is taken last.
         """
         unnamed = {name: value for name, value in address.labels.items() if name != "alertname"}
-        for more in ({}, unnamed, address.labels):
-            tried = make_labels({**more, **labels})
+        for added in ({}, unnamed, address.labels):
+            tried = make_labels({**added, **labels})
             notification = await self._notification(receiver, route, sample_alerts.body_of(tried, {}))
             if (
                 delivery.failed_addresses
@@ -147,8 +149,10 @@ class Retests:
     async def _send(self, receiver: str, route: Route, delivery: Delivery, body: bytes) -> str:
         """Make one attempt, which the API shows as the last, and return its error."""
         notification = await self._notification(receiver, route, body)
-        integration, attempts = delivery.integration, delivery.attempts
-        attempt, began_us = Attempt(), self._clock.monotonic_us()
+        integration = delivery.integration
+        attempts = delivery.attempts
+        attempt = Attempt()
+        began_us = self._clock.monotonic_us()
         attempts.begin(_GROUP_KEY, attempt, began_us)
         try:
             async with asyncio.timeout(_ANSWER_S):
@@ -159,7 +163,7 @@ class Retests:
             attempt.error = f"no answer within {_ANSWER_S} s"
         finally:
             attempt.took_us = self._clock.monotonic_us() - began_us
-            attempts.settle(_GROUP_KEY)
+            attempts.mark_done(_GROUP_KEY)
         if attempt.error:
             return attempt.error
         attempts.flaw = notification.trouble
@@ -167,7 +171,8 @@ class Retests:
             delivery.failed_addresses.note_delivery(notification)
         if (keep := self._recording.keep) is not None:
             group = GroupInfo(_GROUP_KEY, notification.group_labels, receiver, name=(_GROUP_KEY, ()))
-            whom, alerts = (integration.kind, integration.index), notification.alerts
+            whom = (integration.kind, integration.index)
+            alerts = notification.alerts
             details = warning_details(notification.trouble) if notification.trouble else b""
             keep(Delivered(group, *whom, TEST_REASON, alerts.firing, alerts.resolved, details=details))
         return ""
@@ -193,10 +198,14 @@ class Retests:
         return notification
 
 
+def _with_labels_of_group(labels: Labels, group_key: str) -> Labels:
+    return make_labels({**sample_alerts.labels_in_key(group_key), **labels})
+
+
 def _addresses(delivery: Delivery) -> list[FailedAddress]:
     return [] if delivery.failed_addresses is None else delivery.failed_addresses.listed()
 
 
-def _agree(labels: Labels, others: Labels) -> bool:
+def _agree(labels: Labels, other_labels: Labels) -> bool:
     """Whether no label has two values."""
-    return all(others.get(name, value) == value for name, value in labels.items())
+    return all(other_labels.get(name, value) == value for name, value in labels.items())

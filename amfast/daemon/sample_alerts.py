@@ -44,13 +44,14 @@ def listed(content: bytes) -> bytes:
     """The alerts of a file as a list. It may also hold a webhook's body, an answer of Prometheus, or one alert."""
     content = content.removeprefix(BOM_UTF8)
     try:
-        found = json.loads(content)
+        document = json.loads(content)
     except (ValueError, RecursionError):
-        return content  # the parser of alerts reports the error
-    if not isinstance(found, dict):
+        return content  # The parser of alerts reports the error.
+    if not isinstance(document, dict):
         return content
-    data = found.get("data")
-    alerts = (data if isinstance(data, dict) else found).get("alerts", [found])
+    data = document.get("data")
+    holder = data if isinstance(data, dict) else document
+    alerts = holder.get("alerts", [document])
     if not isinstance(alerts, list) or not all(isinstance(alert, dict) for alert in alerts):
         return content
     return json.dumps([{"startsAt": alert.get("activeAt"), **alert} for alert in alerts]).encode()
@@ -70,7 +71,7 @@ def alerts_of(body: bytes, now_ns: int) -> Alerts:
     table = Table(_SEED)
     places = Places(table)
     places.begin([])
-    members = GroupRows(places, "test", lambda _members: b"")
+    rows = GroupRows(places, "test", lambda _rows: b"")
     intake = AlertParser(table, classic_names=False, is_uri=is_request_uri)
     try:
         posted = intake.post(body, now_ns, 0, _FOR_LONG_NS)
@@ -82,12 +83,13 @@ def alerts_of(body: bytes, now_ns: int) -> Alerts:
         raise AmfastError(f"alert {error.args[0]} has no labels, or a generatorURL that is no URL") from None
     if posted.complaints:
         text, name = posted.complaints[0]
-        raise AmfastError(f"an alert is invalid: {text}{'' if name is None else quote(name)}")
+        quoted_name = "" if name is None else quote(name)
+        raise AmfastError(f"an alert is invalid: {text}{quoted_name}")
     for stored in places.take_unplaced():
-        places.put(stored, (members,), b"[]", ("test",))
-    while not members.sort(_MANY):
+        places.put(stored, (rows,), b"[]", ("test",))
+    while not rows.sort(_MANY):
         pass
-    snapshot = Snapshot(members, now_ns, make_alert)
+    snapshot = Snapshot(rows, now_ns, make_alert)
     while not snapshot.read(_MANY, True):
         pass
     alerts = snapshot.alerts()

@@ -18,8 +18,8 @@ class Systemd:
         address = environment.get("NOTIFY_SOCKET", "")
         self._address = "\0" + address[1:] if address.startswith("@") else address
         is_ours = environment.get("WATCHDOG_PID", "") in ("", str(os.getpid()))
-        patience_us = environment.get("WATCHDOG_USEC", "") if is_ours else ""
-        self._interval_s = int(patience_us) / 2e6 if patience_us.isdecimal() else 0.0
+        timeout_us = environment.get("WATCHDOG_USEC", "") if is_ours else ""
+        self._interval_s = int(timeout_us) / 2e6 if timeout_us.isdecimal() else 0.0
         """The watchdog is fed at half of the time after which systemd would end the process."""
 
     def notify(self, state: str) -> None:
@@ -27,8 +27,8 @@ class Systemd:
         if not self._address:
             return
         try:
-            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK) as out:
-                out.sendto(state.encode(), self._address)
+            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK) as sock:
+                sock.sendto(state.encode(), self._address)
         except OSError as error:
             log.warning("Cannot tell systemd", extra={"attrs": {"state": state, "err": str(error)}})
 

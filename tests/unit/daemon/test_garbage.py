@@ -19,7 +19,7 @@ import gc, sys
 from amfast.daemon import garbage
 kept = [[] for _ in range(100_000)]
 garbage.YOUNG_OBJECTS = int(sys.argv[1])
-garbage.settle()
+garbage.freeze_after_start()
 looked_at = []
 def note(phase, info):
     if phase == "start":
