@@ -16,12 +16,12 @@ class Defects(logging.Handler):
 
     def __init__(self) -> None:
         super().__init__(logging.ERROR)
-        self.found: list[str] = []
+        self.lines: list[str] = []
 
     def emit(self, record: logging.LogRecord) -> None:
         error = str(getattr(record, "attrs", {}).get("err", ""))
         if record.exc_info or _UNEXPECTED.match(error) or "damaged" in record.getMessage():
-            self.found.append(f"{record.name}: {record.getMessage()}: {error or record.exc_info}")
+            self.lines.append(f"{record.name}: {record.getMessage()}: {error or record.exc_info}")
 
 
 _UNEXPECTED = re.compile(r"\w+(Error|Exception): ")
@@ -30,7 +30,8 @@ _UNEXPECTED = re.compile(r"\w+(Error|Exception): ")
 @contextmanager
 def listening() -> Iterator[Defects]:
     """Collect the log lines of nodes, and print none of them."""
-    defects, logger = Defects(), logging.getLogger("amfast")
+    defects = Defects()
+    logger = logging.getLogger("amfast")
     level, propagate = logger.level, logger.propagate
     logger.addHandler(defects)
     logger.setLevel(logging.ERROR)

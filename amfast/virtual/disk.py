@@ -45,13 +45,13 @@ class _File:
         """Keep a part of the changes that were not synced. The next one is cut off, sometimes with zeros after it."""
         states = [self.synced, *self.since]
         number = random.randrange(len(states))
-        kept = states[number]
-        if number + 1 < len(states) and len(states[number + 1]) > len(kept):
-            torn = states[number + 1][len(kept) :]
-            kept += torn[: random.randrange(len(torn))] + bytes(
+        surviving = states[number]
+        if number + 1 < len(states) and len(states[number + 1]) > len(surviving):
+            torn = states[number + 1][len(surviving) :]
+            surviving += torn[: random.randrange(len(torn))] + bytes(
                 random.choice((0, random.randrange(_ZEROS_MAX)))
             )
-        self.data = kept
+        self.data = surviving
         self.sync()
 
 
@@ -85,17 +85,17 @@ class VirtualFiles:
 
     def copy(self) -> VirtualFiles:
         """Return a copy with the same files, to see what another process would read."""
-        other = VirtualFiles(Random(0))  # noqa: S311 - nothing is drawn from it
-        other.names = {name: _File(file.data, file.data) for name, file in self.names.items()}
-        other.sync()
-        return other
+        duplicate = VirtualFiles(Random(0))  # noqa: S311 - nothing is drawn from it
+        duplicate.names = {name: _File(file.data, file.data) for name, file in self.names.items()}
+        duplicate.sync()
+        return duplicate
 
 
 class VirtualDisk:
     """The disk of one process. It implements :class:`amfast.storage.disk.Disk`, and fails once the process has ended.
 
     If ``cut`` is set, ``calls_left`` counts down with each call. Then ``cut`` is called in place of the call. Of a
-    write, the first half is done.
+    write, a first part is done.
     """
 
     def __init__(self, machine: VirtualFiles, process: VirtualProcess, random: Random) -> None:
@@ -112,7 +112,8 @@ class VirtualDisk:
 
     def open(self, path: Path, flags: int, _mode: int = 0o777, /) -> int:
         self._step()
-        names, file = self._machine.names, None
+        names = self._machine.names
+        file = None
         if not flags & os.O_DIRECTORY:
             file = names.get(path.name)
             if file is None and not flags & os.O_CREAT:
@@ -190,13 +191,13 @@ class VirtualDisk:
             raise IsADirectoryError(21, "is a folder")
         return opened
 
-    def _step(self, half: Callable[[], None] | None = None) -> None:
+    def _step(self, write_part: Callable[[], None] | None = None) -> None:
         """Raise Gone if the process has ended, or ends in this call. Every change calls this first."""
         if self._process.alive and self.cut is not None:
             self.calls_left -= 1
             if self.calls_left < 0:
-                if half is not None:
-                    half()
+                if write_part is not None:
+                    write_part()
                 self.cut()
         if not self._process.alive:
             raise Gone
@@ -209,6 +210,6 @@ class VirtualDisk:
 
     async def _take_time(self, work: Callable[[], _T]) -> _T:
         await asyncio.sleep(self._random.random() * _BUSY_S_MAX)
-        done = work()
+        outcome = work()
         await asyncio.sleep(self._random.random() * _BUSY_S_MAX)
-        return done
+        return outcome

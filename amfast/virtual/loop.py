@@ -73,9 +73,9 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         """Call a function after a while."""
         self.at(self.now_us + wait_us, call, *args)
 
-    def _note_failure(self, _loop: asyncio.AbstractEventLoop, found: dict[str, Any]) -> None:
-        error = found.get("exception")
-        self._failures.append(f"{found.get('message')}: {type(error).__name__}: {error}")
+    def _note_failure(self, _loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+        error = context.get("exception")
+        self._failures.append(f"{context.get('message')}: {type(error).__name__}: {error}")
 
     def failures(self) -> list[str]:
         """Return the errors that no code has caught."""

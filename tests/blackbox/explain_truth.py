@@ -73,7 +73,7 @@ def judged(scenario: str, seed: int, folder: Path, *, has_faults: bool = True) -
     plan.end_s += _ASKING_S
     with without_collector(), listening() as defects:
         stage = _QuestionedStage(plan, seed, folder)
-        defects.found = stage.record.defects
+        defects.lines = stage.record.defects
         try:
             stage.run()
         finally:

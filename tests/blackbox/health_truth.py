@@ -47,7 +47,7 @@ def play_and_ask(plan: Plan, seed: int) -> tuple[Record, list[Answer]]:
 
     with without_collector(), listening() as defects:
         stage = _Stage(plan, seed)
-        defects.found = stage.record.defects
+        defects.lines = stage.record.defects
         for turn in range(1, int(plan.end_s // _EVERY_S)):
             stage._at(turn * _EVERY_S, ask, turn)
         try:

@@ -63,7 +63,7 @@ def play(plan: Plan, seed: int) -> Record:
     """Run a plan to its end. The seed decides what the plan leaves open, such as the delays of packets."""
     with without_collector(), listening() as defects:
         stage = _Stage(plan, seed)
-        defects.found = stage.record.defects
+        defects.lines = stage.record.defects
         try:
             stage.run()
         finally:
