@@ -12,8 +12,8 @@ def main() -> int:
     """Run the program and return the exit status."""
     # Process 1, as in a container, gets only signals for which it has a handler.
     signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
-    signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a reload: the configuration is still to be read
-    gc.disable()  # loaded code stays, so Python need not look through it for cycles again and again
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)  # No reload is needed before the configuration is read.
+    gc.disable()  # Loaded code stays, so Python need not look through it for cycles again and again.
     from amfast import program  # noqa: PLC0415 - a signal may arrive while the modules load
 
     gc.freeze()

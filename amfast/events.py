@@ -99,7 +99,7 @@ class Delivered(NamedTuple):
     at_ns: int = 0
     """The time in the notification log, by which the records of all nodes are matched; 0 stands for now."""
     details: bytes = b""
-    """Further JSON members of its entry, each preceded by a comma."""
+    """Further JSON fields of its entry, each preceded by a comma."""
 
     def with_only(self, listed: frozenset[int]) -> Delivered:
         """The same for a message that has listed only these alerts of its group."""
@@ -176,8 +176,8 @@ class NodeChanged:
 
     kind: str
     """One of ``OF_NODES`` in ``model/entry_kinds.py``."""
-    members: Mapping[str, object]
-    """The JSON members that the API shows."""
+    fields: Mapping[str, object]
+    """The JSON fields that the API shows."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -245,9 +245,10 @@ Kept = Delivered | RareEvent
 
 
 class Recording:
-    """Where the parts find the recorder of the configuration in force: ``record`` is None for none.
+    """The two callbacks to which the parts of a node hand their events.
 
-    ``keep`` belongs to the history, and is None without one. ``new_id`` makes the UUIDs of groups.
+    ``record`` goes to the event recorder, which sends events to the outputs of the configuration. ``keep`` goes to the
+    history, which stores them on this node. Each is None while it is off. ``new_id`` makes the UUIDs of groups.
     ``annotations_sent`` gives the details by which the history knows the annotations that a message has.
     """
 

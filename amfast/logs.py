@@ -21,7 +21,7 @@ from amfast.model.timestamp import Time, format_ms, format_nano
 _LEVELS = {"debug": logging.DEBUG, "info": logging.INFO, "warn": logging.WARNING, "error": logging.ERROR}
 _LEVEL_NAMES = {logging.DEBUG: "DEBUG", logging.INFO: "INFO", logging.WARNING: "WARN"}
 _DELETE = "\x7f"
-_BLURS = re.compile('[ ="\ufffd]')
+_NEEDS_QUOTES = re.compile('[ ="\ufffd]')
 
 
 def setup(level: str, form: str, stream: TextIO) -> None:
@@ -36,10 +36,11 @@ def setup(level: str, form: str, stream: TextIO) -> None:
     root.handlers[:] = [handler]
     root.setLevel(max(_LEVELS[level], logging.WARNING))
     logging.getLogger("amfast").setLevel(_LEVELS[level])
-    for part in "cluster", "background":  # strangers can cause these lines
+    for part in "cluster", "background":  # Strangers can cause these lines.
         logging.getLogger(f"amfast.{part}").filters[:] = [RateLimitFilter()]
     logging.captureWarnings(capture=True)
-    logging.raiseExceptions = False  # an error here, as from a closed standard error, must not end the daemon
+    # An error while logging, as from a closed standard error, must not end the daemon.
+    logging.raiseExceptions = False
 
 
 def log_unhandled(_loop: object, context: Mapping[str, object]) -> None:
@@ -48,8 +49,8 @@ def log_unhandled(_loop: object, context: Mapping[str, object]) -> None:
     error = context.get("exception")
     if not isinstance(error, BaseException):
         error = None
-    elif steps := traceback.extract_tb(error.__traceback__):
-        attrs["at"] = f"{PurePath(steps[-1].filename).name}:{steps[-1].lineno}"
+    elif frames := traceback.extract_tb(error.__traceback__):
+        attrs["at"] = f"{PurePath(frames[-1].filename).name}:{frames[-1].lineno}"
     logging.getLogger("amfast.background").error(
         "Something failed in the background, all else goes on", exc_info=error, extra={"attrs": attrs}
     )
@@ -131,7 +132,9 @@ def _word(text: str) -> str:
     """``text``, in quotes if it is empty or contains characters that would end it or hide where it ends."""
     text = _valid(text)
     is_plain = text.isprintable() or text.replace(_DELETE, "").isprintable()
-    return text if text and is_plain and not _BLURS.search(text) else quote(text)
+    if text and is_plain and not _NEEDS_QUOTES.search(text):
+        return text
+    return quote(text)
 
 
 def _valid(text: str) -> str:

@@ -32,8 +32,8 @@ def main(argv: Sequence[str] | None = None) -> int:
     program = _called(Path(sys.argv[0]).name)
     try:
         options = flags.parse(sys.argv[1:] if argv is None else argv, program)
-    except grammar.TextAsked as asked:
-        return _print(asked.text)
+    except grammar.TextAsked as text_asked:
+        return _print(text_asked.text)
     except grammar.UsageError as error:
         advice = "" if str(error).endswith("?") else ", try --help"
         print(f"{program.name}: error: {error}{advice}", file=sys.stderr)  # noqa: T201 - a command line's answer
@@ -65,8 +65,8 @@ def _run(options: Options, name: str) -> int:
 
         return process.run(options)
     except AmfastError as error:
-        first, *more = str(error).splitlines()
-        err = f"{first} (and {len(more)} more, see above)" if more else first
+        first, *further_lines = str(error).splitlines()
+        err = f"{first} (and {len(further_lines)} more, see above)" if further_lines else first
         log.error("amfast exited with error", extra={"attrs": {"err": err}})  # noqa: TRY400 - no traceback
     except KeyboardInterrupt:
         return _INTERRUPTED
@@ -85,8 +85,7 @@ def _print(text: str) -> int:
     try:
         sys.stdout.write(text)
         sys.stdout.flush()
-    except (
-        BrokenPipeError
-    ):  # the reader has ended; without this, the interpreter would try to write again at its end
+    except BrokenPipeError:
+        # The reader has ended. Without this, the interpreter would try to write again when it exits.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     return 0

@@ -32,13 +32,14 @@ def chart(title: str, x_label: str, y_label: str, lines: Sequence[Curve], *, log
     scale: Callable[[float], float] = log10 if log_x else float
     x_low, x_high = scale(x_ticks[0]), scale(x_ticks[-1])
     legend = max(_RIGHT, *(48 + 6 * len(line.name) for line in lines))
-    right, bottom = _WIDTH - min(legend, _WIDTH // 2), _HEIGHT - _BOTTOM
+    right = _WIDTH - min(legend, _WIDTH // 2)
+    bottom = _HEIGHT - _BOTTOM
 
     def at(x: float, y: float) -> tuple[float, float]:
         across = (scale(x) - x_low) / (x_high - x_low or 1.0)
         return _LEFT + across * (right - _LEFT), bottom - y / y_top * (bottom - _TOP)
 
-    out = [
+    elements = [
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {_WIDTH} {_HEIGHT}" font-family="sans-serif">',
         f'<rect width="{_WIDTH}" height="{_HEIGHT}" fill="#fff"/>',
         _text(_WIDTH / 2, 20, title, "middle", 14),
@@ -47,19 +48,19 @@ def chart(title: str, x_label: str, y_label: str, lines: Sequence[Curve], *, log
     ]
     for tick in x_ticks:
         x, _ = at(tick, 0)
-        out += [_rule(x, _TOP, x, bottom), _text(x, bottom + 16, f"{tick:g}", "middle")]
-    for i in range(round(y_top / y_step) + 1):
-        _, y = at(x_ticks[0], i * y_step)
-        out += [_rule(_LEFT, y, right, y), _text(_LEFT - 6, y + 4, f"{i * y_step:g}", "end")]
-    for i, line in enumerate(lines):
-        colour = _COLOURS[i % len(_COLOURS)]
+        elements += [_rule(x, _TOP, x, bottom), _text(x, bottom + 16, f"{tick:g}", "middle")]
+    for index in range(round(y_top / y_step) + 1):
+        _, y = at(x_ticks[0], index * y_step)
+        elements += [_rule(_LEFT, y, right, y), _text(_LEFT - 6, y + 4, f"{index * y_step:g}", "end")]
+    for index, line in enumerate(lines):
+        colour = _COLOURS[index % len(_COLOURS)]
         dash = ' stroke-dasharray="5 4"' if line.dashed else ""
         points = " ".join(f"{x:.1f},{y:.1f}" for x, y in (at(*point) for point in line.points))
-        out.append(f'<polyline points="{points}" fill="none" stroke="{colour}" stroke-width="2"{dash}/>')
-        y = _TOP + 12 + 18 * i
-        out.append(f'<path d="M{right + 10} {y}h22" stroke="{colour}" stroke-width="2"{dash}/>')
-        out.append(_text(right + 38, y + 4, line.name, "start", 11))
-    return "\n".join([*out, "</svg>\n"])
+        elements.append(f'<polyline points="{points}" fill="none" stroke="{colour}" stroke-width="2"{dash}/>')
+        y = _TOP + 12 + 18 * index
+        elements.append(f'<path d="M{right + 10} {y}h22" stroke="{colour}" stroke-width="2"{dash}/>')
+        elements.append(_text(right + 38, y + 4, line.name, "start", 11))
+    return "\n".join([*elements, "</svg>\n"])
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,57 +79,64 @@ def bars(title: str, x_label: str, rows: Sequence[Bar]) -> str:
     ticks = _decades(
         min(1.0, *(row.low for row in rows)), max(10.0, *(max(row.high, row.mark or 0) for row in rows))
     )
-    left, right, bottom = 250, _WIDTH - 60, _TOP + 24 * len(rows)
+    left = 250
+    right = _WIDTH - 60
+    bottom = _TOP + 24 * len(rows)
     low, high = log10(ticks[0]), log10(ticks[-1])
 
     def at(value: float) -> float:
         return left + (log10(value) - low) / (high - low) * (right - left)
 
     height = bottom + 52
-    out = [
+    elements = [
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {_WIDTH} {height}" font-family="sans-serif">',
         f'<rect width="{_WIDTH}" height="{height}" fill="#fff"/>',
         _text(_WIDTH / 2, 20, title, "middle", 14),
         _text((left + right) / 2, height - 10, x_label, "middle"),
     ]
     for tick in ticks:
-        out += [
+        elements += [
             _rule(at(tick), _TOP, at(tick), bottom),
             _text(at(tick), bottom + 16, f"{tick:g}", "middle", 10),
         ]
-    for i, row in enumerate(rows):
-        y = _TOP + 24 * i + 4
+    for index, row in enumerate(rows):
+        y = _TOP + 24 * index + 4
         begin, end = sorted((at(1.0), at(row.value)))
-        out.append(
+        elements.append(
             f'<rect x="{begin:.1f}" y="{y}" width="{end - begin:.1f}" height="16" fill="{_COLOURS[0]}"/>'
             f'<path d="M{at(row.low):.1f} {y + 8}H{at(row.high):.1f}" stroke="#000"/>'
         )
         if row.mark is not None:
-            out.append(f'<path d="M{at(row.mark):.1f} {y - 3}v22" stroke="{_COLOURS[1]}" stroke-width="2"/>')
-        out.append(_text(left - 8, y + 12, row.name, "end", 11))
-        out.append(_text(max(end, at(row.high)) + 6, y + 12, f"{row.value:.3g}", "start", 11))
-    return "\n".join([*out, "</svg>\n"])
+            elements.append(
+                f'<path d="M{at(row.mark):.1f} {y - 3}v22" stroke="{_COLOURS[1]}" stroke-width="2"/>'
+            )
+        elements.append(_text(left - 8, y + 12, row.name, "end", 11))
+        elements.append(_text(max(end, at(row.high)) + 6, y + 12, f"{row.value:.3g}", "start", 11))
+    return "\n".join([*elements, "</svg>\n"])
 
 
 def counts_chart(title: str, rows: Sequence[str], counts: Mapping[str, Sequence[int]]) -> str:
     """The text of an SVG file: in each row, a horizontal bar from zero for each name of ``counts``."""
-    left, room, row_height = 150, _WIDTH - 350, 18 * len(counts) + 12
+    left = 150
+    room = _WIDTH - 350
+    row_height = 18 * len(counts) + 12
     height = _TOP + row_height * len(rows)
     largest = max(1, *map(max, counts.values()))
-    out = [
+    elements = [
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {_WIDTH} {height}" font-family="sans-serif">',
         f'<rect width="{_WIDTH}" height="{height}" fill="#fff"/>',
         _text(_WIDTH / 2, 20, title, "middle", 14),
         _rule(left, _TOP, left, height - 12),
     ]
-    for i, row in enumerate(rows):
-        out.append(_text(left - 8, _TOP + row_height * i + 12, row, "end"))
-        for j, (name, values) in enumerate(counts.items()):
-            y, width = _TOP + row_height * i + 18 * j, room * values[i] / largest
-            colour = _COLOURS[j % len(_COLOURS)]
-            out.append(f'<rect x="{left}" y="{y}" width="{width:.1f}" height="16" fill="{colour}"/>')
-            out.append(_text(left + width + 6, y + 12, f"{name}: {values[i]:,}", "start", 11))
-    return "\n".join([*out, "</svg>\n"])
+    for row_index, row in enumerate(rows):
+        elements.append(_text(left - 8, _TOP + row_height * row_index + 12, row, "end"))
+        for bar_index, (name, values) in enumerate(counts.items()):
+            y = _TOP + row_height * row_index + 18 * bar_index
+            width = room * values[row_index] / largest
+            colour = _COLOURS[bar_index % len(_COLOURS)]
+            elements.append(f'<rect x="{left}" y="{y}" width="{width:.1f}" height="16" fill="{colour}"/>')
+            elements.append(_text(left + width + 6, y + 12, f"{name}: {values[row_index]:,}", "start", 11))
+    return "\n".join([*elements, "</svg>\n"])
 
 
 def _text(x: float, y: float, text: str, anchor: str, size: int = 12) -> str:
@@ -147,7 +155,7 @@ def _nice(step: float) -> float:
 
 def _steps(low: float, high: float) -> list[float]:
     step = _nice((high - low or 1.0) / _TICKS)
-    return [step * i for i in range(floor(low / step), ceil(high / step) + 1)]
+    return [step * index for index in range(floor(low / step), ceil(high / step) + 1)]
 
 
 def _decades(low: float, high: float) -> list[float]:
