@@ -77,7 +77,7 @@ from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.mail.pool import SmtpPool, tokens_through
 from amfast.runtime.clock import Clock
-from amfast.runtime.settling import Settling
+from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tasks import Tasks
 from amfast.runtime.tracing import CurrentTracer
 from amfast.runtime.work_queue import WorkQueue
@@ -620,7 +620,7 @@ class App:
             )
 
     @property
-    def _cluster(self) -> Settling | None:
+    def _cluster(self) -> SettlingCluster | None:
         """What has to settle before the node notifies; None if clustering is off."""
         return self._peer if self.sharing is None else self.sharing
 

@@ -36,7 +36,7 @@ from amfast.oncall.series import Planned, Series
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
-from amfast.runtime.settling import Settling
+from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.slices import batches, in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
@@ -71,7 +71,7 @@ class OnCall:
         self._series = Series(silences, clock, logger("silences"))
         self.series_edits = SeriesEdits(silences, self._series, clock)
 
-    async def begin(self, tasks: Tasks, cluster: Settling | None) -> None:
+    async def begin(self, tasks: Tasks, cluster: SettlingCluster | None) -> None:
         """Begin the periodic work, after the saved alerts are read and before others are taken."""
         if self._peers is not None and cluster is not None:
             self._peers.begin(tasks, cluster, self._on_older_incidents)

@@ -18,7 +18,7 @@ from amfast.cluster.questions import Form, Question, Topic, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
 from amfast.oncall.incident_ends import PeersView
 from amfast.runtime.clock import Clock
-from amfast.runtime.settling import Settling
+from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tasks import Tasks
 
 FETCHED_EVERY_S: Final = 240.0
@@ -84,7 +84,7 @@ class PeerIncidents:
     def begin(
         self,
         tasks: Tasks,
-        cluster: Settling,
+        cluster: SettlingCluster,
         on_earlier: Callable[[], Awaitable[None]],
     ) -> None:
         """Begin, once the saved incidents are read. ``on_earlier`` is awaited if some began earlier than was known."""

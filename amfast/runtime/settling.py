@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Protocol
 
 
-class Settling(Protocol):
+class SettlingCluster(Protocol):
     """A cluster settles once: when its members are known and, if alerts are shared, their alerts are stored."""
 
     @property
