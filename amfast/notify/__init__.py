@@ -3,7 +3,8 @@
 A flush passes the stages, which drop muted alerts, and does its peer wait (``pipeline.py``). Each integration of the
 receiver then compares the alerts with its entry in the notification log (``delivery.py``). If they differ, or a repeat
 is due, there is an *outgoing* notification (``outgoing.py``). It makes attempts until one succeeds, and the entry that
-is then written tells the peers that they need not send it.
+is then written tells the peers that they need not send it. ``nflog.py`` is that log, and ``log_keys.py`` names its
+entries.
 
 **There is one place to wait: the queue of the destination** (``destination_queue.py``). A destination is what a service
 counts requests for, such as a Slack channel. Whatever keeps an attempt from beginning is a time in that queue: a rate,
@@ -12,7 +13,7 @@ there. The queue hands out turns in order (``urgency.py``, ``line.py``). After e
 group's alerts anew and passes them through the stages again, so what is sent is true when it is sent.
 
 **Waiting holds up nothing else.** The group flushes again on time, and that flush takes the notification over, with its
-place in line (``outbox.py``). Resolved alerts stay in the group until every integration has got them.
+position in line (``outbox.py``). Resolved alerts stay in the group until every integration has got them.
 
 **An alert can end before anybody was notified of it** (``missed.py``). If it was waiting for its turn, it is sent last,
 as resolved. If the service was down all the while, it goes to the history and to the fallback (``fallback.py``).

@@ -14,11 +14,14 @@ from amfast.model.flush_alerts import Alerts
 
 def with_acknowledged(alerts: Alerts, acknowledged: Acknowledged, notified: Iterable[int]) -> Alerts:
     """Add the acknowledged alerts that were notified as firing to those that have passed the stages."""
-    known = acknowledged.hashes.intersection(notified)
-    if not known:
+    notified_hashes = acknowledged.hashes.intersection(notified)
+    if not notified_hashes:
         return alerts
-    kept, among = known.union(alerts.hashes), acknowledged.among
-    return among.without([position for position, one in enumerate(among.hashes) if one not in kept])
+    listed = notified_hashes.union(alerts.hashes)
+    among = acknowledged.among
+    return among.without(
+        [position for position, alert_hash in enumerate(among.hashes) if alert_hash not in listed]
+    )
 
 
 def reminders(flush: Flush, notified_ns: int) -> frozenset[int]:

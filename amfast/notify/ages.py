@@ -19,8 +19,8 @@ from typing import Final, NamedTuple
 from amfast.model.incident import QUIET_S
 from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
+from amfast.notify.log_keys import Key
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
 
 READINGS_MAX: Final = 20_000
@@ -43,12 +43,12 @@ class Reading(NamedTuple):
         """The age at a later time. A long downtime of the node does not count, as nobody could acknowledge then."""
         if self.is_muted:
             return self.age_ns
-        down_ns = sum(
-            max(min(ended_ns, now_ns) - max(began_ns, self.at_ns), 0)
-            for began_ns, ended_ns in downtimes
+        down_ns = 0
+        for began_ns, ended_ns in downtimes:
             # A node that has lost the time of its crash was still up when it had the alert.
-            if ended_ns - (self.at_ns if began_ns == UNKNOWN_STOP_NS else began_ns) > QUIET_S * NS
-        )
+            stopped_ns = self.at_ns if began_ns == UNKNOWN_STOP_NS else began_ns
+            if ended_ns - stopped_ns > QUIET_S * NS:
+                down_ns += max(min(ended_ns, now_ns) - max(began_ns, self.at_ns), 0)
         return self.age_ns + max(now_ns - self.at_ns, 0) - down_ns
 
     def is_contradicted(self, mutes: Iterable[Span], known_since_ns: int) -> bool:
@@ -69,7 +69,7 @@ class Reading(NamedTuple):
         The age grows in the gaps between the mutes. If the alert was muted, and the node no longer knows that mute,
         it lasts until the next known one begins, or else until now.
         """
-        known = sorted(
+        relevant_mutes = sorted(
             mute
             for mute in mutes
             if max(mute.since_ns, self.at_ns) < mute.until_ns
@@ -78,22 +78,19 @@ class Reading(NamedTuple):
             and (is_muted or mute.until_ns <= now_ns)
         )
         reading = self
-        for since_ns, until_ns in known:
+        for since_ns, until_ns in relevant_mutes:
             reading = Reading(max(reading.at_ns, until_ns), reading.advanced(since_ns, downtimes))
         age_ns = reading.advanced(now_ns, downtimes)
         still_holds = is_muted == self.is_muted and age_ns == self.advanced(now_ns, downtimes)
         return self if still_holds else Reading(now_ns, age_ns, is_muted)
 
 
-def key_of_readings(group_key: str, receiver: str) -> Key:
-    """The key of a group's readings in the notification log."""
-    return group_key.encode(), f"{receiver} (ages)", "min_age", 0
-
-
 def read_readings(nflog: NotificationLog, key: Key) -> dict[int, Reading]:
     """The readings by the hashes of their alerts. What a peer has written wrongly is left out."""
-    entry, readings = nflog.peek(key), {}
-    for name, hashes in () if entry is None else texts_in(entry.receiver_data).items():
+    if (entry := nflog.peek(key)) is None:
+        return {}
+    readings = {}
+    for name, hashes in texts_in(entry.receiver_data).items():
         with suppress(ValueError):
             at_ms, age_ms, is_muted = (int(number[:20]) for number in name.split())
             reading = Reading(at_ms * _MS, age_ms * _MS, bool(is_muted))

@@ -15,6 +15,7 @@ from amfast.notify.destination_queue import PAUSE_MAX_S
 from amfast.notify.failed_addresses import FailedAddresses
 from amfast.notify.failing import note_overdue, outage_of, was_sent
 from amfast.notify.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
+from amfast.notify.log_keys import log_key
 from amfast.notify.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
@@ -43,11 +44,11 @@ class AttemptReport:
         self._attempts = attempts
         self._failed_addresses = failed_addresses
         self._notification: Notification | None = None
-        """That of the last attempt."""
+        """The notification of the last attempt."""
         self._context = context
         self._flush = flush
         self._counts = context.counts.of(integration.kind, flush.receiver)
-        self._key = flush.group_key.encode(), flush.receiver, integration.kind, integration.index
+        self._key = log_key(flush.group_key, flush.receiver, integration.kind, integration.index)
         """Names the group, and the integration's outage. That of a fallback has the fallback's own name."""
         self.attempt = Attempt()
         self._logged_error = ""
@@ -59,12 +60,15 @@ class AttemptReport:
 
     def go_on(self, attempt: Attempt) -> None:
         """Continue the failed attempts of an earlier flush, whose error has been reported."""
-        self.attempt, self._logged_error, self.is_failing = attempt, attempt.error, True
+        self.attempt = attempt
+        self._logged_error = attempt.error
+        self.is_failing = True
 
     def begin(self, notification: Notification) -> None:
         """Report that an attempt begins."""
         self._counts.requests += 1
-        self.is_unanswered, self._notification = True, notification
+        self.is_unanswered = True
+        self._notification = notification
         entry = self._context.nflog.peek(self._key)
         self.attempt.entry_ns = 0 if entry is None else entry.timestamp_ns
         now_us = self._context.clock.monotonic_us()
@@ -98,7 +102,8 @@ class AttemptReport:
             notification.trouble = NOTHING_WRITTEN
         elif outage is not None:
             end_outage(self._context.nflog, self._key)
-        self.attempt.error, self._attempts.flaw = "", notification.trouble
+        self.attempt.error = ""
+        self._attempts.flaw = notification.trouble
         if self._failed_addresses is not None and not notification.wrote_nothing:
             self._failed_addresses.note_delivery(notification)
         log = self._context.log
@@ -117,7 +122,10 @@ class AttemptReport:
             self._log(level, "Notified", reason=notification.reason)
 
     def _weigh(self, notification: Notification, outage: LoggedOutage | None) -> None:
-        """Note what a delivery shows. The request that closes an incident lacks the fields of one that opens it."""
+        """Note whether a delivery shows that the integration can page again.
+
+        A resolution may not show that, because the request that closes an incident lacks the fields that open one.
+        """
         attempts = self._attempts
         attempts.outages_begun = 0
         if notification.alerts.firing or self._integration.kind not in WITH_ONE_INCIDENT:
@@ -138,7 +146,7 @@ class AttemptReport:
         is_first_refusal = error.is_too_many and self.attempt.number == 1 and not follows_pause
         if is_first_refusal and error.after_s <= _SHORT_PAUSE_S:
             self._log(logging.DEBUG, "The destination takes no more, waiting in line", err=why)
-            self._attempts.settle(self._flush.group_key)
+            self._attempts.mark_done(self._flush.group_key)
             self.attempt.error = why
             return
         self.is_failing = True
@@ -157,7 +165,8 @@ class AttemptReport:
         began_ns = now_ns - (now_us - (self.attempt.began_us or now_us)) * 1000
         entry = nflog.peek(due.key)
         if entry is None or entry is due.entry or not was_sent(entry, self._attempts):
-            down_ns = began_ns if is_down and entry is due.entry else 0
+            starts_fallback_clock = is_down and entry is due.entry
+            down_ns = began_ns if starts_fallback_clock else 0
             outage = outage_of(self._attempts, due.key, self.attempt)
             outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
             is_new = logged_outage(nflog, self._key) is None
@@ -173,21 +182,20 @@ class AttemptReport:
         self.note_overdue(due, _NO_ANSWER, is_down=is_down)
         waited_us = self._context.clock.monotonic_us() - (self.attempt.began_us or 0)
         is_overtaken = self._context.nflog.peek(due.key) is not due.entry
-        if waited_us >= _SLOW_US and not (
-            is_overtaken or is_down or self.attempt.error or self._logged_error
-        ):
+        is_reported = is_down or self.attempt.error or self._logged_error
+        if waited_us >= _SLOW_US and not (is_overtaken or is_reported):
             self._logged_error = _NO_ANSWER
             self._record(due, NotifyError(_NO_ANSWER, retry=True), is_retried=True)
 
     def paused(self, error: NotifyError) -> None:
         """Report that an error has paused the whole destination."""
-        asked = f"{error.after_s:.0f}s"
+        pause = f"{error.after_s:.0f}s"
         if error.after_s > PAUSE_MAX_S:
             text = f"The destination asks for too long a pause, trying again in {PAUSE_MAX_S:g} s"
-            self._log(logging.ERROR, text, asked=asked, err=str(error))
+            self._log(logging.ERROR, text, asked=pause, err=str(error))
         elif error.after_s > _SHORT_PAUSE_S:
             text = "The destination asks for a pause, all its notifications wait"
-            self._log(logging.WARNING, text, asked=asked, err=str(error))
+            self._log(logging.WARNING, text, asked=pause, err=str(error))
 
     def refused(self, due: Due, error: NotifyError) -> NotifyError:
         """Report an error that no retry can mend, and return the error of the flush."""
@@ -211,9 +219,8 @@ class AttemptReport:
             self.note_overdue(due, str(error), is_down=has_hung)
         self._count_failure(due, error)
         # Thousands may have waited for a dead destination without any attempt, and would flood the log.
-        self._log(
-            logging.WARNING if self.attempt.number else logging.DEBUG, "Sending was cut off", err=str(error)
-        )
+        level = logging.WARNING if self.attempt.number else logging.DEBUG
+        self._log(level, "Sending was cut off", err=str(error))
 
     def overtaken(self, due: Due) -> None:
         """Report that a peer has delivered meanwhile. An attempt that hangs here may have arrived too."""
@@ -239,15 +246,17 @@ class AttemptReport:
         self._record(due, error, is_retried=False)
 
     def _record(self, due: Due, error: NotifyError, *, is_retried: bool) -> None:
-        recording, group = self._context.recording, self._flush.group_info
+        recording = self._context.recording
+        group = self._flush.group_info
         if recording.keep is not None and group is not None:
+            resolved = due.resolved if self._integration.send_resolved else tuple(sorted(due.missed))
             recording.keep(
                 NotNotified(
                     group,
                     self._integration.kind,
                     self._integration.index,
                     due.firing,
-                    due.resolved if self._integration.send_resolved else tuple(sorted(due.missed)),
+                    resolved,
                     str(error),
                     self.attempt.number,
                     goes_on=is_retried,
@@ -264,12 +273,14 @@ class AttemptReport:
             return
         next_us = retry_us
         if retry_us is None or retry_us >= flush.deadline_us:
-            next_us = flush.next_us and flush.next_us + int(self._context.cluster_wait_s() * 1e6)
-            next_us = next_us and max(next_us, self._paused_until_us)
+            next_us = flush.next_us
+            if next_us:
+                own_turn_us = next_us + int(self._context.cluster_wait_s() * 1e6)
+                next_us = max(own_turn_us, self._paused_until_us)
         self._attempts.fail(flush.group_key, self.attempt, why, next_us, is_given_up=retry_us is None)
 
-    def _log(self, level: int, text: str, **more: str) -> None:
-        attrs = {**self._log_fields(), "attempts": self.attempt.number, **more}
+    def _log(self, level: int, text: str, **fields: str) -> None:
+        attrs = {**self._log_fields(), "attempts": self.attempt.number, **fields}
         self._context.log.log(level, text, extra={"attrs": attrs}, stacklevel=2)
 
     def _log_fields(self) -> dict[str, object]:

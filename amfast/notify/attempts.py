@@ -65,11 +65,13 @@ class Attempt:
     def trouble(self, now_us: int) -> str:
         """Why the notification is overdue; empty if it is not."""
         hangs = self.began_us is not None and self.took_us is None and now_us - self.began_us >= UNANSWERED_US
-        return self.error or ("no answer" if hangs else "")
+        if hangs and not self.error:
+            return "no answer"
+        return self.error
 
 
 class Doubt(NamedTuple):
-    """A failure that a delivery has ended which does not show that this node can page. The words say why."""
+    """An outage that has ended without proof that this node can page again. ``words`` say why, for the health."""
 
     words: str
     outage: LoggedOutage
@@ -81,7 +83,7 @@ class Attempts:
     def __init__(self, config: IntegrationConfig | None = None) -> None:
         self.config = config
         self.changed_ns = 0
-        """When these settings took the integration's kind and index from others; 0 if they have not."""
+        """When a reload put this integration at its index, instead of one with other settings; 0 if none has."""
         self.has_moved = False
         """Whether it had another index of its receiver before that."""
         self.failed_ns = 0
@@ -105,17 +107,17 @@ class Attempts:
 
     def begin(self, group_key: str, attempt: Attempt, now_us: int, alerts: Alerts | None = None) -> None:
         """Note that an attempt begins. If the group's last notification has failed, its error stays on show."""
-        attempt.began_us, attempt.took_us, attempt.next_us = now_us, None, None
+        attempt.began_us = now_us
+        attempt.took_us = None
+        attempt.next_us = None
         attempt.number += 1
         attempt.first_began_us = attempt.first_began_us or now_us
         self._last = attempt
         self._under_way[group_key] = attempt, alerts
         if (failed := self._failing.get(group_key)) is not None:
-            attempt.error, attempt.outage, attempt.first_began_us = (
-                failed.error,
-                failed.outage,
-                failed.first_began_us,
-            )
+            attempt.error = failed.error
+            attempt.outage = failed.outage
+            attempt.first_began_us = failed.first_began_us
             attempt.may_have_arrived = failed.may_have_arrived
             self._failing[group_key] = attempt
 
@@ -123,7 +125,8 @@ class Attempts:
         self, group_key: str, attempt: Attempt, error: str, next_us: int | None, *, is_given_up: bool = False
     ) -> None:
         """Note that an attempt has failed, and when the next is due."""
-        attempt.error, attempt.next_us = error, next_us
+        attempt.error = error
+        attempt.next_us = next_us
         if is_given_up:
             self._under_way.pop(group_key, None)
         self._failing.pop(group_key, None)
@@ -131,7 +134,7 @@ class Attempts:
         if len(self._failing) > FAILING_MAX:
             del self._failing[next(iter(self._failing))]
 
-    def settle(self, group_key: str) -> Attempt | None:
+    def mark_done(self, group_key: str) -> Attempt | None:
         """Note that a group has nothing left to send. Returns its last attempt if that was among the failing."""
         self._under_way.pop(group_key, None)
         if (attempt := self._failing.pop(group_key, None)) is not None:
@@ -177,26 +180,32 @@ class Attempts:
         return sorted(overdue, key=lambda attempt: attempt.began_us or 0, reverse=True)
 
 
-Known = tuple[IntegrationConfig, Attempts]
+TrackedIntegration = tuple[IntegrationConfig, Attempts]
+"""The settings of an integration, with its attempts."""
 
 
-def carried_over(integrations: Sequence[IntegrationConfig], before: Sequence[Known]) -> Sequence[Known]:
+def carried_over(
+    integrations: Sequence[IntegrationConfig], before: Sequence[TrackedIntegration]
+) -> Sequence[TrackedIntegration]:
     """A receiver's integrations after a reload. Those whose configuration has not changed keep their attempts."""
-    left = list(before)
-    found = []
+    unmatched = list(before)
+    carried = []
     for config in integrations:
-        known = next((one for one in left if one[0] == config), None)
-        if known is not None:
-            left.remove(known)
-        found.append(known or (config, Attempts(config)))
-    return found
+        unchanged = next((earlier for earlier in unmatched if earlier[0] == config), None)
+        if unchanged is not None:
+            unmatched.remove(unchanged)
+        carried.append(unchanged or (config, Attempts(config)))
+    return carried
 
 
-def note_changes(known: Sequence[Known], before: Sequence[Known], now_ns: int) -> None:
+def note_changes(
+    integrations: Sequence[TrackedIntegration], before: Sequence[TrackedIntegration], now_ns: int
+) -> None:
     """Note the integrations of a receiver that are new at their index."""
-    for kind in {config.kind for config, _ in known}:
+    for kind in {config.kind for config, _ in integrations}:
         earlier = [config for config, _ in before if config.kind == kind]
-        present = [(config, attempts) for config, attempts in known if config.kind == kind]
+        present = [(config, attempts) for config, attempts in integrations if config.kind == kind]
         for index, (config, attempts) in enumerate(present):
             if [config] != earlier[index : index + 1]:
-                attempts.changed_ns, attempts.has_moved = now_ns, config in earlier
+                attempts.changed_ns = now_ns
+                attempts.has_moved = config in earlier

@@ -46,10 +46,12 @@ class ColdStart:
     async def maybe_inhibited(self, alerts: Alerts) -> frozenset[int]:
         """The hashes of the firing alerts whose inhibiting alert may not have been received yet."""
         old = frozenset(alerts.begun_before(self.began_ns))
-        found: set[int] = set()
-        for start in range(0, len(alerts) if old else 0, STEP_ITEMS):
+        doubted: set[int] = set()
+        if not old:
+            return frozenset()
+        for start in range(0, len(alerts), STEP_ITEMS):
             await self.clock.pause()
             for position, _ in alerts.marked(start, STEP_ITEMS, self.marks()):
                 if position in old and self.can_be_inhibited(alerts.labels_at(position)):
-                    found.add(alerts.hashes[position])
-        return frozenset(found.intersection(alerts.firing) if found else ())
+                    doubted.add(alerts.hashes[position])
+        return frozenset(doubted.intersection(alerts.firing)) if doubted else frozenset()

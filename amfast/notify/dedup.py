@@ -1,4 +1,7 @@
-"""Decides whether a notification is due, given the notification log (docs/development/alertmanager/notify.md, Deduplication)."""
+"""Decides whether a notification is due, given the notification log.
+
+See docs/development/alertmanager/notify.md, Deduplication.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +10,7 @@ from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.pending_resolved import Key
+from amfast.notify.log_keys import Key
 
 FIRST: Final = "first notification"
 MORE_FIRING: Final = "new alerts added"
@@ -47,12 +50,15 @@ class Due(NamedTuple):
     @property
     def reason_for_people(self) -> str:
         """The reason in the history. Templates and events know only those of Alertmanager, where this is a repeat."""
-        return _REMINDER if self.reason == REPEAT and self.reminders else self.reason
+        if self.reason == REPEAT and self.reminders:
+            return _REMINDER
+        return self.reason
 
     @property
     def has_only_resolutions(self) -> bool:
         """Whether the only news is the end of alerts that the integration has got."""
-        if self.missed or (self.firing and (self.reason != SOME_RESOLVED or self.is_repeat_due)):
+        is_sent_for_firing = self.firing and (self.reason != SOME_RESOLVED or self.is_repeat_due)
+        if self.missed or is_sent_for_firing:
             return False
         return not self.unheard_resolved()
 
@@ -95,8 +101,10 @@ def reason_to_notify(
     ``omitted`` are alerts that were notified as firing although the entry does not have them. The ``acknowledged``
     among the firing alerts are neither new nor repeated.
     """
-    logged_firing = frozenset(() if entry is None else entry.firing)
-    unacknowledged = [one for one in firing if one not in acknowledged] if acknowledged else firing
+    logged_firing = frozenset() if entry is None else frozenset(entry.firing)
+    unacknowledged = firing
+    if acknowledged:
+        unacknowledged = [alert_hash for alert_hash in firing if alert_hash not in acknowledged]
     if not logged_firing.issuperset(unacknowledged):
         # The receiver does not know of an alert that fires.
         return MORE_FIRING if logged_firing else FIRST
@@ -109,9 +117,12 @@ def reason_to_notify(
         else:
             # Nothing is sent, but the entry is cleared, so that its alerts are notified when they fire again.
             is_over = bool(logged_firing and resolved)
-        return (SOME_RESOLVED if firing else ALL_RESOLVED) if is_over else None
+        if not is_over:
+            return None
+        return SOME_RESOLVED if firing else ALL_RESOLVED
     if send_resolved and resolved and not frozenset(entry.resolved).issuperset(resolved):
         # Some alerts fire on, and another has ended since the last message.
         return SOME_RESOLVED
     # Nothing has changed. Only an alert on which nobody works is worth a reminder.
-    return REPEAT if unacknowledged and age_ns > repeat_interval_ns else None
+    is_repeat_due = unacknowledged and age_ns > repeat_interval_ns
+    return REPEAT if is_repeat_due else None

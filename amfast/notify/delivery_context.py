@@ -19,6 +19,7 @@ from amfast.notify.nflog import NotificationLog
 from amfast.notify.outbox import Outbox
 from amfast.notify.restored_alerts import NOTHING_RESTORED, RestoredAlerts
 from amfast.runtime.clock import Clock
+from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tracing import CurrentTracer
 
 ReleaseEnded = Callable[[Iterable[tuple[Labels, Sequence[str]]]], Awaitable[bool]]
@@ -47,8 +48,8 @@ class DeliveryContext:
     cluster_wait_s: Callable[[], float]
     """This node's position among the peers times the peer timeout."""
     external_url: str
-    cluster_settled: Callable[[], Callable[[], Awaitable[object]] | None] = lambda: None
-    """Gives a function that waits until the cluster has settled; None if it has."""
+    cluster: SettlingCluster | None = None
+    """Flushes wait until this has settled. It is None if clustering is off."""
     last_peer_wait_s: Callable[[], float] = lambda: 0.0
     """The peer wait of the last node of the cluster."""
     has_first_member_flushed: Callable[[int], bool] = lambda _since_us: False

@@ -26,11 +26,11 @@ PAUSE_MIN_S: Final = 1.0
 GUESSED_PAUSE_MAX_S: Final = 10.0
 """Without a named time, the pause doubles up to this with each refusal in a row. Services ban those who keep asking."""
 _TRIAL_SPACING_US: Final = 30_000_000
-"""After a trial that was refused, one that promises no more waits this long, so that trials add few refusals."""
+"""After a refused trial, the next waits this long unless its ticket was refused less often. So trials stay few."""
 _LONG_PAUSE_US: Final = 60_000_000
 """A pause of which more than this is left may be a mistake of the service."""
 _GUESS_KEPT: Final = 0.9
-"""Each success shortens that pause to this part, so it settles where the service has room again."""
+"""Each success shortens a guessed pause to this part, so it levels off where the service has room again."""
 PAUSE_MAX_S: Final = 600.0
 """Whatever ``Retry-After`` says, an attempt is made after this time."""
 SUCCESSES_PER_STEP: Final = 10
@@ -38,7 +38,7 @@ SUCCESSES_PER_STEP: Final = 10
 HUNG_US: Final = 10_000_000
 """An attempt without an answer no longer counts among those at once after this time, or a few would hold up all."""
 FREE: Final = 100
-"""After so many failures in a row a destination counts as dead. Any may have so many attempts under way."""
+"""After so many failures in a row a destination counts as dead. Each may always have so many attempts under way."""
 SPACING_US: Final = 5_000
 """The time between two attempts to dead destinations. Otherwise thousands of retries would occupy the node."""
 UNDER_WAY_MAX: Final = 2_000
@@ -159,7 +159,7 @@ class DestinationQueue:
 
     def hangs_from_us(self) -> int:
         """The time from which this node counts as getting no answers; 0 if its last attempt has got one."""
-        return self._unanswered_us and self._unanswered_us + HUNG_US
+        return self._unanswered_us + HUNG_US if self._unanswered_us else 0
 
     def arrivals_for_peers(self, *, is_hanging: bool) -> list[int]:
         """The arrivals of this node that peers have to leave room for.
@@ -171,7 +171,9 @@ class DestinationQueue:
 
     def rates(self, pace: Pace) -> tuple[Rate, ...]:
         """The rates that are kept in advance."""
-        return (*pace.rates, self.announced) if pace.is_announced and self.announced else pace.rates
+        if pace.is_announced and self.announced:
+            return (*pace.rates, self.announced)
+        return pace.rates
 
     def is_limited(self, pace: Pace) -> bool:
         """Whether a rate or a pause may hold attempts back. Otherwise they wait for peers, or for each other."""
@@ -235,7 +237,8 @@ class DestinationQueue:
     def _forget_refusal_if_idle(self) -> None:
         is_empty = not (self.tickets or self.under_way_us)
         if self.worked_us and is_empty and self._clock.monotonic_us() - self._left_us > _IDLE_US:
-            self._tolerated, self._guessed_pause_s = 0.0, PAUSE_MIN_S
+            self._tolerated = 0.0
+            self._guessed_pause_s = PAUSE_MIN_S
 
     def _line_up(self, ticket: Ticket) -> None:
         ticket.back_off = None
@@ -271,7 +274,8 @@ class DestinationQueue:
         ticket.answer = ticket.back_off = None
 
     def _give_turns(self) -> None:
-        now_us, left_us = self._clock.monotonic_us(), 0
+        now_us = self._clock.monotonic_us()
+        left_us = 0
         if self._suspect is not None:
             self._try_another(self._suspect, now_us)
         for _ in range(MANY):
@@ -282,8 +286,9 @@ class DestinationQueue:
             if left_us > 0:
                 break
             if ticket.failures and self.outage.failures:
-                other = self._line.in_place_of(ticket)
-                ticket = other if self._ready_us(other.pace, now_us, other.reserves) <= now_us else ticket
+                stand_in = self._line.in_place_of(ticket)
+                if self._ready_us(stand_in.pace, now_us, stand_in.reserves) <= now_us:
+                    ticket = stand_in
             self._line.on_turn(ticket)
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
@@ -293,7 +298,8 @@ class DestinationQueue:
             self._try_news(now_us)
         if is_paused or self.service is not None or self._traffic.peer_wait_s():
             left_us = min(left_us, _LOOK_US)
-        self.reconsider(max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0)
+        after_us = max(left_us, TIMER_RESOLUTION_US) if left_us > 0 else 0
+        self.reconsider(after_us)
 
     def _try_another(self, suspect: Ticket, now_us: int) -> None:
         """Let one ticket pass the pause that another has caused, to learn whether the service refuses only that one.
@@ -302,12 +308,12 @@ class DestinationQueue:
         service is full instead, it refuses the trial too, so the first in line loses no room to it.
         """
         self._suspect = None
-        others = [
+        candidates = [
             ticket
             for ticket in self.tickets
             if ticket.back_off is None and ticket.refusals <= suspect.refusals
         ]
-        trial = min(others, key=attrgetter("refusals", "reserves", "order_us"), default=None)
+        trial = min(candidates, key=attrgetter("refusals", "reserves", "order_us"), default=None)
         if trial is None:
             return
         is_promising = self._trial is None or trial.refusals < self._trial.refusals
@@ -321,11 +327,12 @@ class DestinationQueue:
         a long pause may be a mistake. A critical alert needs one of these two reasons, and any other needs both.
         """
         is_long = self.paused_until_us - now_us > _LONG_PAUSE_US
-        for ticket in self.tickets if self._line.has_urgent else ():
-            is_new = ticket.is_urgent and not ticket.refusals and ticket.back_off is None
-            if is_new and (is_long or not self._is_documented(ticket.pace)):
-                self._begin_trial(ticket, now_us)
-                return
+        if self._line.has_urgent:
+            for ticket in self.tickets:
+                is_new = ticket.is_urgent and not ticket.refusals and ticket.back_off is None
+                if is_new and (is_long or not self._is_documented(ticket.pace)):
+                    self._begin_trial(ticket, now_us)
+                    return
         newest = self._newest
         if newest is None or newest.back_off or newest.refusals or newest.news_us <= self._tried_us:
             return
@@ -352,8 +359,10 @@ class DestinationQueue:
             for rate in pace.of_service:
                 ready_us = max(ready_us, self.service.window.free_us(rate, reserves))
         if pace.after_refusal is not None:
+            # The call also has the window keep enough arrivals, which it must do before the first refusal.
             free_us = self.window.free_us(pace.after_refusal)
-            ready_us = max(ready_us, free_us if self._tolerated else 0)
+            limited_until_us = free_us if self._tolerated else 0
+            ready_us = max(ready_us, limited_until_us)
         # All nodes are held back until the same moment. So that they do not then send together, a node does its peer
         # wait again from there, unless it is the one that works on the destination.
         began_us, delivered_us = self._own_success_us
@@ -369,17 +378,22 @@ class DestinationQueue:
         under_way_us = self.under_way_us
         if len(under_way_us) >= FREE and self._traffic.under_way >= UNDER_WAY_MAX:
             return now_us + HUNG_US
-        room_us = max(self._refilled_us, self._dead_turn_us if self.is_dead else 0)
-        until_announced = _UNTIL_ANNOUNCED if pace.is_announced and not self.worked_us else 0
+        dead_turn_us = self._dead_turn_us if self.is_dead else 0
+        room_us = max(self._refilled_us, dead_turn_us)
+        awaits_rate = pace.is_announced and not self.worked_us
+        until_announced = _UNTIL_ANNOUNCED if awaits_rate else 0
         # All nodes try during an outage. If each filled the rate, they would exceed it together at its end.
-        while_down = 1 if self.outage.failures and self.rates(pace) else 0
-        for most in (pace.at_once, int(self._tolerated), until_announced, while_down):
-            if 0 < most <= len(under_way_us):
-                room_us = max(room_us, under_way_us[-most] + HUNG_US)
+        is_down_with_rate = self.outage.failures and self.rates(pace)
+        while_down = 1 if is_down_with_rate else 0
+        for at_once_max in (pace.at_once, int(self._tolerated), until_announced, while_down):
+            if 0 < at_once_max <= len(under_way_us):
+                room_us = max(room_us, under_way_us[-at_once_max] + HUNG_US)
         # Retries without an answer slow down, but a new critical alert is worth an attempt at once.
-        for rate in self.rates(pace) if self._drops and self._urgent_since_us <= self._tried_us else ():
-            if self._drops * _UNANSWERED_PART >= rate.messages and self.window.own_us:
-                room_us = max(room_us, self.window.own_us[-1] + min(_retry_spacing_us(rate), _RETRY_MAX_US))
+        if self._drops and self._urgent_since_us <= self._tried_us:
+            for rate in self.rates(pace):
+                if self._drops * _UNANSWERED_PART >= rate.messages and self.window.own_us:
+                    spacing_us = min(_retry_spacing_us(rate), _RETRY_MAX_US)
+                    room_us = max(room_us, self.window.own_us[-1] + spacing_us)
         if self.doubted and under_way_us:
             room_us = max(room_us, under_way_us[-1] + _DOUBTED_US)
         return room_us
@@ -407,9 +421,11 @@ class DestinationQueue:
         self._left_us = self._clock.monotonic_us()
         self.under_way_us.remove(ticket.began_us)
         if is_unanswered:
-            self._drops += is_counted and not self._is_overtaken(ticket)
+            if is_counted and not self._is_overtaken(ticket):
+                self._drops += 1
         else:
-            self._unanswered_us, self._drops = self._left_us if self.under_way_us else 0, 0
+            self._unanswered_us = self._left_us if self.under_way_us else 0
+            self._drops = 0
         if not is_counted:
             self.window.remove(ticket.began_us + _ARRIVAL_US)
             if self.service is not None:
@@ -424,9 +440,11 @@ class DestinationQueue:
     def on_delivered(self, ticket: Ticket) -> None:
         """Take into account that the attempt of a ticket has succeeded."""
         now_us = self._clock.monotonic_us()
-        self._own_success_us, self._own_reserves = (ticket.began_us, now_us), ticket.reserves
+        self._own_success_us = (ticket.began_us, now_us)
+        self._own_reserves = ticket.reserves
         if ticket is self._trial:
-            self.paused_until_us, self._trial = min(self.paused_until_us, now_us), None
+            self.paused_until_us = min(self.paused_until_us, now_us)
+            self._trial = None
         self._guessed_pause_s = max(self._guessed_pause_s * _GUESS_KEPT, PAUSE_MIN_S)
         if now_us - ticket.began_us < HUNG_US:
             self.doubted.clear()
@@ -446,7 +464,8 @@ class DestinationQueue:
     def on_announced(self, rate: Rate | None) -> None:
         """Take the rate that an answer names. One that names none shows that the limit has been lifted."""
         if rate is not None and not rate.per_s:
-            rate = rate._replace(per_s=self.announced.per_s if self.announced else _ANNOUNCED_PERIOD_S)
+            per_s = self.announced.per_s if self.announced else _ANNOUNCED_PERIOD_S
+            rate = rate._replace(per_s=per_s)
         self.announced = rate
 
     def on_working(self) -> None:
@@ -487,9 +506,9 @@ class DestinationQueue:
             self._probe_later()
             return False
         now_us = self.worked_us = self._clock.monotonic_us()
-        others = len(self.under_way_us)
-        self._tolerated = max(min(others, self._tolerated or others), 1)
-        if others and not error.after_s:
+        under_way = len(self.under_way_us)
+        self._tolerated = max(min(under_way, self._tolerated or under_way), 1)
+        if under_way and not error.after_s:
             return False
         if ticket is not None and ticket is self._trial:
             self._next_trial_us = now_us + _TRIAL_SPACING_US

@@ -19,7 +19,7 @@ from amfast.model.members import NONSENSE
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
-from amfast.notify.failure_log import ALL_GROUPS
+from amfast.notify.log_keys import key_of_addresses
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import texts_in, with_texts
 from amfast.runtime.clock import Clock
@@ -47,7 +47,7 @@ class FailedAddress(NamedTuple):
 
 
 class FailedAddresses:
-    """Those of one integration, at any node. ``sharers`` are the receivers that have the same templates."""
+    """The failed addresses of one integration, at any node. ``sharers`` are the receivers with the same templates."""
 
     def __init__(
         self,
@@ -62,24 +62,25 @@ class FailedAddresses:
         self._address = address
         self._receiver = receiver
         self._sharers = sharers
-        self._key = ALL_GROUPS, f"{address.name} (addresses)", address.kind, 0
+        self._key = key_of_addresses(address.name, address.kind)
         self.digest_of = address.digest_of
 
     def listed(self) -> list[FailedAddress]:
         """The addresses, the earliest first. Those of a receiver that was renamed go to the first of the sharers."""
-        return [
-            address
-            for address in self._of_all_sharers()
-            if self._receiver == (address.receiver if address.receiver in self._sharers else self._sharers[0])
-        ]
+        addresses = []
+        for address in self._of_all_sharers():
+            owner = address.receiver if address.receiver in self._sharers else self._sharers[0]
+            if owner == self._receiver:
+                addresses.append(address)
+        return addresses
 
     def note_failure(
         self, notification: Notification, error: NotifyError, *, is_refusal: bool
     ) -> Callable[[], None] | None:
         """Remember the address of a notification that was refused for good.
 
-        Most other errors pass. For one that may yet be of this address, the result is to be called if the notification
-        is given up.
+        Most other errors are temporary. If one may be the fault of this address all the same, a function is returned.
+        The caller calls it when the notification is given up, and the address is remembered then.
         """
         if error.is_of_credentials and not self._address.chooses_account:
             return None
@@ -92,12 +93,12 @@ class FailedAddresses:
 
     def _remember(self, new: FailedAddress) -> None:
         """Add an address, or renew it."""
-        known = self._of_all_sharers()
+        addresses = self._of_all_sharers()
         if not any(
-            address.digest == new.digest and address.at_ns > new.at_ns - _RENEWED_NS for address in known
+            address.digest == new.digest and address.at_ns > new.at_ns - _RENEWED_NS for address in addresses
         ):
             self._write(
-                [*(address for address in known if address.digest != new.digest), new][-ADDRESSES_MAX:]
+                [*(address for address in addresses if address.digest != new.digest), new][-ADDRESSES_MAX:]
             )
 
     def _failed(self, notification: Notification, error: str) -> FailedAddress:
@@ -114,14 +115,16 @@ class FailedAddresses:
 
     def forget(self, digest: str) -> None:
         """Forget an address, if it is known."""
-        known = self._of_all_sharers()
-        if len(others := [address for address in known if address.digest != digest]) < len(known):
-            self._write(others)
+        addresses = self._of_all_sharers()
+        if len(remaining := [address for address in addresses if address.digest != digest]) < len(addresses):
+            self._write(remaining)
 
     def _of_all_sharers(self) -> list[FailedAddress]:
-        """What a peer has written in another form is left out."""
-        entry, addresses = self._nflog.peek(self._key), []
-        for digest, text in islice(texts_in(entry.receiver_data).items(), ADDRESSES_MAX) if entry else ():
+        """The addresses of all receivers with these templates. What a peer has written in another form is left out."""
+        if (entry := self._nflog.peek(self._key)) is None:
+            return []
+        addresses = []
+        for digest, text in islice(texts_in(entry.receiver_data).items(), ADDRESSES_MAX):
             with suppress(*NONSENSE):
                 labels, group_key, error, receiver, at_ns = json.loads(text)
                 labels = make_labels({str(name): str(value) for name, value in labels.items()})
@@ -132,15 +135,15 @@ class FailedAddresses:
 
     def _choosing_labels(self, notification: Notification) -> Labels:
         """Of the labels that the alerts have in common, those that the templates name, or else all."""
-        first, *others = (alert.labels for alert in islice(notification.alerts, _ALERTS_SEEN))
+        first_labels, *further_labels = (alert.labels for alert in islice(notification.alerts, _ALERTS_SEEN))
         common: Mapping[str, str] = {
             name: value
-            for name, value in first.items()
-            if len(name + value) <= _CHARS_MAX and all(labels.get(name) == value for labels in others)
+            for name, value in first_labels.items()
+            if len(name + value) <= _CHARS_MAX and all(labels.get(name) == value for labels in further_labels)
         }
         named = {name: value for name, value in common.items() if name in self._address.words}
         return make_labels(dict(islice((named or common).items(), _LABELS_MAX)))
 
     def _write(self, addresses: list[FailedAddress]) -> None:
-        texts = {one.digest: json.dumps([dict(one.labels), *one[2:]]) for one in addresses}
+        texts = {address.digest: json.dumps([dict(address.labels), *address[2:]]) for address in addresses}
         self._nflog.record(self._key, (), (), KEPT_NS, with_texts(b"", texts))

@@ -21,7 +21,7 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.config.integration_digests import address_digest, address_templates, settings_digest
 from amfast.config.types import IntegrationConfig
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.attempts import Attempt, Attempts, Doubt, Known
+from amfast.notify.attempts import Attempt, Attempts, Doubt, TrackedIntegration
 from amfast.notify.failure_log import (
     LoggedOutage,
     SetAside,
@@ -29,13 +29,10 @@ from amfast.notify.failure_log import (
     logged_outage,
     write_outage,
 )
+from amfast.notify.log_keys import IntegrationName, Key, key_of_integration, log_key
 from amfast.notify.missed import WAITED_FOR_TURN
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
 from amfast.runtime.clock import Clock
-
-IntegrationName = tuple[str, str, int]
-"""An integration is named by its receiver, its kind and its index."""
 
 
 class Failing(NamedTuple):
@@ -59,34 +56,35 @@ def failing(
     outage = _outage_in_force(nflog, name, attempts)
     overdue = attempts.all_overdue(now_us, partial(_is_made_good, nflog, name, attempts))
     if not overdue:
-        return outage and Failing(
+        if outage is None:
+            return None
+        return Failing(
             outage.overdue_ns or outage.since_ns,
             outage.error or "a notification has failed",
             node=outage.node,
         )
     since_ns = zero_ns + min(attempt.first_began_us for attempt in overdue) * 1000
-    return Failing(
-        min(since_ns, outage.overdue_ns or outage.since_ns) if outage else since_ns,
-        overdue[0].trouble(now_us),
-        overdue[0],
-    )
+    if outage is not None:
+        since_ns = min(since_ns, outage.overdue_ns or outage.since_ns)
+    return Failing(since_ns, overdue[0].trouble(now_us), overdue[0])
 
 
 def _outage_in_force(
     nflog: NotificationLog, name: IntegrationName, attempts: Attempts
 ) -> LoggedOutage | None:
-    outage = logged_outage(nflog, (b"", *name))
+    outage = logged_outage(nflog, key_of_integration(name))
     if outage is None or outage.set_aside is None:
         return outage
     if outage.set_aside is SetAside.CUT_OFF:
-        return outage if outage.is_of_peer and attempts.failed_ns >= outage.since_ns else None
-    has_its_settings = attempts.config is not None and outage.settings == settings_digest(attempts.config)
-    return outage if has_its_settings else None
+        has_failed_here_too = outage.is_of_peer and attempts.failed_ns >= outage.since_ns
+        return outage if has_failed_here_too else None
+    has_same_settings = attempts.config is not None and outage.settings == settings_digest(attempts.config)
+    return outage if has_same_settings else None
 
 
 def untried_outage(nflog: NotificationLog, name: IntegrationName, attempts: Attempts) -> LoggedOutage | None:
     """The outage that is set aside, while nothing shows yet that its cause is gone."""
-    outage = logged_outage(nflog, (b"", *name))
+    outage = logged_outage(nflog, key_of_integration(name))
     if outage is None or outage.set_aside is SetAside.REMOVED:
         return None
     return None if _outage_in_force(nflog, name, attempts) else outage
@@ -96,7 +94,7 @@ def _is_made_good(
     nflog: NotificationLog, name: IntegrationName, attempts: Attempts, group_key: str, attempt: Attempt
 ) -> bool:
     """Whether a group has had a notification of which this node did not know when it began an attempt."""
-    entry = nflog.peek((group_key.encode(), *name))
+    entry = nflog.peek(log_key(group_key, *name))
     return entry is not None and was_sent(entry, attempts) and entry.timestamp_ns != attempt.entry_ns
 
 
@@ -118,24 +116,25 @@ def outage_of(attempts: Attempts, key: Key, attempt: Attempt) -> LoggedOutage:
 
 
 def note_overdue(
-    nflog: NotificationLog, name: IntegrationName, attempts: Attempts, new: LoggedOutage, now_ns: int
+    nflog: NotificationLog, name: IntegrationName, attempts: Attempts, outage: LoggedOutage, now_ns: int
 ) -> None:
     """Begin an outage, unless it is known or a success has followed the failure."""
-    key = b"", *name
-    known, logged = _outage_in_force(nflog, name, attempts), logged_outage(nflog, key)
+    key = key_of_integration(name)
+    in_force = _outage_in_force(nflog, name, attempts)
+    logged = logged_outage(nflog, key)
     attempts.failed_ns = now_ns
     # A time in the future comes from a wrong clock, and must not put off the fallback.
-    if known is not None and max(known.since_ns, known.down_ns) <= now_ns:
-        if known.down_ns or not new.down_ns:
+    if in_force is not None and max(in_force.since_ns, in_force.down_ns) <= now_ns:
+        if in_force.down_ns or not outage.down_ns:
             return
-        new = new._replace(since_ns=known.since_ns, overdue_ns=known.overdue_ns)
-    elif has_ended_since(nflog, key, new.since_ns, now_ns):
+        outage = outage._replace(since_ns=in_force.since_ns, overdue_ns=in_force.overdue_ns)
+    elif has_ended_since(nflog, key, outage.since_ns, now_ns):
         return
     elif logged is not None and 0 < logged.down_ns <= now_ns and logged.set_aside is SetAside.CUT_OFF:
-        new = new._replace(down_ns=logged.down_ns)
+        outage = outage._replace(down_ns=logged.down_ns)
     if (config := attempts.config) is not None:
-        new = new._replace(settings=settings_digest(config), address=address_digest(config))
-    write_outage(nflog, key, new)
+        outage = outage._replace(settings=settings_digest(config), address=address_digest(config))
+    write_outage(nflog, key, outage)
 
 
 def note_abandoned(
@@ -163,9 +162,10 @@ def note_abandoned(
         return
     began_ns = zero_ns + (attempt.began_us or 0) * 1000
     # A peer may have delivered the message, and then have logged the end of its group over that entry.
-    entry, known = nflog.peek(key), logged_outage(nflog, (b"", *name))
+    entry = nflog.peek(key)
+    logged = logged_outage(nflog, key_of_integration(name))
     is_left_to_peer = entry is not None and entry.timestamp_ns > began_ns and nflog.is_of_peer(entry)
-    is_of_network = attempt.is_unreached and known is not None and known.set_aside is SetAside.CUT_OFF
+    is_of_network = attempt.is_unreached and logged is not None and logged.set_aside is SetAside.CUT_OFF
     is_of_service = attempt.outage is not None or attempt.is_misdirected
     if not (is_left_to_peer or is_of_network or (is_of_service and has_one_address(attempts, destination))):
         began_ns = now_ns
@@ -190,10 +190,10 @@ def has_one_address(attempts: Attempts, destination: DestinationOf) -> bool:
 
 
 def named_integrations(
-    receiver: str, known: Iterable[Known]
+    receiver: str, integrations: Iterable[TrackedIntegration]
 ) -> Iterator[tuple[IntegrationName, IntegrationConfig, Attempts]]:
     """The integrations of a receiver, each with its name."""
     counts: Counter[str] = Counter()
-    for config, attempts in known:
+    for config, attempts in integrations:
         yield (receiver, config.kind, counts[config.kind]), config, attempts
         counts[config.kind] += 1

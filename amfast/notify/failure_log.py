@@ -16,8 +16,16 @@ from enum import StrEnum
 from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.notify.log_keys import (
+    ALL_GROUPS,
+    FAILING,
+    OUTAGE,
+    Key,
+    key_of_failure,
+    key_of_integration,
+    key_of_outage,
+)
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import WARNING, texts_in, with_texts
 from amfast.notify.writer import writer_of
 
@@ -25,9 +33,6 @@ NOTHING_WRITTEN: Final = "the service has nothing to resolve, so nothing was wri
 """A notification with this warning ends no outage, as it does not show that the service takes pages again."""
 _KEPT_NS: Final = 86_400 * 10**9
 _OUTAGE_KEPT_NS: Final = 15 * _KEPT_NS
-ALL_GROUPS: Final = b"(all groups)"
-_FAILING: Final = " (failing)"
-_OUTAGE: Final = " (outage)"
 _DIGITS_MAX: Final = 20
 _ERROR_CHARS_MAX: Final = 300
 _KEY_CHARS_MAX: Final = 500
@@ -40,9 +45,9 @@ class SetAside(StrEnum):
     """Why an outage no longer counts, although no delivery has shown that its cause is gone."""
 
     CHANGED = "changed"
-    """Some node has got other settings. The outage still holds where its own are in force."""
+    """Some node has got other settings. The outage still holds at the nodes that have the old ones."""
     REMOVED = "removed"
-    """The same, but another integration has only moved to the index."""
+    """Like ``CHANGED``, but the integration that failed is gone from this index, and another one has moved there."""
     CUT_OFF = "cut off"
     """The node that got no answer could not reach its peers either, so its own network may have been the cause.
 
@@ -86,13 +91,14 @@ class LoggedOutage(NamedTuple):
 
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     """The outage of an integration; None if it has none."""
-    entry = nflog.peek(_outage_key(key))
+    entry = nflog.peek(key_of_outage(key))
     if entry is None or not entry.receiver_data:
         return None
     texts = texts_in(entry.receiver_data)
     down_ns = _since_ns(texts) or 0
     if not (since_ns := _since_ns(texts, "failing") or down_ns):
         return None
+    set_aside = _SET_ASIDE.get(texts["aside"], SetAside.CHANGED) if "aside" in texts else None
     return LoggedOutage(
         since_ns,
         down_ns,
@@ -101,7 +107,7 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
         settings=texts.get("settings", ""),
         node=writer_of(entry).name,
         group_key=texts.get("group", ""),
-        set_aside=_SET_ASIDE.get(texts["aside"], SetAside.CHANGED) if "aside" in texts else None,
+        set_aside=set_aside,
         overdue_ns=_since_ns(texts, "overdue") or 0,
         address=texts.get("address", ""),
         is_unreached="unreached" in texts,
@@ -111,13 +117,15 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
 
 def outage_changes(nflog: NotificationLog, receiver: str) -> int:
     """A number that grows when any node begins or ends an outage of a receiver's integrations."""
-    return nflog.changes_of(receiver + _OUTAGE)
+    return nflog.changes_of(receiver + OUTAGE)
 
 
 def outage_of_entry(entry: EntryFields) -> Key | None:
     """The key that names the outage of an entry; None for the entry of a group."""
-    is_outage = entry[0] == ALL_GROUPS and entry.receiver.endswith(_OUTAGE)
-    return (b"", entry.receiver.removesuffix(_OUTAGE), entry[2], entry[3]) if is_outage else None
+    is_outage = entry[0] == ALL_GROUPS and entry.receiver.endswith(OUTAGE)
+    if not is_outage:
+        return None
+    return key_of_integration((entry.receiver.removesuffix(OUTAGE), entry.integration, entry.idx))
 
 
 def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None:
@@ -137,7 +145,7 @@ def write_outage(nflog: NotificationLog, key: Key, outage: LoggedOutage) -> None
         "unreached": "true" if outage.is_unreached else "",
     }
     texts |= {name: str(text) for name, text in optional.items() if text}
-    nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+    nflog.record(key_of_outage(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
 
 
 def set_outage_aside(nflog: NotificationLog, key: Key, outage: LoggedOutage, why: SetAside) -> None:
@@ -148,14 +156,15 @@ def set_outage_aside(nflog: NotificationLog, key: Key, outage: LoggedOutage, why
 
 def renew_outage(nflog: NotificationLog, key: Key, now_ns: int) -> None:
     """Write an outage again before its entry expires. A pager that nobody tries for a week is not well again."""
-    entry, outage = nflog.peek(_outage_key(key)), logged_outage(nflog, key)
+    entry = nflog.peek(key_of_outage(key))
+    outage = logged_outage(nflog, key)
     if entry is not None and outage is not None and now_ns > (entry.timestamp_ns + entry.expires_at_ns) // 2:
         write_outage(nflog, key, outage)
 
 
 def outage_since_ns(nflog: NotificationLog, key: Key) -> int | None:
     """See :attr:`LoggedOutage.down_ns`; None if the integration has no such outage."""
-    outage = nflog.peek(_outage_key(key))
+    outage = nflog.peek(key_of_outage(key))
     return None if outage is None else _since_ns(texts_in(outage.receiver_data))
 
 
@@ -166,7 +175,8 @@ def clock_since_ns(nflog: NotificationLog, key: Key, failing_ns: int) -> int:
 
 def has_ended_since(nflog: NotificationLog, key: Key, began_ns: int, now_ns: int) -> bool:
     """Whether an outage has ended after an attempt began, whose failure is then no news."""
-    entry, outage = nflog.peek(_outage_key(key)), logged_outage(nflog, key)
+    entry = nflog.peek(key_of_outage(key))
+    outage = logged_outage(nflog, key)
     if entry is None or (outage is not None and outage.set_aside is not SetAside.CUT_OFF):
         return False
     return began_ns < entry.timestamp_ns <= now_ns
@@ -176,7 +186,7 @@ def end_outage(nflog: NotificationLog, key: Key) -> None:
     """Note that an integration has taken a message, or is gone."""
     if (outage := logged_outage(nflog, key)) is not None:
         texts = {"group": outage.group_key, "error": outage.error, "began": str(outage.since_ns)}
-        nflog.record(_outage_key(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
+        nflog.record(key_of_outage(key), (), (), _OUTAGE_KEPT_NS, with_texts(b"", texts))
 
 
 def error_before_end(nflog: NotificationLog, key: Key, after_ns: int) -> str:
@@ -184,10 +194,12 @@ def error_before_end(nflog: NotificationLog, key: Key, after_ns: int) -> str:
 
     The success of any other group ends an outage, and says nothing about this one.
     """
-    entry = nflog.peek(_outage_key(key))
+    entry = nflog.peek(key_of_outage(key))
     texts = {} if entry is None else texts_in(entry.receiver_data)
     is_of_group = texts.get("group") == key[0].decode(errors="replace")[:_KEY_CHARS_MAX]
-    return texts.get("error", "") if is_of_group and (_since_ns(texts, "began") or 0) > after_ns else ""
+    if is_of_group and (_since_ns(texts, "began") or 0) > after_ns:
+        return texts.get("error", "")
+    return ""
 
 
 def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
@@ -208,7 +220,7 @@ def end_outage_by_entry(nflog: NotificationLog, entry: EntryFields) -> None:
 
 def failing_since_ns(nflog: NotificationLog, key: Key) -> int | None:
     """The wall time since which a group's notifications to an integration fail; None if any node has succeeded."""
-    failure = nflog.peek(_key_of(key))
+    failure = nflog.peek(key_of_failure(key))
     if failure is None or not failure.firing:
         return None
     texts = texts_in(failure.receiver_data)
@@ -217,19 +229,21 @@ def failing_since_ns(nflog: NotificationLog, key: Key) -> int | None:
 
 def last_failure_ns(nflog: NotificationLog, key: Key) -> int | None:
     """When a group's last failure began, even if its alerts have ended since."""
-    failure = nflog.peek(_key_of(key))
+    failure = nflog.peek(key_of_failure(key))
     return None if failure is None else _since_ns(texts_in(failure.receiver_data))
 
 
 def failed_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
     """The hashes of the alerts with which a group's failure began; none once it is over."""
-    failure = nflog.peek(_key_of(key))
-    return () if failure is None or failing_since_ns(nflog, key) is None else failure.firing
+    failure = nflog.peek(key_of_failure(key))
+    if failure is None or failing_since_ns(nflog, key) is None:
+        return ()
+    return failure.firing
 
 
 def undelivered_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
     """The alerts of a group's last failure, even if they have ended or were muted since; none after a success."""
-    failure = nflog.peek(_key_of(key))
+    failure = nflog.peek(key_of_failure(key))
     if failure is None or texts_in(failure.receiver_data).get("after") != _stamp(nflog.peek(key)):
         return ()
     return failure.firing or failure.resolved
@@ -238,7 +252,7 @@ def undelivered_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:
 def record_failure(nflog: NotificationLog, key: Key, since_ns: int, new: tuple[int, ...]) -> None:
     """Note that the ``new`` alerts cannot be notified. The note counts until the log has another entry for the key."""
     texts = {"since": str(since_ns), "after": _stamp(nflog.peek(key))}
-    nflog.record(_key_of(key), new, (), _KEPT_NS, with_texts(b"", texts))
+    nflog.record(key_of_failure(key), new, (), _KEPT_NS, with_texts(b"", texts))
 
 
 def forget_failure(nflog: NotificationLog, key: Key, over: tuple[int, ...]) -> None:
@@ -246,27 +260,20 @@ def forget_failure(nflog: NotificationLog, key: Key, over: tuple[int, ...]) -> N
 
     A node that merely does not have the alerts must leave the failure to its peers.
     """
-    failure = nflog.peek(_key_of(key)) if over else None
+    failure = nflog.peek(key_of_failure(key)) if over else None
     if failure is not None and failure.firing and frozenset(over).issuperset(failure.firing):
-        nflog.record(_key_of(key), (), failure.firing, _KEPT_NS, failure.receiver_data)
+        nflog.record(key_of_failure(key), (), failure.firing, _KEPT_NS, failure.receiver_data)
 
 
 def is_failure(entry: EntryFields) -> bool:
     """Whether an entry is the note of a failure. It lists muted alerts as resolved, and says nothing of their state."""
-    return entry.receiver.endswith(_FAILING)
-
-
-def _key_of(key: Key) -> Key:
-    return key[0], key[1] + _FAILING, key[2], key[3]
-
-
-def _outage_key(key: Key) -> Key:
-    return ALL_GROUPS, key[1] + _OUTAGE, key[2], key[3]
+    return entry.receiver.endswith(FAILING)
 
 
 def _since_ns(texts: Mapping[str, str], name: str = "since") -> int | None:
     since = texts.get(name, "")
-    return int(since) if since.isdecimal() and len(since) <= _DIGITS_MAX else None
+    is_time = since.isdecimal() and len(since) <= _DIGITS_MAX
+    return int(since) if is_time else None
 
 
 def _stamp(entry: EntryFields | None) -> str:

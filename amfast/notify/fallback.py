@@ -1,4 +1,4 @@
-"""Notifies another receiver when a notification does not arrive (docs/guarantees.md, Fallback).
+"""Notifies another receiver when a notification does not arrive (docs/fallback.md).
 
 This decides what the fallback gets. ``fallback_clock.py`` says when it is due, and ``fallback_debts.py`` keeps the
 alerts that have ended before they arrived.
@@ -17,6 +17,7 @@ from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
 from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, DeliveryTarget, Renew
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.entries import firing_in
 from amfast.notify.failure_log import (
     failed_alerts,
     failing_since_ns,
@@ -76,15 +77,16 @@ class Fallback:
         settings: FallbackSettings,
         first: Sequence[Delivery],
         context: DeliveryContext,
-        delivery: type[Delivery],
+        delivery_class: type[Delivery],
     ) -> None:
         self.settings = settings
         self._context = context
         self._first_deliveries = first
         role = f"{_OF}{settings.owner})"
-        logged_as, key_suffix = settings.receiver + role, role if settings.has_own_key else ""
+        logged_as = settings.receiver + role
+        key_suffix = role if settings.has_own_key else ""
         self.deliveries = tuple(
-            delivery(target._replace(logged_as=logged_as, key_suffix=key_suffix), context)
+            delivery_class(target._replace(logged_as=logged_as, key_suffix=key_suffix), context)
             for target in settings.targets
         )
         self.clock = FallbackClock(settings.owner, settings.after_ns, context)
@@ -94,7 +96,9 @@ class Fallback:
         for first_delivery in first:
             first_delivery.on_lost = self.debts.on_lost
             if not first_delivery.integration.send_resolved:
-                first_delivery.corrects = [one for one in self.deliveries if one.integration.send_resolved]
+                first_delivery.corrects = [
+                    stand_in for stand_in in self.deliveries if stand_in.integration.send_resolved
+                ]
 
     def is_failing(self, group_key: str) -> bool:
         """Whether one of the first integrations has failed without a success since, for any group or for this one."""
@@ -104,17 +108,21 @@ class Fallback:
 
     def stands_in(self, group_key: str) -> bool:
         """Whether the receiver fails, or has taken no message of the group since the fallback was paged."""
-        nflog, owner = self._context.nflog, self.settings.owner
+        nflog = self._context.nflog
+        owner = self.settings.owner
         entries = [nflog.peek(first.key_of(group_key, owner)) for first in self._first_deliveries]
         taken_ns = min((0 if entry is None else entry.timestamp_ns for entry in entries), default=0)
-        told = filter(None, (nflog.peek(delivery.key_of(group_key, owner)) for delivery in self.deliveries))
+        fallback_entries = filter(
+            None, (nflog.peek(delivery.key_of(group_key, owner)) for delivery in self.deliveries)
+        )
         return self.is_failing(group_key) or any(
-            entry.firing and entry.timestamp_ns > taken_ns for entry in told
+            entry.firing and entry.timestamp_ns > taken_ns for entry in fallback_entries
         )
 
     def never_arrived(self, group_key: str) -> frozenset[int]:
         """The alerts with which a first integration has last failed, and which the fallback has not got."""
-        nflog, owner = self._context.nflog, self.settings.owner
+        nflog = self._context.nflog
+        owner = self.settings.owner
         failed = [
             undelivered_alerts(nflog, first.key_of(group_key, owner)) for first in self._first_deliveries
         ]
@@ -140,25 +148,28 @@ class Fallback:
             entry and entry.timestamp_ns >= since_ns and failed.issubset((*entry.firing, *entry.resolved))
             for entry in map(nflog.peek, keys)
         )
-        return None if is_served and not debts else AwaitedFallback(since_ns, debts)
+        if is_served and not debts:
+            return None
+        return AwaitedFallback(since_ns, debts)
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
         renamed_groups = self._context.outbox.renamed_groups
-        for delivery in self.deliveries if flush.number == 1 else ():
-            if delivery.integration.send_resolved:
-                renamed_groups.inherit_older(delivery.key(flush), flush, alerts)
-            self.debts.resume(delivery, flush)
+        if flush.number == 1:
+            for delivery in self.deliveries:
+                if delivery.integration.send_resolved:
+                    renamed_groups.inherit_older(delivery.key(flush), flush, alerts)
+                self.debts.resume(delivery, flush)
         watched = [Watched(delivery, flush, alerts, self._context) for delivery in self._first_deliveries]
-        tasks = [asyncio.ensure_future(self._first(each, renew, stagger_s)) for each in watched]
+        tasks = [asyncio.ensure_future(self._first(first, renew, stagger_s)) for first in watched]
         reason = asyncio.ensure_future(self.clock.reason(flush, dict(zip(tasks, watched, strict=True))))
-        others = [
+        fallback_runs = [
             self._resolve(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
         ]
-        others += [
+        fallback_runs += [
             self._stand_in(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
         ]
-        ends = await asyncio.gather(*tasks, *others, reason, return_exceptions=True)
+        ends = await asyncio.gather(*tasks, *fallback_runs, reason, return_exceptions=True)
         outcomes = [end for end in ends if isinstance(end, frozenset | BaseException)]
         is_all_well = not any(isinstance(end, BaseException) for end in ends)
         for delivery in self.deliveries:
@@ -189,7 +200,8 @@ class Fallback:
         due: asyncio.Future[str | None],
     ) -> frozenset[int]:
         """Notify one integration of the fallback of the whole group once that is due, or of alerts that get lost."""
-        unannounced, key = self._context.nflog.unannounced, delivery.key(flush)
+        unannounced = self._context.nflog.unannounced
+        key = delivery.key(flush)
         owed_before = unannounced.of(key)
         if not (reason := await due):
             if unannounced.of(key) <= owed_before:
@@ -241,26 +253,32 @@ class Fallback:
 
         Each later node, and each flush out of turn, would otherwise send it what has changed since.
         """
-        context, key = self._context, delivery.key(flush)
+        context = self._context
+        key = delivery.key(flush)
         entry = context.nflog.peek(key)
         if entry is None or key in context.nflog.unannounced or key in context.outbox.sending:
             return False
         if flush.only_for:
-            is_true = bool(entry.firing) and flush.only_for.intersection(alerts.firing).issubset(entry.firing)
-            return is_true and entry.timestamp_ns >= flush.regular_ns
+            is_up_to_date = bool(entry.firing) and flush.only_for.intersection(alerts.firing).issubset(
+                entry.firing
+            )
+            return is_up_to_date and entry.timestamp_ns >= flush.regular_ns
         listed = frozenset((*entry.firing, *entry.resolved))
         return entry.timestamp_ns >= flush.now_ns and listed.issuperset(alerts.firing)
 
     def _relapsed(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """The alerts that fire again after their resolution has reached the fallback, and not a first integration.
 
-        To that one they are no news, so no failure of it would bring them here.
+        The first integration still has them as firing. It makes no attempt, so no failure brings them to the fallback.
         """
-        sent_ns, nflog = delivery.recovered_ns(flush, alerts), self._context.nflog
+        sent_ns = delivery.recovered_ns(flush, alerts)
+        nflog = self._context.nflog
+        if not sent_ns:
+            return frozenset()
         entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries if not first.corrects)
         return frozenset(
             alert_hash
-            for entry in filter(None, entries if sent_ns else ())
+            for entry in filter(None, entries)
             for alert_hash in sent_ns.keys() & entry.firing
             if entry.timestamp_ns < sent_ns[alert_hash]
         )
@@ -269,11 +287,12 @@ class Fallback:
         self.debts.drop_paged(delivery, flush.group_key, alerts.firing)
         notified = delivery.notified(flush) | self._relapsed(delivery, flush, alerts)
         notified |= self._unheard(delivery, flush, alerts)
-        others = [position for position, one in enumerate(alerts.hashes) if one not in notified]
+        unheard = [
+            position for position, alert_hash in enumerate(alerts.hashes) if alert_hash not in notified
+        ]
         reason = f"Notifying {self.settings.owner} had failed when these alerts fired"
-        return self._redirected(flush, reason)._replace(repeat_interval_ns=FALLBACK_KEPT_NS), alerts.without(
-            others
-        )
+        redirected = self._redirected(flush, reason)._replace(repeat_interval_ns=FALLBACK_KEPT_NS)
+        return redirected, alerts.without(unheard)
 
     def _unheard(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """The firing alerts that a failing integration lacks. A fallback that knows the group gets them with any news.
@@ -286,7 +305,7 @@ class Fallback:
             return frozenset()
         entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries)
         firing = frozenset(alerts.firing)
-        return firing - firing.intersection(*[() if entry is None else entry.firing for entry in entries])
+        return firing - firing.intersection(*[firing_in(entry) for entry in entries])
 
     async def _renew_notified(
         self, delivery: Delivery, renew: Renew, flush: Flush, alerts: Alerts
@@ -314,7 +333,9 @@ class Fallback:
         for first in self._first_deliveries:
             sent_ns = recovered_ns(self._context.nflog, first.key(flush), hashes)
             hashes = ends_among_sent(alerts, sent_ns)
-        return [position for position, one in enumerate(alerts.hashes) if one in hashes] if hashes else []
+        if not hashes:
+            return []
+        return [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash in hashes]
 
     def _fired_again(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """See :attr:`amfast.dispatch.flush.Flush.fired_again`."""
@@ -331,7 +352,8 @@ class Fallback:
 
     def _has_caught_up(self, first: Delivery, flush: Flush, alerts: Alerts) -> bool:
         """Whether a first integration has got all firing alerts, and has nothing left on its way."""
-        outbox, key = self._context.outbox, first.key(flush)
+        outbox = self._context.outbox
+        key = first.key(flush)
         entry = self._context.nflog.peek(key)
         if entry is None or key in outbox.sending or key in outbox.waiting:
             return False
@@ -339,11 +361,14 @@ class Fallback:
 
     def _redirected(self, flush: Flush, reason: str) -> Flush:
         """The flush as the fallback gets it. Gateways choose whom to call by the name of the receiver."""
-        receiver, info = self.settings.receiver, flush.group_info
+        receiver = self.settings.receiver
+        info = flush.group_info
+        if info is not None:
+            info = info._replace(receiver=receiver)
         labels = {**flush.route_labels, FOR_LABEL: receiver_seen(self.settings.owner), REASON_LABEL: reason}
         return flush._replace(
             receiver=receiver,
             route_labels=dict(sorted(labels.items())),
-            group_info=info and info._replace(receiver=receiver),
+            group_info=info,
             fallback_for=self.settings.owner,
         )

@@ -21,6 +21,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.timestamp import NS
 from amfast.notify.delivery import Delivery
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.entries import firing_in
 from amfast.notify.failure_log import (
     clock_since_ns,
     failing_since_ns,
@@ -75,15 +76,16 @@ class FallbackClock:
 
         The answer is empty if that is not so within this flush, and None if a later flush has taken over.
         """
-        clock, look_s = self._context.clock, FIRST_LOOK_S
+        clock = self._context.clock
+        look_s = FIRST_LOOK_S
         left_s = (flush.deadline_us - clock.monotonic_us()) / 1e6
         unanswered_us = int(min(UNANSWERED_S, left_s / 2, self.after_ns / NS) * 1e6)
         while not any(task.done() and _is_deferred(task) for task in watched):
-            for task, each in watched.items():
-                if not task.done() and each.outgoing is not None:
-                    each.outgoing.note_if_hanging()
+            for task, first in watched.items():
+                if not task.done() and first.outgoing is not None:
+                    first.outgoing.note_if_hanging()
             failing = [
-                failure for each in watched.values() if (failure := self._failing(each, unanswered_us))
+                failure for first in watched.values() if (failure := self._failing(first, unanswered_us))
             ]
             due_in_s, reason = min(failing, default=(math.inf, ""))
             if due_in_s <= 0:
@@ -107,23 +109,27 @@ class FallbackClock:
         if outgoing.is_unanswered:
             # A first attempt has not waited in line, so nothing else remembers its alerts if they end while it hangs.
             self._context.outbox.note(outgoing.flush, due)
-        return _Undelivered(
-            failure, tuple(due.newly_firing() | due.missed) or due.firing or due.unheard_resolved()
-        )
+        # The failure is noted with the new alerts. A repeat has none, and a message without firing alerts has neither.
+        hashes = tuple(due.newly_firing() | due.missed) or due.firing or due.unheard_resolved()
+        return _Undelivered(failure, hashes)
 
     def _held_up(self, watched: Watched, unanswered_us: int) -> _Undelivered | None:
         """The new alerts of a flush that cannot begin its notification, because an earlier flush's attempt hangs."""
-        context, delivery, flush = self._context, watched.delivery, watched.flush
-        nflog, key = context.nflog, delivery.key(flush)
-        earlier, waited_us = delivery.outgoing(key), context.clock.monotonic_us() - watched.began_us
+        context = self._context
+        delivery = watched.delivery
+        flush = watched.flush
+        nflog = context.nflog
+        key = delivery.key(flush)
+        earlier = delivery.outgoing(key)
+        waited_us = context.clock.monotonic_us() - watched.began_us
         if earlier is None or not earlier.is_unanswered or waited_us < unanswered_us:
             return None
         entry = nflog.peek(key)
-        logged = frozenset(() if entry is None else entry.firing) - delivery.returned(watched.alerts, entry)
-        new = frozenset(watched.alerts.firing).difference(logged, flush.maybe_inhibited)
-        if entry is not watched.entry or not (undelivered := new | delivery.relapsed(flush)):
+        logged = frozenset(firing_in(entry)) - delivery.returned(watched.alerts, entry)
+        newly_firing = frozenset(watched.alerts.firing).difference(logged, flush.maybe_inhibited)
+        if entry is not watched.entry or not (undelivered := newly_firing | delivery.relapsed(flush)):
             return None
-        nflog.unannounced.keep(key, nflog.unannounced.of(key) | new, flush.next_us)
+        nflog.unannounced.keep(key, nflog.unannounced.of(key) | newly_firing, flush.next_us)
         return _Undelivered(DeliveryFailure(watched.began_us, "no answer", "no answer"), tuple(undelivered))
 
     def _failing(self, watched: Watched, unanswered_us: int) -> tuple[float, str] | None:
@@ -134,7 +140,9 @@ class FallbackClock:
             undelivered = self._own_failure(watched.outgoing, unanswered_us)
         if undelivered is None:
             return None
-        context, key, failure = self._context, watched.delivery.key(watched.flush), undelivered.failure
+        context = self._context
+        key = watched.delivery.key(watched.flush)
+        failure = undelivered.failure
         now_ns = context.clock.now_ns()
         since_ns = failing_since_ns(context.nflog, key)
         if since_ns is None or since_ns > now_ns:
@@ -170,9 +178,9 @@ class FallbackClock:
     def _text(self, delivery: Delivery, failure: DeliveryFailure, lasted_ns: int) -> str:
         name = f"{self._owner}/{delivery.integration.kind}[{delivery.integration.index}]"
         lasted = format_duration(max(round(lasted_ns / NS), 1) * NS)
-        what = "was refused" if failure.is_final else f"has failed for {lasted}"
+        outcome = "was refused" if failure.is_final else f"has failed for {lasted}"
         error = failure.error if len(failure.error) <= _ERROR_CHARS else f"{failure.error[:_ERROR_CHARS]}..."
-        return f"Notifying {name} {what}: {error}"
+        return f"Notifying {name} {outcome}: {error}"
 
 
 def _is_deferred(task: asyncio.Task[frozenset[int]]) -> bool:

@@ -11,15 +11,16 @@ from collections.abc import Collection, Sequence
 from amfast.dispatch.flush import Flush
 from amfast.notify.delivery import Delivery
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.entries import firing_in
 from amfast.notify.failure_log import (
     clock_since_ns,
     failing_since_ns,
     outage_since_ns,
 )
 from amfast.notify.fallback_clock import FallbackClock
+from amfast.notify.log_keys import Key
 from amfast.notify.missed import Missed
 from amfast.notify.outbox import TurnWithoutOutage, Waiting
-from amfast.notify.pending_resolved import Key
 from amfast.notify.relapses import recovered_ns
 
 
@@ -48,7 +49,8 @@ class FallbackDebts:
 
     def owe(self, stand_in: Delivery, flush: Flush, missed: Missed) -> bool:
         """Make lost alerts due for an integration of the fallback. False if it has heard of them all."""
-        nflog, key = self._context.nflog, stand_in.key(flush)
+        nflog = self._context.nflog
+        key = stand_in.key(flush)
         owed = missed.lost - stand_in.notified(flush)
         if not stand_in.integration.send_resolved and (entry := nflog.peek(key)) is not None:
             # Its entry keeps an alert as firing after the end, and says nothing of a later outage.
@@ -69,7 +71,8 @@ class FallbackDebts:
 
     def _hold(self, key: Key, first_key: Key, since_ns: int) -> None:
         """Hold a debt until the fallback is due for a failure that began at a wall time, unless it is held already."""
-        context, after_ns = self._context, self._clock.after_ns
+        context = self._context
+        after_ns = self._clock.after_ns
         left_ns = clock_since_ns(context.nflog, first_key, since_ns) + after_ns - since_ns
         now_us, now_ns = context.clock.monotonic_us(), context.clock.now_ns()
         turn_us, own_turn_us = (
@@ -83,7 +86,8 @@ class FallbackDebts:
 
     def resume(self, stand_in: Delivery, flush: Flush) -> None:
         """Hold the debts of an earlier process or configuration again. Only their alerts were saved."""
-        nflog, key = self._context.nflog, stand_in.key(flush)
+        nflog = self._context.nflog
+        key = stand_in.key(flush)
         if key not in nflog.unannounced:
             return
         failures = [
@@ -100,15 +104,18 @@ class FallbackDebts:
     def held_s(self, stand_in: Delivery, flush: Flush) -> float:
         """How long the debts still have to wait."""
         held_until_us = self._context.outbox.held_until_us(stand_in.key(flush))
-        return max(held_until_us - self._context.clock.monotonic_us(), 0) / 1e6 if held_until_us else 0.0
+        if not held_until_us:
+            return 0.0
+        return max(held_until_us - self._context.clock.monotonic_us(), 0) / 1e6
 
     async def withdraw(self, stand_in: Delivery, flush: Flush) -> None:
         """Drop a notification that still waits for the fallback, now that the first integrations have it."""
-        nflog, key = self._context.nflog, stand_in.key(flush)
+        nflog = self._context.nflog
+        key = stand_in.key(flush)
         await stand_in.take_over(flush)
         if key in nflog.unannounced:
             arrived = [first.notified(flush) for first in self._first]
-            nflog.unannounced.settle(key, arrived[0].intersection(*arrived[1:]))
+            nflog.unannounced.mark_notified(key, arrived[0].intersection(*arrived[1:]))
 
     def on_peer_page(self, group_key: str) -> None:
         """Drop the debts that a peer has paged. A flapping alert may rest at every flush of this node."""
@@ -117,10 +124,10 @@ class FallbackDebts:
 
     def drop_paged(self, stand_in: Delivery, group_key: str, among: Collection[int] | None = None) -> None:
         """Drop the debts that all first integrations have got as firing, or those of them that are ``among`` some."""
-        nflog, key = self._context.nflog, stand_in.key_of(group_key, self._owner)
+        nflog = self._context.nflog
+        key = stand_in.key_of(group_key, self._owner)
         if key in nflog.unannounced and self._first:
             entries = [nflog.peek(first.key_of(group_key, self._owner)) for first in self._first]
-            logged = [() if entry is None else entry.firing for entry in entries]
-            nflog.unannounced.settle(
-                key, frozenset(logged[0] if among is None else among).intersection(*logged)
-            )
+            logged = [firing_in(entry) for entry in entries]
+            candidates = logged[0] if among is None else among
+            nflog.unannounced.mark_notified(key, frozenset(candidates).intersection(*logged))

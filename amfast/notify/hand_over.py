@@ -16,9 +16,10 @@ from typing import Final
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
-from amfast.notify.missed import key_of_lost
+from amfast.notify.entries import resolved_in
+from amfast.notify.log_keys import Key, key_of_lost, key_of_owed
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key, PendingResolved, to_be_reminded_of
+from amfast.notify.pending_resolved import PendingResolved, to_be_reminded_of
 from amfast.notify.receiver_data import texts_in, with_texts
 
 _KEPT_NS: Final = 3600 * 10**9
@@ -30,7 +31,7 @@ def hand_over(nflog: NotificationLog) -> None:
     owed: dict[Key, dict[str, set[int]]] = defaultdict(lambda: defaultdict(set))
     for name, debts in _debts(nflog).items():
         for key, hashes in debts.items():
-            owed[_key_of(key)][name].update(hashes)
+            owed[key_of_owed(key)][name].update(hashes)
     for key, by_name in owed.items():
         texts = {name: " ".join(map(str, sorted(hashes))) for name, hashes in by_name.items()}
         nflog.record(key, (), (), _KEPT_NS, with_texts(b"", texts))
@@ -38,15 +39,16 @@ def hand_over(nflog: NotificationLog) -> None:
 
 def take_handed_over(nflog: NotificationLog, key: Key, flush: Flush, unmuted: Alerts) -> None:
     """At a group's first flush: owe what a node has owed for its alerts when it stopped."""
-    if (handed_over := nflog.peek(_key_of(key))) is None:
+    if (handed_over := nflog.peek(key_of_owed(key))) is None:
         return
-    stopped_ns, alerts = handed_over.timestamp_ns, flush.muted_among or unmuted
+    stopped_ns = handed_over.timestamp_ns
+    alerts = flush.muted_among or unmuted
     for entry in nflog.peek(key), nflog.peek(key_of_lost(key)):
         if entry is not None and entry.timestamp_ns > stopped_ns:
             return  # Another node has dealt with the group since.
     entry = nflog.peek(key)
     # The list is of all groups of the integration, and this one may have sent a resolution that another still owes.
-    unresolved = frozenset(alerts.hashes).difference(() if entry is None else entry.resolved)
+    unresolved = frozenset(alerts.hashes).difference(resolved_in(entry))
     for name, debts in _debts(nflog).items():
         is_unannounced = debts is nflog.unannounced
         candidates = to_be_reminded_of(flush, unmuted, entry) if is_unannounced else unresolved
@@ -65,7 +67,3 @@ def _hashes_in(data: bytes, name: str) -> frozenset[int]:
     """One list of a hand-over, which all groups of an integration read."""
     words = texts_in(data).get(name, "").split()
     return frozenset(int(word) for word in words if word.isdecimal() and len(word) <= _DIGITS_MAX)
-
-
-def _key_of(key: Key) -> Key:
-    return b"(all groups)", f"{key[1]} (owed)", key[2], key[3]

@@ -12,11 +12,11 @@ from typing import Final
 from amfast.config.extra import Expectation
 from amfast.matching.matcher import format_matchers
 from amfast.model.timestamp import NS
+from amfast.notify.log_keys import key_of_heartbeat
 from amfast.notify.nflog import LOGGED_INTERVALS, NotificationLog
 from amfast.notify.receiver_data import texts_in, with_texts
 from amfast.runtime.clock import Clock
 
-RECEIVER: Final = "(heartbeats)"
 _KEPT_NS: Final = 7 * 86_400 * NS
 """An entry that no node renews is forgotten after this time, whether the cluster is down or ``expect`` has changed."""
 _RENEWED_NS: Final = 6 * 3600 * NS
@@ -33,7 +33,7 @@ class HeartbeatEntry:
         self._clock = clock
         matchers = format_matchers(expectation.matchers).encode(errors="replace")
         group_key = f"{expectation.name}:{hashlib.sha256(matchers).hexdigest()[:16]}"
-        self._key = group_key.encode(errors="replace"), RECEIVER, kind, 0
+        self._key = key_of_heartbeat(group_key, kind)
 
     def read_ns(self) -> int | None:
         """Return the time that some node wrote last; None if there is none."""
@@ -41,7 +41,8 @@ class HeartbeatEntry:
         if entry is None or entry.expires_at_ns <= self._clock.now_ns():
             return None
         text = texts_in(entry.receiver_data).get("at", "")
-        return int(text) if text.isdecimal() and len(text) <= _DIGITS_MAX else None
+        is_time = text.isdecimal() and len(text) <= _DIGITS_MAX
+        return int(text) if is_time else None
 
     def write(self, at_ns: int) -> None:
         """Replace the time for all nodes."""

@@ -36,4 +36,4 @@ def revealed(entry: EntryFields) -> EntryFields:
     if entry.firing or not writer_of(entry).name:
         return entry
     hashes = (int(word) for word in words if word.isdecimal() and len(word) <= _DIGITS_MAX)
-    return entry._replace(firing=tuple(sorted(one for one in hashes if one < _HASH_END)))
+    return entry._replace(firing=tuple(sorted(alert_hash for alert_hash in hashes if alert_hash < _HASH_END)))

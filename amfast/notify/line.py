@@ -84,12 +84,13 @@ class Line:
 
     def add(self, ticket: Ticket, length: int) -> bool:
         """Put a ticket into a line of this length. True if it may be the next to get a turn."""
-        heaps = (
-            [(self._urgent, 0)] if ticket.is_urgent else [(self._by_order, 0), (self._by_rank, ticket.rank)]
-        )
-        for heap, rank in (*heaps, (self._by_failures, 2 * ticket.failures + (not ticket.is_urgent))):
+        heaps = [(self._urgent, 0)]
+        if not ticket.is_urgent:
+            heaps = [(self._by_order, 0), (self._by_rank, ticket.rank)]
+        failure_rank = 2 * ticket.failures + (not ticket.is_urgent)
+        for heap, rank in (*heaps, (self._by_failures, failure_rank)):
             if len(heap) > 2 * length:
-                heap[:] = [place for place in heap if place[-1] in self._waiting]
+                heap[:] = [element for element in heap if element[-1] in self._waiting]
                 heapify(heap)
             heappush(heap, (rank, ticket.order_us, next(self._numbers), ticket))
         return any(self._head(heap) is ticket for heap, _ in heaps)
@@ -122,8 +123,11 @@ class Line:
         may also have failed by chance or in an outage. So it takes turns with the ticket that has failed least often,
         and gives way twice in a row only if the second has failed less often still.
         """
-        other, last = self._head(self._by_failures) or first, self._stand_in or first
-        self._stand_in = other if other.failures < min(first.failures, last.failures) else None
+        least_failed = self._head(self._by_failures) or first
+        last_stand_in = self._stand_in or first
+        self._stand_in = (
+            least_failed if least_failed.failures < min(first.failures, last_stand_in.failures) else None
+        )
         return self._stand_in or first
 
     def on_turn(self, ticket: Ticket) -> None:

@@ -49,10 +49,10 @@ class NotifyCounts:
     def of(self, integration: str, receiver: str) -> IntegrationCounts:
         """The counters for the notifications of a receiver through a kind of integration."""
         key: tuple[str, ...] = (integration, receiver) if self._by_receiver else (integration,)
-        sent = self._sent.get(key)
-        if sent is None:
-            sent = self._sent[key] = IntegrationCounts()
-        return sent
+        counts = self._sent.get(key)
+        if counts is None:
+            counts = self._sent[key] = IntegrationCounts()
+        return counts
 
     def show(self, integrations: Iterable[tuple[str, str]]) -> None:
         """Show only these pairs of a kind and a receiver. The others keep their counts, as they may come back."""
@@ -71,20 +71,20 @@ class NotifyCounts:
             ("_requests_total", "Sending attempts.", "requests"),
             ("_requests_failed_total", "Sending attempts that failed.", "failed_requests"),
         ):
-            samples = [(key, getattr(sent, attribute)) for key, sent in shown]
+            samples = [(key, getattr(counts, attribute)) for key, counts in shown]
             yield Family(prefix + name, "counter", help_text, samples, labels)
         yield Family(
             f"{prefix}s_failed_total",
             "counter",
             "Notifications given up, by cause.",
-            [((*key, reason), count) for key, sent in shown for reason, count in sent.failures.items()],
+            [((*key, reason), count) for key, counts in shown for reason, count in counts.failures.items()],
             (*labels, "reason"),
         )
         yield Family(
             f"{prefix}_latency_seconds",
             "histogram",
             "Duration of sending attempts.",
-            [(key, sent.latency) for key, sent in shown],
+            [(key, counts.latency) for key, counts in shown],
             labels,
         )
         yield Family(

@@ -16,6 +16,7 @@ from amfast.model.timestamp import NS
 from amfast.notify import ages
 from amfast.notify.ages import Reading
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.log_keys import key_of_readings
 from amfast.notify.shifts import Stops
 from amfast.notify.stage import Stage
 from amfast.runtime.slices import STEP_ITEMS, batches
@@ -45,7 +46,9 @@ class MinAge(Stage):
         if not min_age_ns:
             return None
         stage = MinAge(self._muters)
-        stage._context, stage._min_age_ns, stage._built_ns = context, min_age_ns, context.clock.now_ns()
+        stage._context = context
+        stage._min_age_ns = min_age_ns
+        stage._built_ns = context.clock.now_ns()
         return stage
 
     async def annotate(self, flush: Flush, _alerts: Alerts) -> Flush:
@@ -58,7 +61,8 @@ class MinAge(Stage):
         if not alerts and flush.is_quiet_time and await self._await_own_shift(flush, background):
             return alerts
         readings = await self._readings(flush, background, alerts)
-        now_ns, downtimes = flush.now_ns, self._context.restored.downtimes
+        now_ns = flush.now_ns
+        downtimes = self._context.restored.downtimes
         due_ns = {
             alert_hash: now_ns + self._min_age_ns - readings[alert_hash].advanced(now_ns, downtimes)
             for alert_hash in alerts.firing
@@ -68,9 +72,13 @@ class MinAge(Stage):
         if due_ns and (flush.active_time_intervals or flush.mute_time_intervals):
             due_ns |= await self._after_swap_ns(flush, alerts, due_ns)
         if due_ns and not is_escalated:
-            old = {alert_hash for alert_hash, at_ns in due_ns.items() if at_ns <= now_ns}
+            old_enough = {alert_hash for alert_hash, at_ns in due_ns.items() if at_ns <= now_ns}
             # If the lead is called for one of them anyway, the others must not wait for the next flush.
-            if old and (spared_ns := await self._spared_until_ns(flush, alerts, old)).keys() == old:
+            # So they are put off only if all of them are spared.
+            if (
+                old_enough
+                and (spared_ns := await self._spared_until_ns(flush, alerts, old_enough)).keys() == old_enough
+            ):
                 due_ns |= spared_ns
             due_ns = _with_followers(due_ns, spacing_ns(self._min_age_ns))
         young = {alert_hash: at_ns for alert_hash, at_ns in due_ns.items() if at_ns > flush.now_ns}
@@ -102,10 +110,12 @@ class MinAge(Stage):
     async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
         """The new times of the alerts that a relief was called for, if the lead has come with another pager."""
         stops = Stops(self._muters.intervals, flush, flush.now_ns - self._min_age_ns)
-        incidents, change_ns = {}, 0
+        incidents = {}
+        change_ns = 0
         for positions in batches(range(len(alerts))):
             for position in positions:
-                alert_hash, swapped_ns = alerts.hashes[position], stops.swapped_ns(alerts, position)
+                alert_hash = alerts.hashes[position]
+                swapped_ns = stops.swapped_ns(alerts, position)
                 if alert_hash in due_ns and due_ns[alert_hash] < swapped_ns:
                     incidents[alert_hash] = alerts.labels_at(position), alerts.incidents_ns(position, 1)[0]
                     change_ns = swapped_ns
@@ -115,21 +125,26 @@ class MinAge(Stage):
         return dict.fromkeys(await heard.handed_over(incidents, change_ns), change_ns + self._min_age_ns)
 
     async def _spared_until_ns(self, flush: Flush, alerts: Alerts, old: set[int]) -> dict[int, int]:
-        """When those ``old`` alerts have fired again for ``group_wait`` of which no pager has heard.
+        """For the ``old`` alerts that no pager has heard of: when their present firing has lasted for ``group_wait``.
 
         They flap in blips that the pagers are spared, so nobody could have acknowledged them.
         """
-        aged, blips, ends_ns = only(alerts, frozenset(old)), {}, {}
+        aged = only(alerts, frozenset(old))
+        blips = {}
+        ends_ns = {}
         times_ns = zip(aged.incidents_ns(0, len(aged)), aged.starts_ns(0, len(aged)), strict=True)
         for position, (began_ns, starts_ns) in enumerate(times_ns):
             if began_ns < starts_ns <= flush.now_ns and flush.pager_of is not None:
-                labels, alert_hash = aged.labels_at(position), aged.hashes[position]
+                labels = aged.labels_at(position)
+                alert_hash = aged.hashes[position]
                 ends_ns[alert_hash] = starts_ns + flush.pager_of(labels).group_wait_ns
                 if flush.now_ns < ends_ns[alert_hash]:
                     blips[alert_hash] = labels, began_ns
                 await self._context.clock.pause()
         heard = self._context.heard
-        return {hashed: ends_ns[hashed] for hashed in await heard.unpaged(blips)} if blips and heard else {}
+        if not blips or not heard:
+            return {}
+        return {alert_hash: ends_ns[alert_hash] for alert_hash in await heard.unpaged(blips)}
 
     async def _await_own_shift(self, flush: Flush, background: Background) -> bool:
         """In a quiet time, follow the alerts that age under another route. False if there are none.
@@ -147,12 +162,14 @@ class MinAge(Stage):
             return False
         names = flush.active_time_intervals + flush.mute_time_intervals
         if (change_ns := self._muters.intervals.next_change_ns(names, flush.now_ns)) is not None:
-            self._flush_at(flush, change_ns + (_HAND_OVER_NS if background.notified else 0))
+            hand_over_ns = _HAND_OVER_NS if background.notified else 0
+            self._flush_at(flush, change_ns + hand_over_ns)
         return True
 
     async def _ageing(self, flush: Flush, alerts: Alerts) -> Alerts:
         """The alerts whose age no time interval stops now."""
-        stops, stopped = Stops(self._muters.intervals, flush, flush.now_ns), []
+        stops = Stops(self._muters.intervals, flush, flush.now_ns)
+        stopped = []
         for positions in batches(range(len(alerts))):
             stopped += [position for position in positions if stops.of(alerts, position)]
             await self._context.clock.pause()
@@ -160,7 +177,8 @@ class MinAge(Stage):
 
     def _in_gap(self, flush: Flush, alerts: Alerts, readings: Mapping[int, Reading]) -> Mapping[int, int]:
         """See :attr:`amfast.dispatch.flush.Escalation.in_gap`. The group forgets such an alert before its gap ends."""
-        now_ns, downtimes = flush.now_ns, self._context.restored.downtimes
+        now_ns = flush.now_ns
+        downtimes = self._context.restored.downtimes
         before = flush.group.escalation.in_gap
         in_gap = {
             alert_hash: before[alert_hash]
@@ -189,9 +207,12 @@ class MinAge(Stage):
         It does so for resolved alerts too, because an incident may be made of blips that no flush sees firing.
         What has escalated is left out, or the receiver could be notified that the whole group is resolved.
         """
-        nflog, downtimes, now_ns = self._context.nflog, self._context.restored.downtimes, flush.now_ns
-        key = ages.key_of_readings(flush.group_key, flush.receiver)
-        saved, alerts = ages.read_readings(nflog, key), background.alerts
+        nflog = self._context.nflog
+        downtimes = self._context.restored.downtimes
+        now_ns = flush.now_ns
+        key = key_of_readings(flush.group_key, flush.receiver)
+        saved = ages.read_readings(nflog, key)
+        alerts = background.alerts
         earlier = await self._earlier_readings(flush, background, saved)
         known_since_ns = max(self._built_ns, now_ns - _SILENCES_KNOWN_NS)
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
@@ -200,13 +221,15 @@ class MinAge(Stage):
         stops = Stops(muters.intervals, flush, since_ns)
         inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
         silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns) if earlier else {}
-        audible, room = frozenset(unmuted.hashes), ages.READINGS_MAX - len(saved)
+        audible = frozenset(unmuted.hashes)
+        room = ages.READINGS_MAX - len(saved)
         has_peers = bool(self._context.last_peer_wait_s())
         readings: dict[int, Reading] = {}
         changed: dict[int, Reading] = {}
         for positions in batches(list(earlier)):
             for position in positions:
-                alert_hash, before = alerts.hashes[position], earlier[position]
+                alert_hash = alerts.hashes[position]
+                before = earlier[position]
                 is_muted = alert_hash not in audible
                 mutes = [
                     *_not_before(stops.of(alerts, position), muters.intervals_since_ns),
@@ -216,7 +239,8 @@ class MinAge(Stage):
                 if before.is_muted and saved[alert_hash].is_contradicted(mutes, known_since_ns):
                     before = saved[alert_hash]._replace(is_muted=False)
                 # The peers take over a stopped age, and for them the time has counted in which this node was down.
-                not_counted = () if has_peers and is_muted and not before.is_muted else downtimes
+                stops_for_peers = has_peers and is_muted and not before.is_muted
+                not_counted = () if stops_for_peers else downtimes
                 reading = readings[alert_hash] = before.after_mutes(
                     mutes, now_ns, not_counted, is_muted=is_muted
                 )
@@ -246,7 +270,8 @@ class MinAge(Stage):
         self, flush: Flush, background: Background, saved: Mapping[int, Reading]
     ) -> dict[int, Reading]:
         """By the position of each alert that has yet to escalate, what was known of its age before this flush."""
-        alerts, downtimes = background.alerts, self._context.restored.downtimes
+        alerts = background.alerts
+        downtimes = self._context.restored.downtimes
         if not (flushed_ns := flush.group.escalation.flushed_ns) and downtimes:
             # The last process has flushed within an interval before its end.
             flushed_ns = downtimes[-1][0] - flush.interval_us * 1000

@@ -24,10 +24,11 @@ from amfast.model.notification import NotifyError
 from amfast.model.span import Span
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.entries import firing_in
 from amfast.notify.failure_log import logged_outage
+from amfast.notify.log_keys import Key, key_of_lost
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.outbox import DAY_US
-from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import with_texts
 
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"
@@ -65,28 +66,32 @@ def sort_out(
     context: DeliveryContext, key: Key, flush: Flush, alerts: Alerts, *, can_send: bool, has_fallback: bool
 ) -> Missed:
     """Find the missed ones among the alerts that have passed the stages, and report those that are lost."""
-    nflog, waiting = context.nflog, context.outbox.waiting.get(key)
+    nflog = context.nflog
+    waiting = context.outbox.waiting.get(key)
     unannounced = still_owed(nflog, key, flush, has_fallback=has_fallback)
-    ended, lost, since_ns = unannounced.intersection(alerts.resolved), _NOTHING, 0
+    ended = unannounced.intersection(alerts.resolved)
+    lost = _NOTHING
+    since_ns = 0
     if ended:
         waited_us = _waited_us(context, key)
         since_ns = context.clock.now_ns() - waited_us * 1000
         # A node that was still in its peer wait cannot know that the service was down, so it is told.
-        told_key = key_of_lost(key)
-        if (told := nflog.peek(told_key)) is not None and told.timestamp_ns >= since_ns:
-            lost = ended.intersection(told.resolved)
+        lost_key = key_of_lost(key)
+        if (lost_entry := nflog.peek(lost_key)) is not None and lost_entry.timestamp_ns >= since_ns:
+            lost = ended.intersection(lost_entry.resolved)
         outage = None if waiting is None else waiting.outage
         cause = None if flush.fallback_for else outage
         if not can_send and outage is None and _is_left_to_first_member(context, key):
-            unannounced, ended = unannounced - (ended - lost), lost
+            unannounced = unannounced - (ended - lost)
+            ended = lost
         elif waited_us > DAY_US or not can_send:
             cause = outage or NotifyError(_reason_without_attempt(context, key), retry=False)
         if cause is not None and lost != ended:
             _report(context, key, flush, ended - lost, cause)
             if cause.retry:
-                nflog.record(told_key, (), ended, _KEPT_NS)
+                nflog.record(lost_key, (), ended, _KEPT_NS)
             else:
-                nflog.record(told_key, (), ended | refused_for_good(nflog, key, alerts), _KEPT_NS, _REFUSED)
+                nflog.record(lost_key, (), ended | refused_for_good(nflog, key, alerts), _KEPT_NS, _REFUSED)
             lost = ended
         if waiting is not None and (maybe_open := lost & waiting.unconfirmed):
             nflog.pending_resolved.keep(key, nflog.pending_resolved.of(key) | maybe_open, flush.next_us)
@@ -104,7 +109,8 @@ def still_owed(nflog: NotificationLog, key: Key, flush: Flush, *, has_fallback: 
     if flush.is_quiet_time:
         return unannounced
     put_off = flush.muted_after_end if has_fallback else _NOTHING
-    put_off -= _NOTHING if flush.acknowledged is None else flush.acknowledged.hashes
+    if flush.acknowledged is not None:
+        put_off -= flush.acknowledged.hashes
     return unannounced - frozenset(flush.muted).difference(put_off)
 
 
@@ -114,10 +120,10 @@ def refused_for_good(nflog: NotificationLog, key: Key, alerts: Alerts) -> frozen
     Later messages leave them out, or they would be refused too. After any other failure a request may have arrived
     without an answer, so its alerts stay in them.
     """
-    told = nflog.peek(key_of_lost(key))
-    if told is None or told.receiver_data != _REFUSED:
+    lost_entry = nflog.peek(key_of_lost(key))
+    if lost_entry is None or lost_entry.receiver_data != _REFUSED:
         return _NOTHING
-    return frozenset(alerts.resolved).intersection(told.resolved)
+    return frozenset(alerts.resolved).intersection(lost_entry.resolved)
 
 
 def note_too_large(nflog: NotificationLog, due: Due) -> None:
@@ -125,7 +131,7 @@ def note_too_large(nflog: NotificationLog, due: Due) -> None:
 
     A storm that begins and ends between two flushes would otherwise block its group for ever.
     """
-    unknown = frozenset(due.resolved).difference(() if due.entry is None else due.entry.firing, due.missed)
+    unknown = frozenset(due.resolved).difference(firing_in(due.entry), due.missed)
     if unknown:
         refused = unknown | refused_for_good(nflog, due.key, due.alerts)
         nflog.record(key_of_lost(due.key), (), refused, _KEPT_NS, _REFUSED)
@@ -138,22 +144,14 @@ def still_waiting(context: DeliveryContext, key: Key, alerts: Alerts) -> Missed:
     return Missed(key, _NOTHING, ended, since_ns, _spans(alerts, ended))
 
 
-def key_of_lost(key: Key) -> Key:
-    """The key under which the log has the alerts that never arrived."""
-    return key[0], f"{key[1]} (never arrived)", key[2], key[3]
-
-
 def _reason_without_attempt(context: DeliveryContext, key: Key) -> str:
     """After a restart, or at a node whose turn has not come, only the log knows that the service has failed."""
     outage = logged_outage(context.nflog, key)
     if outage is not None and outage.error and not outage.set_aside:
         return outage.error
     waiting = context.outbox.waiting.get(key)
-    if (
-        context.cluster_wait_s()
-        and waiting is not None
-        and not (waiting.queued_us or waiting.was_owed_before)
-    ):
+    was_never_queued = waiting is not None and not (waiting.queued_us or waiting.was_owed_before)
+    if context.cluster_wait_s() and was_never_queued:
         return WAITED_FOR_PEERS
     return WAITED_FOR_TURN
 
@@ -193,6 +191,7 @@ def _report(
     text = f"A notification never arrived{doubt}, and its alerts have resolved"
     context.log.error(text, extra={"attrs": {**attrs, "alerts": len(lost), "err": why}})
     if (keep := context.recording.keep) is not None and flush.group_info is not None:
-        error = f"{NEVER_CONFIRMED if cause.may_have_arrived else NEVER_ARRIVED}: {why}"
+        outcome = NEVER_CONFIRMED if cause.may_have_arrived else NEVER_ARRIVED
+        error = f"{outcome}: {why}"
         attempt = flush.group_info, key[2], key[3], tuple(sorted(lost)), (), error, 0
         keep(NotNotified(*attempt, goes_on=False, may_have_arrived=cause.may_have_arrived))

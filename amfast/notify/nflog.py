@@ -6,16 +6,18 @@ wherever two meet (docs/development/alertmanager/storage.md, Merging).
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection, Generator, Iterable, Iterator, Sequence
-from typing import Final, NamedTuple
+from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
+from typing import Final
 
 from amfast._ext.codec.log_records import LogRecord, without_known
 from amfast._ext.codec.pb import EntryFields, decode_entries, in_portions
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
 from amfast.model.metric import Family, Histogram, single
+from amfast.notify.entries import firing_in
 from amfast.notify.hidden_firing import hidden, revealed
-from amfast.notify.pending_resolved import Key, PendingResolved
+from amfast.notify.log_keys import Key, with_receiver
+from amfast.notify.pending_resolved import PendingResolved
 from amfast.notify.receiver_data import texts_in
 from amfast.notify.recoveries import Recoveries
 from amfast.notify.writer import signature, writer_of
@@ -33,15 +35,6 @@ _UNANNOUNCED: Final = " (unannounced)"
 """In the file, unannounced alerts stand among the pending resolutions, with this after the name of their receiver."""
 
 
-class LogKey(NamedTuple):
-    """Names a group and an integration. The log also takes a plain tuple, which is cheaper to make."""
-
-    group_key: bytes
-    receiver: str
-    integration: str
-    idx: int
-
-
 class NotificationLog:
     """The latest entry of every key."""
 
@@ -56,7 +49,8 @@ class NotificationLog:
         """Is called if the peers have to get those records at once."""
         self.peer_watchers: list[Callable[[EntryFields], object]] = []
         """Each is called with every entry that is taken over from a peer."""
-        self._writer, self._signature = "", b""
+        self._writer = ""
+        self._signature = b""
         self.persistence: Persistence = NoPersistence()
         self.pending_resolved = PendingResolved(clock)
         self.unannounced = PendingResolved(clock)
@@ -80,7 +74,8 @@ class NotificationLog:
 
     def sign_as(self, name: str) -> None:
         """Name this node in the entries that it writes from now on."""
-        self._writer, self._signature = name, signature(name)
+        self._writer = name
+        self._signature = signature(name)
 
     def is_of_go_member(self, entry: EntryFields) -> bool:
         """Whether an entry lacks the name of its writer, which amfast adds in a cluster and Alertmanager does not."""
@@ -88,9 +83,9 @@ class NotificationLog:
 
     def notes_of(self, entry: EntryFields) -> dict[str, str]:
         """The texts about an entry's own message. Alertmanager only copies those of the entry before."""
-        return (
-            texts_in(entry.receiver_data) if entry.receiver_data and not self.is_of_go_member(entry) else {}
-        )
+        if not entry.receiver_data or self.is_of_go_member(entry):
+            return {}
+        return texts_in(entry.receiver_data)
 
     def is_of_peer(self, entry: EntryFields) -> bool:
         """Whether another member has written an entry."""
@@ -156,17 +151,23 @@ class NotificationLog:
         The entry is stamped later than the one that it replaces, even if that came from a peer whose clock is ahead.
         Alertmanager keeps the peer's entry then, which goes on deduplicating against an outdated state.
         """
-        now_ns, old = self._clock.now_ns(), self._logged.get(key)
+        now_ns = self._clock.now_ns()
+        old = self._logged.get(key)
         stamp_ns = now_ns if old is None else max(now_ns, old.entry.timestamp_ns + 1)
         kept_ns = LOGGED_INTERVALS * repeat_interval_ns
-        expires_ns = now_ns + (kept_ns if firing else min(kept_ns, self._retention_ns))
-        signed = signature(self._writer, now_ns) if self._writer and stamp_ns != now_ns else self._signature
+        if not firing:
+            kept_ns = min(kept_ns, self._retention_ns)
+        expires_ns = now_ns + kept_ns
+        signed = self._signature
+        if self._writer and stamp_ns != now_ns:
+            signed = signature(self._writer, now_ns)
         entry = EntryFields(
             *key, stamp_ns, tuple(sorted(firing)), tuple(sorted(resolved)), receiver_data, signed, expires_ns
         )
         self.forget_omitted(key)
         self._note_omitted(key, old, entry)
-        logged = self._store(key, entry, old, hidden(entry) if hides_firing else entry)
+        shared = hidden(entry) if hides_firing else entry
+        logged = self._store(key, entry, old, shared)
         if is_on_time:
             logged.notified_ns = stamp_ns
         if logged.record:
@@ -182,22 +183,23 @@ class NotificationLog:
         if key[1] in self._changes:
             self._changes[key[1]] += 1
         record = None if shared is entry else LogRecord(shared).record
-        logged = self._logged[key] = LogRecord(entry, 0 if old is None else old.notified_ns, record)
+        notified_ns = 0 if old is None else old.notified_ns
+        logged = self._logged[key] = LogRecord(entry, notified_ns, record)
         return logged
 
     def keep_pending(
-        self, key: Key, muted: Collection[int], others: Collection[int], next_us: int | None
+        self, key: Key, muted: Collection[int], unmuted: Collection[int], next_us: int | None
     ) -> None:
         """Remember the muted alerts of a group that were notified as firing, until their resolution is notified.
 
-        ``others`` are the rest of the group, which is flushed again at ``next_us``.
+        ``unmuted`` are the rest of the group, which is flushed again at ``next_us``.
         """
         if not muted and key not in self.pending_resolved:
             return
         entry = self.peek(key)
-        notified = self.omitted(key).union(() if entry is None else entry.firing).intersection(muted)
+        notified = self.omitted(key).union(firing_in(entry)).intersection(muted)
         self.pending_resolved.keep(
-            key, notified | self.pending_resolved.of(key).intersection(others), next_us
+            key, notified | self.pending_resolved.of(key).intersection(unmuted), next_us
         )
 
     def note_sent_to_some(
@@ -247,12 +249,12 @@ class NotificationLog:
                 hashes = self.pending_resolved.of(key)
                 if key[1].endswith(_UNANNOUNCED):
                     self.pending_resolved.keep(key, _NOTHING, None)
-                    own_key = key[0], key[1].removesuffix(_UNANNOUNCED), key[2], key[3]
+                    own_key = with_receiver(key, key[1].removesuffix(_UNANNOUNCED))
                     self.unannounced.keep(own_key, hashes - self._notified_since(own_key, saved_ns), None)
                 elif self.recoveries.restore(key, hashes):
                     self.pending_resolved.keep(key, _NOTHING, None)
                 else:
-                    self.pending_resolved.settle(key, self._notified_since(key, saved_ns))
+                    self.pending_resolved.mark_notified(key, self._notified_since(key, saved_ns))
 
     def _notified_since(self, key: Key, time_ns: int) -> frozenset[int]:
         """The alerts of a key's entry, unless it is older. It may then list an alert for an earlier outage."""
@@ -267,9 +269,9 @@ class NotificationLog:
         That takes no more memory than the old entry did, whatever peers send.
         """
         if key in self.pending_resolved:
-            self.pending_resolved.settle(key, (*new.firing, *new.resolved))
+            self.pending_resolved.mark_notified(key, (*new.firing, *new.resolved))
         if key in self.unannounced:
-            self.unannounced.settle(key, (*new.firing, *new.resolved))
+            self.unannounced.mark_notified(key, (*new.firing, *new.resolved))
         if old is not None and old.entry.resolved and old.entry.resolved != new.resolved:
             self.recoveries.note(key, old.entry, self._clock.now_ns())
         if new.firing and key in self.recoveries:
@@ -278,27 +280,28 @@ class NotificationLog:
         if key not in self._omitted and was_firing in ((), new.firing, new.resolved):
             return
         omitted = frozenset(was_firing).difference(new.firing, new.resolved)
-        if omitted := omitted or self._omitted.get(key, _NOTHING).difference(new.firing, new.resolved):
+        if not omitted:
+            omitted = self._omitted.get(key, _NOTHING).difference(new.firing, new.resolved)
+        if omitted:
             self._omitted[key] = omitted
         else:
             self.forget_omitted(key)
 
-    def _drop_contradictions(self, key: Key, one: EntryFields, other: EntryFields) -> None:
+    def _drop_contradictions(self, key: Key, first: EntryFields, second: EntryFields) -> None:
         """Treat an alert as not notified if one entry has it as firing and the other as resolved.
 
         The two notifications have crossed, so nobody knows which the receiver got last. Peers and files get the later
         entry unchanged.
         """
-        doubtful = (
-            frozenset(one.firing)
-            .intersection(other.resolved)
-            .union(set(one.resolved).intersection(other.firing))
-        )
+        doubtful = frozenset(first.firing).intersection(second.resolved)
+        doubtful |= frozenset(first.resolved).intersection(second.firing)
         if doubtful:
             logged = self._logged[key]
             entry = logged.entry._replace(
-                firing=tuple(it for it in logged.entry.firing if it not in doubtful),
-                resolved=tuple(it for it in logged.entry.resolved if it not in doubtful),
+                firing=tuple(alert_hash for alert_hash in logged.entry.firing if alert_hash not in doubtful),
+                resolved=tuple(
+                    alert_hash for alert_hash in logged.entry.resolved if alert_hash not in doubtful
+                ),
             )
             self._logged[key] = LogRecord(entry, logged.notified_ns, logged.record)
             self._omitted[key] = self._omitted.get(key, _NOTHING) | doubtful
@@ -327,9 +330,9 @@ class NotificationLog:
 
     # Replication and files: both carry the same delimited records
 
-    def pending_write(self) -> Awaitable[None] | None:
-        """Something to wait for until all entries so far are on disk; None if they are."""
-        return self.persistence.pending_write()
+    async def wait_written(self) -> None:
+        """Return when all entries so far are on disk."""
+        await self.persistence.wait_written()
 
     def hurry(self) -> None:
         """Give all entries so far to the disk and the peers at once. Otherwise many share a write and a packet."""
@@ -358,8 +361,8 @@ class NotificationLog:
         for portion in in_portions(data, STEP_BYTES, of_entries=True):
             entries += decode_entries(without_known(portion, self._logged))
             yield
-        for some in batches(entries):
-            self._take(some)
+        for batch in batches(entries):
+            self._take(batch)
             yield
         yield from emptying(entries)
 
@@ -368,7 +371,8 @@ class NotificationLog:
         now_ns = self._clock.now_ns()
         changed = 0
         for shared in entries:
-            key, entry = shared[:4], revealed(shared) if shared.receiver_data else shared
+            key = shared[:4]
+            entry = revealed(shared) if shared.receiver_data else shared
             logged = self._logged.get(key)
             old = None if logged is None else logged.entry
             if (old is None or old.timestamp_ns < entry.timestamp_ns) and entry.expires_at_ns >= now_ns:
@@ -410,19 +414,19 @@ class NotificationLog:
         yield from self.pending_resolved.collecting()
         yield from self.unannounced.collecting()
         yield from self.recoveries.collecting(now_ns)
-        over: list[Key] = large_list(())
+        expired: list[Key] = large_list(())
         for keys in batches(self._logged):
             for key in keys:
                 logged = self._logged.get(key)
                 if logged is not None and logged.entry.expires_at_ns <= now_ns:
-                    over.append(key)
+                    expired.append(key)
             yield
-        gone = yield from self._expiry.look(over)
+        gone = yield from self._expiry.look(expired)
         for keys in batches(gone):
             for key in keys:
                 logged = self._logged.get(key)
                 if logged is None or logged.entry.expires_at_ns > now_ns:
-                    continue  # it was written anew meanwhile
+                    continue  # It was written anew meanwhile.
                 self._logged.pop(key)
                 self._ahead_since_us.pop(key, None)
                 self.forget_omitted(key)

@@ -42,13 +42,16 @@ class Outage:
         if error.is_too_many:
             self.refusing_since_us = self.refusing_since_us or now_us
             return
-        began_us, own_failures = (0, 0) if ticket is None else (ticket.began_us, ticket.failures)
+        began_us = 0 if ticket is None else ticket.began_us
+        own_failures = 0 if ticket is None else ticket.failures
         self.first_began_us = min(self.first_began_us, began_us) if self.failures else began_us
         self.first_ended_us = self.first_ended_us or now_us
-        self.last_began_us, self.last_ended_us = max(self.last_began_us, began_us), now_us
+        self.last_began_us = max(self.last_began_us, began_us)
+        self.last_ended_us = now_us
         self.is_of_several |= error.retry and self.failures > own_failures
         self.failures += 1
-        self.error, self.refusing_since_us = str(error), 0
+        self.error = str(error)
+        self.refusing_since_us = 0
 
     def spans(self, ticket: Ticket) -> bool:
         """Whether attempts have failed from about the time when a ticket came, and none has succeeded since."""

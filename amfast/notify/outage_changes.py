@@ -1,7 +1,7 @@
 """What becomes of an outage (``failing.py``) when the configuration changes, or after its node was cut off.
 
-The entry of an outage is stored under a place: a receiver, a kind and an index. It belongs to the integration with the
-settings that have failed, and follows that to another place.
+The entry of an outage is stored under a name: a receiver, a kind and an index. It belongs to the integration with the
+settings that have failed, and follows that to another name.
 """
 
 from __future__ import annotations
@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Generator, Mapping, Sequence
 
 from amfast.config.integration_digests import address_digest, settings_digest
-from amfast.notify.attempts import Known
-from amfast.notify.failing import IntegrationName, named_integrations
+from amfast.notify.attempts import TrackedIntegration
+from amfast.notify.failing import named_integrations
 from amfast.notify.failure_log import (
     LoggedOutage,
     SetAside,
@@ -20,22 +20,27 @@ from amfast.notify.failure_log import (
     set_outage_aside,
     write_outage,
 )
+from amfast.notify.log_keys import IntegrationName, Key, key_of_integration
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
 from amfast.runtime.slices import batches
 
 
 def follow_configuration(
-    nflog: NotificationLog, receiver: str, known: Sequence[Known], before: Sequence[Known]
+    nflog: NotificationLog,
+    receiver: str,
+    integrations: Sequence[TrackedIntegration],
+    before: Sequence[TrackedIntegration],
 ) -> None:
     """Set the outages of the integrations that have changed aside. One that has only moved takes its outage along.
 
     They are not ended, because other nodes may keep the old settings, and this one may go back to them.
     """
-    configs = {(b"", *name): config for name, config, _ in named_integrations(receiver, known)}
-    # After a restart the earlier list is not known, but the last one may have moved up by a place.
+    configs = {
+        key_of_integration(name): config for name, config, _ in named_integrations(receiver, integrations)
+    }
+    # After a restart the earlier list is not known, but the last one may have moved up by one index.
     keys = configs.keys() | {(*key[:3], key[3] + 1) for key in configs}
-    keys |= {(b"", *name) for name, _, _ in named_integrations(receiver, before)}
+    keys |= {key_of_integration(name) for name, _, _ in named_integrations(receiver, before)}
     outages = {key: outage for key in sorted(keys) if (outage := logged_outage(nflog, key))}
     settings = {key: settings_digest(config) for key, config in configs.items()} if outages else {}
     staying = {key for key, outage in outages.items() if outage.settings in ("", settings.get(key))}
@@ -50,51 +55,70 @@ def follow_configuration(
 
 
 def follow_moves(
-    nflog: NotificationLog, used: Mapping[str, Sequence[Known]], since_ns: int
+    nflog: NotificationLog, used: Mapping[str, Sequence[TrackedIntegration]], since_ns: int
 ) -> Generator[None, None, None]:
-    """Give an integration that is new since a time the outage that it had in another place.
+    """Give an integration that is new since a time the outage that it had under another name.
 
     If only its address is the same as there, the outage is set aside.
     """
     present = {
         name: (config, attempts)
-        for receiver, known in used.items()
-        for name, config, attempts in named_integrations(receiver, known)
+        for receiver, integrations in used.items()
+        for name, config, attempts in named_integrations(receiver, integrations)
     }
     outages, with_past = yield from _review_outages(nflog)
-    left = [(name, one) for name, one in outages.items() if one.is_of_other_settings or name not in present]
-    by_settings = {outage.settings: (name, outage) for name, outage in left}
-    by_address = {outage.address: (name, outage) for name, outage in left}
+    orphaned = [
+        (name, outage)
+        for name, outage in outages.items()
+        if outage.is_of_other_settings or name not in present
+    ]
+    if not orphaned:
+        return
+    by_settings = {outage.settings: (name, outage) for name, outage in orphaned}
+    by_address = {outage.address: (name, outage) for name, outage in orphaned}
     followed = set()
-    for name, (config, attempts) in present.items() if left else ():
+    for name, (config, attempts) in present.items():
         yield
         if name in with_past and attempts.changed_ns < since_ns:
             continue
         with_same_settings = by_settings.get(settings_digest(config))
-        found = with_same_settings or by_address.get(address_digest(config))
-        if found is not None and found[0] != name:
-            _take_over(nflog, (b"", *name), found[1], has_its_settings=with_same_settings is not None)
-            followed.add(found[0])
-    for name, outage in left:
+        if (predecessor := with_same_settings or by_address.get(address_digest(config))) is None:
+            continue
+        old_name, outage = predecessor
+        if old_name != name:
+            _take_over(
+                nflog, key_of_integration(name), outage, has_same_settings=with_same_settings is not None
+            )
+            followed.add(old_name)
+    for name, outage in orphaned:
         if name in present:
-            _leave_to_successor(nflog, (b"", *name), outage, present[name], is_followed=name in followed)
+            _leave_to_successor(
+                nflog, key_of_integration(name), outage, present[name], is_followed=name in followed
+            )
         elif name in followed:
-            end_outage(nflog, (b"", *name))
+            end_outage(nflog, key_of_integration(name))
         yield
 
 
-def _take_over(nflog: NotificationLog, key: Key, outage: LoggedOutage, *, has_its_settings: bool) -> None:
-    known = logged_outage(nflog, key)
-    if has_its_settings:
-        write_outage(nflog, key, outage._replace(set_aside=None) if outage.is_of_other_settings else outage)
-    elif known is None or known.is_of_other_settings:
+def _take_over(nflog: NotificationLog, key: Key, outage: LoggedOutage, *, has_same_settings: bool) -> None:
+    logged = logged_outage(nflog, key)
+    if has_same_settings:
+        if outage.is_of_other_settings:
+            outage = outage._replace(set_aside=None)
+        write_outage(nflog, key, outage)
+    elif logged is None or logged.is_of_other_settings:
         set_outage_aside(nflog, key, outage, SetAside.CHANGED)
 
 
 def _leave_to_successor(
-    nflog: NotificationLog, key: Key, outage: LoggedOutage, successor: Known, *, is_followed: bool
+    nflog: NotificationLog,
+    key: Key,
+    outage: LoggedOutage,
+    successor: TrackedIntegration,
+    *,
+    is_followed: bool,
 ) -> None:
-    """The integration in the place of one that has failed is either another, or the same with new settings.
+    """The integration that has the name of one that has failed is either another, or the same with new settings.
 
     The latter lends the outage its address, by which it is found after a further move.
     """
@@ -126,26 +150,27 @@ def _review_outages(
             if key := outage_of_entry(entry):
                 written_ns[key[1:]] = entry.timestamp_ns
             else:
-                paged_ns[entry[1:4]] = max(
-                    paged_ns.get(entry[1:4], 0), entry.timestamp_ns if entry.firing else 0
-                )
+                page_ns = entry.timestamp_ns if entry.firing else 0
+                paged_ns[entry[1:4]] = max(paged_ns.get(entry[1:4], 0), page_ns)
         yield
     outages = {}
     for name, at_ns in written_ns.items():
         if at_ns < paged_ns.get(name, 0):
-            end_outage(nflog, (b"", *name))
-        elif outage := logged_outage(nflog, (b"", *name)):
+            end_outage(nflog, key_of_integration(name))
+        elif outage := logged_outage(nflog, key_of_integration(name)):
             outages[name] = outage
         yield
     return outages, written_ns.keys() | paged_ns.keys()
 
 
-def excuse_unreached(nflog: NotificationLog, receiver: str, known: Sequence[Known], since_ns: int) -> None:
+def excuse_unreached(
+    nflog: NotificationLog, receiver: str, integrations: Sequence[TrackedIntegration], since_ns: int
+) -> None:
     """Set aside the outages that this node has begun since it was cut off, unless the service has answered it."""
-    for name, _, attempts in named_integrations(receiver, known):
-        outage = logged_outage(nflog, (b"", *name))
+    for name, _, attempts in named_integrations(receiver, integrations):
+        outage = logged_outage(nflog, key_of_integration(name))
         if outage is None or outage.set_aside or outage.is_of_peer or attempts.last is None:
             continue
         is_unreached = outage.is_unreached and attempts.last.is_unreached
         if is_unreached and (outage.overdue_ns or outage.since_ns) >= since_ns:
-            set_outage_aside(nflog, (b"", *name), outage, SetAside.CUT_OFF)
+            set_outage_aside(nflog, key_of_integration(name), outage, SetAside.CUT_OFF)

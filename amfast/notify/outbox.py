@@ -21,10 +21,10 @@ from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import Due
 from amfast.notify.destination_queue import DestinationQueue, Traffic
 from amfast.notify.failure_log import outage_since_ns
+from amfast.notify.log_keys import IntegrationName, Key
 from amfast.notify.metrics import INTEGRATIONS
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
-from amfast.notify.renamed_groups import IntegrationKey, RenamedGroups
+from amfast.notify.renamed_groups import RenamedGroups
 from amfast.notify.writer import writer_of
 from amfast.runtime.clock import Clock, Timer
 
@@ -66,7 +66,7 @@ class Waiting:
     first_turn_us: int = 0
     """The first node sends at this time, and the others do their peer waits from there.
 
-    Neither a later flush nor its place in line brings it forward, but a new firing alert or a reload does.
+    Neither a later flush nor its position in line brings it forward, but a new firing alert or a reload does.
     """
     without_outage: TurnWithoutOutage | None = None
     """This is set if an older outage has brought ``first_turn_us`` forward."""
@@ -113,7 +113,7 @@ class Sending(Protocol):
 
 
 @dataclass(slots=True)
-class _Known:
+class _DestinationState:
     """A destination, with what this process has told its peers about it."""
 
     kind: str
@@ -142,13 +142,13 @@ class Outbox:
         self._process = 0
         """This number tells the entries of this process in ``rate_log`` from those of others."""
         self.traffic = Traffic(clock, peer_wait_s)
-        self._known: dict[bytes, _Known] = {}
+        self._destinations: dict[bytes, _DestinationState] = {}
         self._swept_from = _SWEPT_FROM
         self.sending: dict[Key, dict[FlushedGroup, Sending]] = {}
         """Two routes with the same matchers and receiver have one key, so there may be more than one group."""
         self.waiting: dict[Key, Waiting] = {}
         self.renamed_groups = RenamedGroups(clock, nflog)
-        self._integrations: Mapping[IntegrationKey, tuple[Destination, bool]] = {}
+        self._integrations: Mapping[IntegrationName, tuple[Destination, bool]] = {}
         self.on_peer_page: Mapping[str, Callable[[str], None]] = {}
         """By receiver, what is called with the key of a group that a peer has notified as firing."""
         for entry in nflog.entries():
@@ -156,7 +156,7 @@ class Outbox:
                 self._take_rate_use(entry)
         nflog.peer_watchers.append(self._on_peer_entry)
 
-    def on_reload(self, integrations: Mapping[IntegrationKey, tuple[Destination, bool]]) -> None:
+    def on_reload(self, integrations: Mapping[IntegrationName, tuple[Destination, bool]]) -> None:
         """Take the destination and ``send_resolved`` of the integrations in force. A reload may have mended them."""
         before, self._integrations = self._integrations, integrations
         for waiting in self.waiting.values():
@@ -188,20 +188,20 @@ class Outbox:
 
     def queue(self, destination: Destination) -> DestinationQueue:
         """The queue of a destination. It must be asked for anew after a wait, as idle queues are forgotten."""
-        queue = self._known_as(destination.kind, destination.digest).queue
+        queue = self._state_of(destination.kind, destination.digest).queue
         if (service := destination.service) is not None:
             queue.service = self.queue(service)
             for rate in service.pace.rates:
                 queue.service.window.keep_for(rate)
         return queue
 
-    def _known_as(self, kind: str, digest: bytes) -> _Known:
-        known = self._known.get(digest)
-        if known is None:
+    def _state_of(self, kind: str, digest: bytes) -> _DestinationState:
+        state = self._destinations.get(digest)
+        if state is None:
             self._sweep()
-            known = self._known[digest] = _Known(kind, DestinationQueue(self.traffic))
-        known.used_us = self._clock.monotonic_us()
-        return known
+            state = self._destinations[digest] = _DestinationState(kind, DestinationQueue(self.traffic))
+        state.used_us = self._clock.monotonic_us()
+        return state
 
     # Notifications
 
@@ -219,17 +219,21 @@ class Outbox:
             newly_firing = newly_firing.difference(entry.firing, entry.resolved)
         if newly_firing:
             self._nflog.unannounced.keep(due.key, unannounced | newly_firing, flush.next_us)
-            waiting.first_turn_us, waiting.estimate_us, waiting.retrying = 0, 0, None
-            waiting.news_us, waiting.refusals = self._clock.monotonic_us(), 0
+            waiting.first_turn_us = 0
+            waiting.estimate_us = 0
+            waiting.retrying = None
+            waiting.news_us = self._clock.monotonic_us()
+            waiting.refusals = 0
         return waiting
 
     def held_until_us(self, key: Key) -> int:
-        """When this node's turn after :attr:`Waiting.first_turn_us` comes, by its present place among the peers."""
+        """When this node's turn after :attr:`Waiting.first_turn_us` comes, by its present position among the peers."""
         waiting = self.waiting.get(key)
         if waiting is None or not waiting.first_turn_us:
             return 0
         if (later := waiting.without_outage) is not None and outage_since_ns(self._nflog, later.key) is None:
-            waiting.first_turn_us, waiting.without_outage = later.turn_us, None
+            waiting.first_turn_us = later.turn_us
+            waiting.without_outage = None
         return waiting.first_turn_us + int((1 + STAGGER) * self.traffic.peer_wait_s() * 1e6)
 
     async def take_over(self, key: Key, flush: Flush) -> bool:
@@ -238,11 +242,11 @@ class Outbox:
         An attempt that is under way gets its answer first. Raises DeferredError if a later flush has come first.
         """
         has_waited = False
-        while (other := self.sending.get(key, {}).get(flush.group)) is not None:
-            if other.flush.number > flush.number:
+        while (sending := self.sending.get(key, {}).get(flush.group)) is not None:
+            if sending.flush.number > flush.number:
                 raise DeferredError
             flush.group.begin_delivering(flush.number)
-            await other.give_way()
+            await sending.give_way()
             has_waited = True
         return has_waited
 
@@ -258,22 +262,22 @@ class Outbox:
 
     def _sweep(self) -> None:
         """Forget idle queues and the notifications of groups that are gone, whenever their number has doubled."""
-        if len(self._known) + len(self.waiting) < self._swept_from:
+        if len(self._destinations) + len(self.waiting) < self._swept_from:
             return
         now_us = self._clock.monotonic_us()
-        self._known = {
-            digest: known
-            for digest, known in self._known.items()
-            if known.queue.tickets
-            or known.queue.under_way_us
-            or now_us - known.used_us < max(known.queue.window.period_us, DAY_US // 24)
+        self._destinations = {
+            digest: state
+            for digest, state in self._destinations.items()
+            if state.queue.tickets
+            or state.queue.under_way_us
+            or now_us - state.used_us < max(state.queue.window.period_us, DAY_US // 24)
         }
         self.waiting = {
             key: waiting
             for key, waiting in self.waiting.items()
             if key in self.sending or now_us - waiting.since_us < 2 * DAY_US
         }
-        self._swept_from = max(2 * (len(self._known) + len(self.waiting)), _SWEPT_FROM)
+        self._swept_from = max(2 * (len(self._destinations) + len(self.waiting)), _SWEPT_FROM)
 
     # Peers
 
@@ -281,24 +285,24 @@ class Outbox:
         """Tell the peers of a turn that has ended, if they have to leave room for it."""
         if destination.service is not None:
             self.report_use(destination.service)
-        known = self._known_as(destination.kind, destination.digest)
-        queue = known.queue
+        state = self._state_of(destination.kind, destination.digest)
+        queue = state.queue
         if is_delivered and queue.in_line:
-            known.busy_us = self._clock.monotonic_us()
+            state.busy_us = self._clock.monotonic_us()
             if queue.has_urgent:
-                known.urgent_us = known.busy_us
+                state.urgent_us = state.busy_us
         elif not queue.rates(destination.pace):
             return
-        self._report_soon(destination, known)
+        self._report_soon(destination, state)
 
-    def _report_soon(self, destination: Destination, known: _Known) -> None:
+    def _report_soon(self, destination: Destination, state: _DestinationState) -> None:
         """Report now, or when the spacing is over."""
-        left_us = known.quiet_until_us - self._clock.monotonic_us()
+        left_us = state.quiet_until_us - self._clock.monotonic_us()
         if left_us <= 0:
-            self._report(destination, known)
-        elif known.next_report is None:
-            known.next_report = self._clock.call_later(
-                left_us / 1e6, partial(self._report, destination, known)
+            self._report(destination, state)
+        elif state.next_report is None:
+            state.next_report = self._clock.call_later(
+                left_us / 1e6, partial(self._report, destination, state)
             )
 
     async def report_attempt(self, destination: Destination) -> None:
@@ -309,42 +313,42 @@ class Outbox:
         for counted in (destination.service, destination):
             if counted is None or not self.queue(counted).rates(counted.pace):
                 continue
-            known = self._known_as(counted.kind, counted.digest)
-            self._report_soon(counted, known)
-            if known.next_report is not None:
+            state = self._state_of(counted.kind, counted.digest)
+            self._report_soon(counted, state)
+            if state.next_report is not None:
                 await self._clock.sleep(_BURST_S)
-            if known.next_report is not None:
-                self._report(counted, known)
+            if state.next_report is not None:
+                self._report(counted, state)
             self._nflog.hurry()
-            if (on_disk := self._nflog.pending_write()) is not None:
-                with suppress(TimeoutError):
-                    async with asyncio.timeout(_DISK_WAIT_S):
-                        await on_disk
+            with suppress(TimeoutError):
+                async with asyncio.timeout(_DISK_WAIT_S):
+                    await self._nflog.wait_written()
 
-    def _report(self, destination: Destination, known: _Known) -> None:
-        if known.next_report is not None:
-            known.next_report.cancel()
-        known.next_report = None
-        queue = known.queue
+    def _report(self, destination: Destination, state: _DestinationState) -> None:
+        if state.next_report is not None:
+            state.next_report.cancel()
+        state.next_report = None
+        queue = state.queue
         self._process = self._process or self._random.getrandbits(30) + 1
-        arrivals_us, is_hanging = [], False
+        arrivals_us = []
+        is_hanging = False
         if queue.rates(destination.pace):
-            is_hanging = self._watch_for_hanging(destination, known)
+            is_hanging = self._watch_for_hanging(destination, state)
             arrivals_us = queue.arrivals_for_peers(is_hanging=is_hanging)
-        use = rate_log.RateUse(arrivals_us, known.busy_us, known.urgent_us, queue.announced, is_hanging)
+        use = rate_log.RateUse(arrivals_us, state.busy_us, state.urgent_us, queue.announced, is_hanging)
         rate_log.record_use(self._nflog, self._clock, destination, self._process, use, queue.window.period_us)
-        known.quiet_until_us = self._clock.monotonic_us() + _REPORT_SPACING_US
+        state.quiet_until_us = self._clock.monotonic_us() + _REPORT_SPACING_US
 
-    def _watch_for_hanging(self, destination: Destination, known: _Known) -> bool:
+    def _watch_for_hanging(self, destination: Destination, state: _DestinationState) -> bool:
         """Return whether the node gets no answers. If that may yet come about, have it reported then."""
-        if known.hang_watch is not None:
-            known.hang_watch.cancel()
-        if not (from_us := known.queue.hangs_from_us()):
+        if state.hang_watch is not None:
+            state.hang_watch.cancel()
+        if not (from_us := state.queue.hangs_from_us()):
             return False
         left_us = from_us - self._clock.monotonic_us()
         if left_us > 0:
             after_s = (left_us + _REPORT_SPACING_US) / 1e6
-            known.hang_watch = self._clock.call_later(after_s, partial(self.report_use, destination))
+            state.hang_watch = self._clock.call_later(after_s, partial(self.report_use, destination))
         return left_us <= 0
 
     def _on_peer_entry(self, entry: EntryFields) -> None:
@@ -370,19 +374,21 @@ class Outbox:
             self._count_delivery(destination.service, entry)
         if not destination.pace.rates:
             return
-        name, window = writer_of(entry).name, queue.window
+        name = writer_of(entry).name
+        window = queue.window
         if not any(peer == name and process for peer, process in window.peers_us):
             now_us = self._clock.monotonic_us()
             arrival_us = now_us - max(self._clock.now_ns() - entry.timestamp_ns, 0) // 1000
-            most = max(rate.messages for rate in destination.pace.rates)
-            arrivals_us = sorted([*window.peers_us.get((name, 0), ()), arrival_us])[-most:]
+            messages_max = max(rate.messages for rate in destination.pace.rates)
+            arrivals_us = sorted([*window.peers_us.get((name, 0), ()), arrival_us])[-messages_max:]
             window.set_peer((name, 0), arrivals_us, now_us - DAY_US)
 
     def _take_rate_use(self, entry: EntryFields) -> None:
         with suppress(ValueError):  # No version writes a key that is not hexadecimal.
-            queue = self._known_as(entry.integration, bytes.fromhex(entry.group_key.decode())).queue
+            queue = self._state_of(entry.integration, bytes.fromhex(entry.group_key.decode())).queue
             is_news = self._clock.monotonic_us() - self._started_us > _JOINED_US
-            use, name = rate_log.read_use(entry, self._clock, is_news=is_news), writer_of(entry).name
+            use = rate_log.read_use(entry, self._clock, is_news=is_news)
+            name = writer_of(entry).name
             queue.window.peers_us.pop((name, 0), None)
             withdrawn = len(queue.window.peers_us.get((name, entry.idx), ())) - len(use.arrivals_us)
             if not use.is_hanging:
@@ -401,13 +407,13 @@ class Outbox:
         now_us = self._clock.monotonic_us()
         waiting: Counter[str] = Counter(dict.fromkeys(INTEGRATIONS, 0))
         paused = waiting.copy()
-        for known in self._known.values():
-            if known.queue.in_line:
-                waiting[known.kind] += known.queue.in_line
-            if known.queue.paused_until_us > now_us:
-                paused[known.kind] += 1
+        for state in self._destinations.values():
+            if state.queue.in_line:
+                waiting[state.kind] += state.queue.in_line
+            if state.queue.paused_until_us > now_us:
+                paused[state.kind] += 1
         for name, text, counts in (
-            ("notifications_waiting", "Notifications that wait for the pace of their destination.", waiting),
+            ("notifications_waiting", "Notifications that wait for a destination's rate limit.", waiting),
             ("destinations_paused", "Destinations that have asked for a pause which is not over.", paused),
         ):
             samples = [((kind,), float(number)) for kind, number in counts.items()]

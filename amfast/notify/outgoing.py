@@ -20,7 +20,7 @@ from amfast.notify.missed import note_too_large
 from amfast.notify.outbox import DeferredError, Retrying, Waiting
 from amfast.notify.partial import last_partial, record_partial
 from amfast.notify.relapses import note_unconfirmed_ends
-from amfast.notify.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, place_in_line, ranking
+from amfast.notify.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, order_in_line, ranking
 from amfast.runtime.slices import in_steps
 
 FIRST_BACKOFF_S: Final = 0.5
@@ -78,13 +78,13 @@ class Outgoing:
 
     def __init__(
         self,
-        channel: IntegrationState,
+        state: IntegrationState,
         context: DeliveryContext,
         flush: Flush,
         due: Due,
         notification: Notification,
     ) -> None:
-        self._integration, destination, attempts, failed_addresses = channel
+        self._integration, destination, attempts, failed_addresses = state
         self._destination = destination if isinstance(destination, Destination) else destination(notification)
         self._context = context
         self.flush = flush
@@ -130,7 +130,8 @@ class Outgoing:
         if not self.is_in_line or self.queue.outage.failures or not is_firing_news(self._ticket.rank):
             return False
         waiting = self._context.outbox.waiting.get(self.due.key)
-        patience_us = _LINED_UP_US if waiting is not None and waiting.was_owed_before else BACKLOG_US
+        was_owed_before = waiting is not None and waiting.was_owed_before
+        patience_us = _LINED_UP_US if was_owed_before else BACKLOG_US
         return self._context.clock.monotonic_us() - self._ticket.since_us > patience_us
 
     @property
@@ -166,7 +167,8 @@ class Outgoing:
 
         Without an error of its own, it has to have been on its way for ``patience_us``.
         """
-        context, error = self._context, self._error
+        context = self._context
+        error = self._error
         if self.is_delivered or context.nflog.peek(self.due.key) is not self.due.entry:
             return None
         is_only_late = not self.queue.outage.failures and not self._report.is_unanswered
@@ -180,16 +182,20 @@ class Outgoing:
         # After a reload or a restart it first gets a chance of its own, unless it has to stand in line again.
         now_us = context.clock.monotonic_us()
         is_held = self.is_in_line and now_us - self._began_us > _LINED_UP_US
-        if now_us - (since_us if is_held else self._began_us) < patience_us:
+        waiting_since_us = since_us if is_held else self._began_us
+        if now_us - waiting_since_us < patience_us:
             return None
+        return self._failure_without_error(since_us)
+
+    def _failure_without_error(self, since_us: int) -> DeliveryFailure:
+        """What holds up a notification that has no error of its own."""
         if self._report.is_unanswered:
             return DeliveryFailure(since_us, "no answer", "no answer")
+        if self.queue.outage.error:
+            return DeliveryFailure(since_us, self.queue.outage.error, "no answer")
         is_paced = self.queue.is_limited(self._destination.pace)
-        why = (
-            self.queue.outage.error
-            or f"it waits for {'the rate limit of the service' if is_paced else 'its turn'}"
-        )
-        return DeliveryFailure(since_us, why, "no answer" if self.queue.outage.error else "pace")
+        awaited = "the rate limit of the service" if is_paced else "its turn"
+        return DeliveryFailure(since_us, f"it waits for {awaited}", "pace")
 
     def _is_held(self) -> bool:
         """Whether it waits for a fallback's time, or for a peer's word on alerts that ended in the peer wait."""
@@ -223,7 +229,8 @@ class Outgoing:
 
         Raises NotifyError for an error that a retry cannot mend, and DeferredError if a later flush has to go on.
         """
-        context, key = self._context, self.due.key
+        context = self._context
+        key = self.due.key
         self.flush.group.begin_delivering(self.flush.number)
         if key in context.outbox.sending:
             await context.outbox.take_over(key, self.flush)
@@ -260,9 +267,10 @@ class Outgoing:
                 continue
             if error is None:
                 self.is_delivered = True
-                waited_us = self._ticket.since_us and self._ticket.began_us - self._ticket.since_us
+                waited_us = self._ticket.began_us - self._ticket.since_us if self._ticket.since_us else 0
                 self._report.delivered(self.notification, waited_us)
-                self.waited_us = waited_us if waited_us and self._has_only_stood_in_line() else 0
+                has_stood_in_line = waited_us and self._has_only_stood_in_line()
+                self.waited_us = waited_us if has_stood_in_line else 0
                 return True
             self._failed_us = self._ticket.began_us
             if not error.is_too_many:
@@ -291,9 +299,8 @@ class Outgoing:
     def _has_had_no_chance(self) -> bool:
         """Whether the latest attempt was made at once or in an outage, and the destination has not worked since."""
         waiting = self._context.outbox.note(self.flush, self.due)
-        return (
-            not waiting.queued_us or waiting.outage is not None
-        ) and self.queue.worked_us < self._ticket.began_us
+        was_at_once_or_in_outage = not waiting.queued_us or waiting.outage is not None
+        return was_at_once_or_in_outage and self.queue.worked_us < self._ticket.began_us
 
     async def _get_turn(self, refresh: Refresh) -> bool:
         """Wait until an attempt may begin, with the notification that is due then. False if there is none.
@@ -302,16 +309,15 @@ class Outgoing:
         """
         context = self._context
         is_first_try = self._error is None and self.due.key not in context.outbox.waiting
-        if (
-            is_first_try
-            and not (self.due.missed or self._is_stale())
-            and self.queue.begin_at_once(self._ticket)
-        ):
+        may_skip_line = is_first_try and not (self.due.missed or self._is_stale())
+        if may_skip_line and self.queue.begin_at_once(self._ticket):
             return True
         rank = await in_steps(ranking(self.due), context.clock.pause)
         while True:
             self._defer_if_replaced()
-            has_turn, keeps_turn, rank_before = await self._wait(rank), False, rank
+            has_turn = await self._wait(rank)
+            keeps_turn = False
+            rank_before = rank
             try:
                 self._defer_if_replaced()
                 if self._is_stale():
@@ -331,7 +337,9 @@ class Outgoing:
 
     async def _wait(self, rank: int) -> bool:
         """Stand in the destination's queue. False if the wait has ended without a turn."""
-        context, queue, earliest_us = self._context, self.queue, 0
+        context = self._context
+        queue = self.queue
+        earliest_us = 0
         if context.nflog.peek(self.due.key) is self.due.entry:
             waiting = context.outbox.note(self.flush, self.due)
             waiting.queue = queue
@@ -341,17 +349,21 @@ class Outgoing:
                 and self._never_left()
             ):
                 # The outage has ended while its attempt hung, so it looks at its alerts as those in the queue did.
-                self._ticket, self._not_before_us = Ticket(self._destination.pace), 0
+                self._ticket = Ticket(self._destination.pace)
+                self._not_before_us = 0
                 return False
             if waiting.retrying is not None:
                 self._began_us, attempt, self._error, self._not_before_us = waiting.retrying
                 self._report.go_on(attempt)
                 waiting.retrying = None
             since_us = waiting.queued_us = waiting.queued_us or self._began_us
-            order_us, reserves = place_in_line(rank, waiting.since_us, is_reminder=self.due.is_only_reminder)
-            order_us -= _HEAD_START_US if waiting.was_owed_before else 0
+            order_us, reserves = order_in_line(rank, waiting.since_us, is_reminder=self.due.is_only_reminder)
+            if waiting.was_owed_before:
+                order_us -= _HEAD_START_US
             ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
-            ticket.rank, ticket.refusals, ticket.news_us = rank, waiting.refusals, waiting.news_us
+            ticket.rank = rank
+            ticket.refusals = waiting.refusals
+            ticket.news_us = waiting.news_us
             ticket.failures = waiting.failures
             ticket.awaits_estimate = waiting.estimate_us > context.clock.monotonic_us()
             ticket.may_probe, self._may_probe = self._may_probe, False
@@ -364,9 +376,8 @@ class Outgoing:
             if ticket.has_outlasted_outage:
                 self._attempts_in_outage = self._report.attempt.number
             if ticket.awaits_estimate and not ticket.has_outlasted_outage:
-                earliest_us = (
-                    self._not_before_us
-                )  # The service may refuse only this message, so it keeps its back-off.
+                # The service may refuse only this message, so it keeps its back-off.
+                earliest_us = self._not_before_us
         # A peer has delivered, or an outage is over. All nodes learn that together, so they take turns again.
         peer_wait_s = (1 + STAGGER) * context.cluster_wait_s()
         self._not_before_us = max(earliest_us, context.clock.monotonic_us() + int(peer_wait_s * 1e6))
@@ -374,7 +385,8 @@ class Outgoing:
 
     async def _turn(self, queue: DestinationQueue, waiting: Waiting) -> bool:
         """Wait for a turn of the present ticket. False if the wait has ended without one."""
-        clock, held_until_us = self._context.clock, self._context.outbox.held_until_us(self.due.key)
+        clock = self._context.clock
+        held_until_us = self._context.outbox.held_until_us(self.due.key)
         not_before_us = max(self._not_before_us, held_until_us, waiting.estimate_us)
         left_us = waiting.first_turn_us - clock.monotonic_us()
         if held_until_us == waiting.first_turn_us or left_us <= TIMER_RESOLUTION_US:
@@ -413,7 +425,8 @@ class Outgoing:
         self._looked_us = self._context.clock.monotonic_us()
         if fresh is None:
             return False
-        before, sent = self.due, self.notification
+        before = self.due
+        sent = self.notification
         self.flush, self.due, self.notification = fresh
         if self.due.entry is before.entry:
             self.notification.kept = sent.kept
@@ -424,16 +437,21 @@ class Outgoing:
 
     async def _attempt(self) -> NotifyError | None:
         """Use the turn for one attempt, and give its error."""
-        outbox, notification, queue = self._context.outbox, self.notification, self.queue
+        outbox = self._context.outbox
+        notification = self.notification
+        queue = self.queue
         # An answer may take half of a long time that is left, so that another attempt is possible.
         left_s = round((self.flush.deadline_us - self._context.clock.monotonic_us()) / 1e6)
         ANSWER_S.set(max(left_s // 2, min(left_s, _SLOW_ANSWER_S), ANSWER_MIN_S))
         self._report.begin(notification)
-        failure, is_delivered, done = None, False, notification.done
+        failure = None
+        is_delivered = False
+        done = notification.done
         self._recall_partial()
         left_out = self._left_out()
         done |= left_out
-        done_before, outage = len(done), queue.outage
+        done_before = len(done)
+        outage = queue.outage
         try:
             if self._has_rate(queue):
                 await outbox.report_attempt(self._destination)
@@ -462,7 +480,8 @@ class Outgoing:
             is_own_error = failure is not None and (failure.is_partial or self._is_final(failure))
             # An outage that has ended while this attempt was under way may still be the cause of its error.
             outage = outage if outage.failures else queue.outage
-            self._report.end(failure, None if is_own_error else outage, is_delivered=is_delivered)
+            cause = None if is_own_error else outage
+            self._report.end(failure, cause, is_delivered=is_delivered)
         if failure is None:
             queue.on_delivered(self._ticket)
         elif failure.is_partial:
@@ -479,8 +498,10 @@ class Outgoing:
 
     def _back_off(self, error: NotifyError) -> None:
         """Set the time before which the next attempt does not line up."""
-        context, number = self._context, self._report.attempt.number
-        now_us, paused_until_us = context.clock.monotonic_us(), self.queue.paused_until_us
+        context = self._context
+        number = self._report.attempt.number
+        now_us = context.clock.monotonic_us()
+        paused_until_us = self.queue.paused_until_us
         jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * context.random.random()
         wait_s = _back_off_s(number - self._attempts_in_outage - 1) * jitter
         asked_us = now_us + int(min(error.after_s, PAUSE_MAX_S) * 1e6)
@@ -497,8 +518,8 @@ class Outgoing:
             if error.after_s and (self._suspicions or self._ticket.was_first_after_pause):
                 # The service may refuse only this message, so after the pause another one gets the first turn.
                 self._suspicions += 1
-                most = _URGENT_GROWTHS_MAX if self._ticket.is_urgent else _GROWTHS_MAX
-                wait_s = _back_off_s(min(self._suspicions, most)) * jitter
+                growths_max = _URGENT_GROWTHS_MAX if self._ticket.is_urgent else _GROWTHS_MAX
+                wait_s = _back_off_s(min(self._suspicions, growths_max)) * jitter
                 self._not_before_us = max(now_us, paused_until_us) + int(wait_s * 1e6)
             elif number > 1 and paused_until_us <= now_us:
                 self._not_before_us = now_us + int(PAUSE_MIN_S * 1e6)
@@ -513,7 +534,8 @@ class Outgoing:
 
     def _leave(self) -> None:
         """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""
-        context, report = self._context, self._report
+        context = self._context
+        report = self._report
         if context.nflog.peek(self.due.key) is not self.due.entry:
             self.note_if_hanging()
             report.overtaken(self.due)
@@ -564,13 +586,16 @@ class Outgoing:
         return self._served - self.notification.done if self._served else frozenset()
 
     def _record_partial(self) -> None:
-        due, notification, nflog = self.due, self.notification, self._context.nflog
+        due = self.due
+        notification = self.notification
+        nflog = self._context.nflog
         if nflog.peek(due.key) is due.entry:
             record_partial(nflog, due.key, self.flush, notification.alerts, notification.done)
 
     def _keep_partial(self) -> None:
         """Have later flushes notify those who have a mail of every change from there."""
-        nflog, key = self._context.nflog, self.due.key
+        nflog = self._context.nflog
+        key = self.due.key
         if (earlier := last_partial(nflog, key)) is not None:
             send_resolved = self._integration.send_resolved
             nflog.note_sent_to_some(key, earlier.sent, self.flush.next_us, send_resolved=send_resolved)

@@ -16,13 +16,13 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.acknowledged import reminders
+from amfast.notify.log_keys import Key, key_of_partial
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
 from amfast.notify.receiver_data import texts_in, with_texts
 
 _RECIPIENTS: Final = "recipients"
 _FOLLOWS: Final = "follows"
-"""This text has the timestamp of the integration's own entry. Another one says that all were notified since."""
+"""The timestamp of the integration's own entry when the mail was sent. If it has changed, all were notified since."""
 
 
 class Partial(NamedTuple):
@@ -74,11 +74,6 @@ def forget_partial(nflog: NotificationLog, key: Key, flush: Flush) -> None:
         nflog.record(key_of_partial(key), (), (), flush.repeat_interval_ns)
 
 
-def key_of_partial(key: Key) -> Key:
-    """The key under which the log has what some recipients have got."""
-    return key[0], f"{key[1]} (some recipients)", key[2], key[3]
-
-
 def _own_timestamp(nflog: NotificationLog, key: Key) -> str:
     entry = nflog.peek(key)
-    return str(0 if entry is None else entry.timestamp_ns)
+    return "0" if entry is None else str(entry.timestamp_ns)

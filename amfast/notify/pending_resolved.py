@@ -3,30 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from typing import Final, TypeAlias
+from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
 from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.notify.entries import firing_in
+from amfast.notify.log_keys import Key, log_key
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
 KEPT_US: Final = 86_400 * 1_000_000
 """If a group's flush is overdue by this much, the group is gone, and its pending resolutions are forgotten."""
 _NOTHING: frozenset[int] = frozenset()
-Key: TypeAlias = tuple[bytes, str, str, int]
-"""Group, receiver, integration and its number, as the log has them."""
 
 
 def to_be_reminded_of(flush: Flush, unmuted: Alerts, entry: EntryFields | None) -> Collection[int]:
-    """The alerts that a new group has to be told are unannounced, if they are. ``entry`` is its last notification.
+    """The alerts of a new group that it may inherit as unannounced. ``entry`` is its last notification.
 
     One that is muted is owed to nobody, unless the mute only puts it off (``missed.still_owed``).
     """
     if flush.is_quiet_time:
         return flush.muted
-    unheard = frozenset(unmuted.firing).difference(() if entry is None else entry.firing)
+    unheard = frozenset(unmuted.firing).difference(firing_in(entry))
     return unheard.union(unmuted.resolved, flush.muted_after_end)
 
 
@@ -57,7 +57,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
         self[key] = hashes
         self._until_us[key] = max(next_us or 0, self._clock.monotonic_us()) + KEPT_US
 
-    def settle(self, key: Key, notified: Collection[int]) -> None:
+    def mark_notified(self, key: Key, notified: Collection[int]) -> None:
         """Note that this node or a peer has notified the state of these alerts."""
         self.keep(key, self.of(key).difference(notified), (self._until_us.get(key) or KEPT_US) - KEPT_US)
 
@@ -74,7 +74,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
 
     def rows(self) -> Iterator[list[object]]:
         for key in self._until_us:
-            if hashes := self.of(key):  # the event loop may have gone on
+            if hashes := self.of(key):  # The key may have gone since the last row.
                 yield [key[0].decode(), *key[1:], sorted(hashes)]
 
     def restore(self, rows: Collection[object]) -> None:
@@ -86,7 +86,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
     def _take(self, row: object) -> bool:
         match row:
             case [str(group_key), str(receiver), str(integration), int(idx), [*hashes]]:
-                found = frozenset(one for one in hashes if isinstance(one, int))
-                self.keep((group_key.encode(), receiver, integration, idx), found, None)
-                return len(found) == len(hashes)
+                valid_hashes = frozenset(alert_hash for alert_hash in hashes if isinstance(alert_hash, int))
+                self.keep(log_key(group_key, receiver, integration, idx), valid_hashes, None)
+                return len(valid_hashes) == len(hashes)
         return False

@@ -13,12 +13,14 @@ from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import Destination
-from amfast.notify.delivery import Delivery, DeliveryTarget, LastWord
+from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.entries import firing_in
 from amfast.notify.failing import failing
 from amfast.notify.fallback import Fallback, FallbackSettings
 from amfast.notify.hand_over import take_handed_over
-from amfast.notify.renamed_groups import IntegrationKey
+from amfast.notify.ledger import LastWord
+from amfast.notify.log_keys import IntegrationName
 from amfast.notify.stages import Stage
 
 Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
@@ -41,23 +43,29 @@ class Pipeline:
         self.stages = stages = list(
             filter(None, (stage.in_pipeline(context, min_age_ns) for stage in stages))
         )
-        delivery = self._delivery_class
+        delivery_class = self._delivery_class
         self.context = context
         self._steps = [(stage, self._step(stage)) for stage in stages]
-        self.deliveries = tuple(
-            delivery(one if isinstance(one, DeliveryTarget) else DeliveryTarget(one), context)
-            for one in integrations
-        )
-        self.fallback = None if fallback is None else Fallback(fallback, self.deliveries, context, delivery)
-        self._all = self.deliveries + (() if self.fallback is None else self.fallback.deliveries)
+        deliveries = []
+        for integration in integrations:
+            target = integration if isinstance(integration, DeliveryTarget) else DeliveryTarget(integration)
+            deliveries.append(delivery_class(target, context))
+        self.deliveries = tuple(deliveries)
+        self.fallback: Fallback | None = None
+        self._all_deliveries = self.deliveries
+        """The deliveries of the receiver, and then those of its fallback."""
+        if fallback is not None:
+            self.fallback = Fallback(fallback, self.deliveries, context, delivery_class)
+            self._all_deliveries += self.fallback.deliveries
         self.has_receivers = bool(integrations)
         self.min_age_ns = min_age_ns
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """Run one flush."""
         context = self.context
-        if (wait := context.cluster_settled()) is not None:
-            await wait()  # The position among the peers means nothing before the cluster has settled.
+        if context.cluster is not None and not context.cluster.is_settled:
+            # The position among the peers means nothing before the cluster has settled.
+            await context.cluster.wait_settled()
             flush, alerts = await flush.group.renew(flush, alerts)
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
         deliveries = self.deliveries
@@ -68,7 +76,9 @@ class Pipeline:
             self._report_stopped(flush, owed)
         if not alerts and flush.is_off_duty:
             return await self._stand_by(flush)
-        if not deliveries or not (alerts or any(one.has_muted_news(flush) for one in self._all)):
+        if not deliveries or not (
+            alerts or any(delivery.has_muted_news(flush) for delivery in self._all_deliveries)
+        ):
             return await self._send_nothing(flush, alerts)
         # The peers that come before this node get their time to notify.
         if wait_s := context.cluster_wait_s():
@@ -79,53 +89,57 @@ class Pipeline:
         if len(deliveries) == 1:
             return await deliveries[0].deliver(flush, alerts, self._renew, wait_s * STAGGER)
         # No integration waits for another, and a failure is raised only when all have ended.
-        delivering = [self._deliver_in_task(one, flush, alerts, wait_s * STAGGER) for one in deliveries]
+        delivering = [
+            self._deliver_in_task(delivery, flush, alerts, wait_s * STAGGER) for delivery in deliveries
+        ]
         return _combined(await asyncio.gather(*delivering, return_exceptions=True))
 
     def _inherit(self, flush: Flush, alerts: Alerts) -> None:
         """Have a new group owe what a stopped node, or a group from before a reload, has owed for its alerts."""
-        for delivery in self._all:
+        for delivery in self._all_deliveries:
             take_handed_over(self.context.nflog, delivery.key(flush), flush, alerts)
             self.context.outbox.renamed_groups.inherit_missed(delivery.key(flush), flush, alerts)
 
     async def _send_nothing(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """End what earlier flushes still try to deliver, and give the alerts whose resolution is pending."""
-        for delivery in self._all:
+        for delivery in self._all_deliveries:
             await delivery.take_over(flush)
         if self.fallback is not None:
             for delivery in self.deliveries:
                 self.fallback.forget(delivery, flush, alerts)
-        return frozenset[int]().union(*[delivery.keep_pending(flush, alerts) for delivery in self._all])
+        return frozenset[int]().union(
+            *[delivery.keep_pending(flush, alerts) for delivery in self._all_deliveries]
+        )
 
     async def _stand_by(self, flush: Flush) -> frozenset[int]:
         """Leave the log and all that is owed to the twin on duty, and keep the alerts whose end it has yet to notify.
 
         With one route for the day and one for the night, the night's group would else take the day's alerts for muted.
         """
-        for delivery in self._all:
+        for delivery in self._all_deliveries:
             await delivery.take_over(flush)
-        return frozenset[int]().union(*[delivery.notified(flush) for delivery in self._all])
+        return frozenset[int]().union(*[delivery.notified(flush) for delivery in self._all_deliveries])
 
-    def destinations(self, receiver: str) -> Iterator[tuple[IntegrationKey, tuple[Destination, bool]]]:
+    def destinations(self, receiver: str) -> Iterator[tuple[IntegrationName, tuple[Destination, bool]]]:
         """See :meth:`amfast.notify.outbox.Outbox.on_reload`."""
-        for one in self._all:
-            if isinstance(one.destination, Destination):
-                integration = one.integration
+        for delivery in self._all_deliveries:
+            if isinstance(delivery.destination, Destination):
+                integration = delivery.integration
                 yield (
-                    (one.logged_as or receiver, integration.kind, integration.index),
-                    (one.destination, integration.send_resolved),
+                    (delivery.logged_as or receiver, integration.kind, integration.index),
+                    (delivery.destination, integration.send_resolved),
                 )
 
     def last_words(
         self, group_key: str, receiver: str, began_ns: Mapping[int, int]
     ) -> Iterator[tuple[int, LastWord]]:
         """What the integrations and the fallback have last got of some incidents, each with the alert's hash."""
-        for delivery in self._all:
+        for delivery in self._all_deliveries:
             yield from delivery.last_words(group_key, receiver, began_ns).items()
 
     def told_of(self, group_key: str, receiver: str, starts: Mapping[int, tuple[int, int]]) -> Iterator[int]:
         """The alerts with a last word that is not outdated. See :meth:`Delivery.outdated`."""
-        for delivery in self._all:
+        for delivery in self._all_deliveries:
             words = delivery.last_words(group_key, receiver, dict.fromkeys(starts, 0))
             is_first = not (self.min_age_ns or delivery.logged_as)
             yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
@@ -148,12 +162,16 @@ class Pipeline:
         return frozenset() if self.fallback is None else self.fallback.never_arrived(group_key)
 
     def notified_ns(self, group_key: str, receiver: str) -> int:
-        entries = (self.context.nflog.peek(one.key_of(group_key, receiver)) for one in self.deliveries)
+        entries = (
+            self.context.nflog.peek(delivery.key_of(group_key, receiver)) for delivery in self.deliveries
+        )
         return max((entry.timestamp_ns for entry in entries if entry is not None), default=0)
 
     def last_message_ns(self, group_key: str, receiver: str) -> int:
         """The wall time at which an integration or the fallback has last got a firing alert of a group; 0 if none."""
-        entries = (self.context.nflog.peek(one.key_of(group_key, receiver)) for one in self._all)
+        entries = (
+            self.context.nflog.peek(delivery.key_of(group_key, receiver)) for delivery in self._all_deliveries
+        )
         return max((entry.timestamp_ns for entry in entries if entry is not None and entry.firing), default=0)
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
@@ -167,7 +185,9 @@ class Pipeline:
 
     async def _run_stages(self, flush: Flush, alerts: Alerts, *, is_counted: bool) -> tuple[Flush, Alerts]:
         """Give the alerts that pass all stages, and the flush with the hashes of the others."""
-        context, passed, count = self.context, alerts, len(alerts)
+        context = self.context
+        passed = alerts
+        count = len(alerts)
         flush = flush if self.fallback is None else self.fallback.annotate(flush)
         for stage, step in self._steps:
             if stage.is_idle(flush, passed) and self._skips_idle_stages:
@@ -195,12 +215,12 @@ class Pipeline:
         return flush, passed
 
     def _background(self, flush: Flush, alerts: Alerts) -> Background:
-        entries = [self.context.nflog.peek(one.key(flush)) for one in self.deliveries]
+        entries = [self.context.nflog.peek(delivery.key(flush)) for delivery in self.deliveries]
         logged = [
-            frozenset(() if entry is None else entry.firing) - delivery.returned(alerts, entry)
+            frozenset(firing_in(entry)) - delivery.returned(alerts, entry)
             for delivery, entry in zip(self.deliveries, entries, strict=True)
         ]
-        notified = frozenset[int]().union(*[one.notified(flush) for one in self._all])
+        notified = frozenset[int]().union(*[delivery.notified(flush) for delivery in self._all_deliveries])
         recovered_ns: dict[int, int] = {}
         for delivery in self.deliveries:
             for alert_hash, at_ns in delivery.recovered_ns(flush, alerts).items():
@@ -231,17 +251,26 @@ class Pipeline:
 
     def _on_their_way(self, flush: Flush) -> frozenset[int]:
         """The new alerts of the notifications that a flush is about to take over."""
-        outgoing = (delivery.outgoing(delivery.key(flush)) for delivery in self._all)
+        outgoing = (delivery.outgoing(delivery.key(flush)) for delivery in self._all_deliveries)
         dues = [notification.due for notification in outgoing if notification is not None]
         return frozenset[int]().union(*[due.newly_firing() | due.reminders for due in dues])
 
     def _report_stopped(self, flush: Flush, owed: frozenset[int]) -> None:
         """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""
-        on_stopped, hashes = self.context.on_stopped, owed and owed.intersection(flush.muted)
+        if not owed:
+            return
+        on_stopped = self.context.on_stopped
+        hashes = owed.intersection(flush.muted)
         if on_stopped is None or flush.muted_among is None or not hashes:
             return
         if stopped := only(flush.muted_among, hashes):
-            on_stopped(flush, {hashed: stopped.labels_at(at) for at, hashed in enumerate(stopped.hashes)})
+            on_stopped(
+                flush,
+                {
+                    alert_hash: stopped.labels_at(position)
+                    for position, alert_hash in enumerate(stopped.hashes)
+                },
+            )
 
 
 def _combined(outcomes: Sequence[frozenset[int] | BaseException]) -> frozenset[int]:

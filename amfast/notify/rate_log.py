@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Destination, Rate
+from amfast.notify.log_keys import log_key
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import texts_in, with_texts
 from amfast.runtime.clock import Clock
@@ -64,9 +65,9 @@ def record_use(
     while end > 0:
         count = 1 if len(listed) < _EXACT_ARRIVALS else min(batch_size, end)
         latest_ms = (use.arrivals_us[end - 1] + shift_us) // 1000 + 1
-        listed.append(latest_ms << _COUNT_BITS | count if latest_ms > 0 else count)
+        listed.append(max(latest_ms, 0) << _COUNT_BITS | count)
         end -= count
-    key = destination.digest.hex().encode(), RECEIVER, destination.kind, process
+    key = log_key(destination.digest.hex(), RECEIVER, destination.kind, process)
     data = with_texts(b"", texts) if texts else b""
     nflog.record(key, (), listed, max(period_us * 1000, _KEPT_MIN_NS), data)
 
@@ -78,7 +79,8 @@ def read_use(entry: EntryFields, clock: Clock, *, is_news: bool) -> RateUse:
     messages would seem to leave the window too soon. If it only came late, they now count for too long, which is safe.
     """
     age_us = (clock.now_ns() - entry.timestamp_ns) // 1000
-    behind_us = age_us if is_news and _GOSSIP_US < age_us <= _CLOCKS_APART_MAX_US else 0
+    is_clock_behind = is_news and _GOSSIP_US < age_us <= _CLOCKS_APART_MAX_US
+    behind_us = age_us if is_clock_behind else 0
     texts = texts_in(entry.receiver_data)
     numbers = {
         name: int(text) for name, text in texts.items() if text.isdecimal() and len(text) <= _DIGITS_MAX
@@ -87,7 +89,7 @@ def read_use(entry: EntryFields, clock: Clock, *, is_news: bool) -> RateUse:
     latest_ms = entry.timestamp_ns // 1_000_000 + 1000
 
     def monotonic_us(wall_ms: int) -> int:
-        return wall_ms and min(wall_ms, latest_ms) * 1000 - shift_us
+        return min(wall_ms, latest_ms) * 1000 - shift_us if wall_ms else 0
 
     arrivals_us: list[int] = []
     for number in sorted(entry.resolved)[-_LISTED_MAX:]:

@@ -26,20 +26,21 @@ class RateWindow:
         self.peers_us: dict[Process, Sequence[int]] = {}
         self.period_us = 0
         """The longest period of any rate that was asked about."""
-        self._kept = _KEPT_MIN
+        self._arrivals_max = _KEPT_MIN
 
     def keep_for(self, rate: Rate) -> None:
         """Keep as many arrivals from now on as a rate needs."""
         self.period_us = max(self.period_us, int(rate.per_s * 1e6))
         # Up to half of the arrivals may be taken back, because their attempts fail.
-        self._kept = max(self._kept, 2 * rate.messages)
+        self._arrivals_max = max(self._arrivals_max, 2 * rate.messages)
 
     def free_us(self, rate: Rate, reserves: float = 0) -> int:
         """The time from which the rate has room for a message beside so many reserves. It is 0 at first."""
         self.keep_for(rate)
         left_free = reserves * max(rate.messages // RESERVED_PART, 1)
         # Critical alerts always keep a message. A small rate has none to spare for a part of a further reserve.
-        room = max(rate.messages - (ceil(left_free) if reserves < 1 else int(left_free)), 1)
+        reserved = ceil(left_free) if reserves < 1 else int(left_free)
+        room = max(rate.messages - reserved, 1)
         latest_us = self.own_us[-room:]
         for arrivals_us in self.peers_us.values():
             latest_us += arrivals_us[-room:]
@@ -50,7 +51,7 @@ class RateWindow:
     def add(self, arrival_us: int) -> None:
         """Count a message of this node."""
         insort(self.own_us, arrival_us)
-        del self.own_us[: -self._kept]
+        del self.own_us[: -self._arrivals_max]
 
     def remove(self, arrival_us: int) -> None:
         """Take back what :meth:`add` has counted."""

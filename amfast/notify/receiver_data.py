@@ -80,6 +80,7 @@ def with_texts(data: bytes, texts: Mapping[str, str]) -> bytes:
     """The data of an entry with these texts instead of its own."""
     values = {name: value for name, value in _values(data).items() if value[:1] != _TEXT}
     for name, text in texts.items():
+        # The codec leaves an empty text out, so its tag and length are written here.
         values[_clean(name)] = encode_part(_clean(text), b"") or _TEXT + b"\0"
     return b"".join(_delimited(encode_part(name, value)) for name, value in values.items())
 
@@ -87,36 +88,37 @@ def with_texts(data: bytes, texts: Mapping[str, str]) -> bytes:
 def _values(data: bytes) -> dict[str, bytes]:
     """The encoded values by name. What cannot be read counts for nothing: the alerts must be notified anyway."""
     try:
-        found = dict(map(decode_part, _fields(data)))
-        for value in found.values():
+        values = dict(map(decode_part, _fields(data)))
+        for value in values.values():
             decode_part(value)
     except ValueError:
         return {}
-    return found
+    return values
 
 
 def _fields(data: bytes) -> Iterator[bytes]:
     """The content of each field. Their lengths were checked when the entry was read."""
-    at = 0
-    while at < len(data):
+    offset = 0
+    while offset < len(data):
         size = shift = 0
         is_open = True
         while is_open:
-            at += 1
-            size |= (data[at] & ~_MORE) << shift
+            offset += 1
+            size |= (data[offset] & ~_MORE) << shift
             shift += 7
-            is_open = data[at] >= _MORE
-        at += 1 + size
-        yield data[at - size : at]
+            is_open = data[offset] >= _MORE
+        offset += 1 + size
+        yield data[offset - size : offset]
 
 
 def _delimited(field: bytes) -> bytes:
-    out, size = bytearray(_FIELD), len(field)
+    head = bytearray(_FIELD)
+    size = len(field)
     while size >= _MORE:
-        out.append(size & ~_MORE & 0xFF | _MORE)
+        head.append(size & ~_MORE & 0xFF | _MORE)
         size >>= 7
-    out.append(size)
-    return bytes(out) + field
+    head.append(size)
+    return bytes(head) + field
 
 
 def _clean(text: str) -> str:

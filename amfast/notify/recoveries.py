@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.notify.pending_resolved import Key
+from amfast.notify.log_keys import Key, with_receiver
 from amfast.runtime.slices import batches
 
 KEPT_NS: Final = 1500 * 10**9
@@ -40,7 +40,7 @@ class Recoveries(dict[Key, list[tuple[int, tuple[int, ...]]]]):
         receiver, is_recovery, at_ns = saved_key[1].removesuffix(")").rpartition(_AT)
         if not (is_recovery and at_ns.isdecimal() and len(at_ns) <= _DIGITS_MAX):
             return False
-        key = saved_key[0], receiver, saved_key[2], saved_key[3]
+        key = with_receiver(saved_key, receiver)
         self[key] = sorted([*self.get(key, ()), (int(at_ns), tuple(hashes))])[-_ENTRIES_MAX:]
         return True
 

@@ -27,28 +27,19 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.notify.ages import KEPT_NS, READINGS_MAX, Reading, read_readings, write_readings
 from amfast.notify.dedup import Due
+from amfast.notify.entries import firing_in
+from amfast.notify.log_keys import Key, key_of_corrections, key_of_recoveries
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.partial import last_partial
-from amfast.notify.pending_resolved import Key
 
-RECOVERED: Final = " (recovered)"
 _READING_STEP_NS: Final = 1_000_000
-
-
-def key_of_recoveries(key: Key) -> Key:
-    """The key under which the log has when acknowledged alerts were sent as resolved, in the form of readings."""
-    return key[0], key[1] + RECOVERED, key[2], key[3]
-
-
-def key_of_corrections(key: Key) -> Key:
-    """The key under which the log has, as readings, the fallback's resolutions that an integration has corrected."""
-    return key[0], f"{key[1]} (corrected)", key[2], key[3]
 
 
 def recovered_ns(nflog: NotificationLog, key: Key, firing: frozenset[int]) -> dict[int, int]:
     """When an integration last got each of these alerts as resolved, unless it has got it as firing since."""
-    entry, saved = nflog.peek(key), read_readings(nflog, key_of_recoveries(key))
-    unknown = firing.difference(() if entry is None else entry.firing, nflog.omitted(key))
+    entry = nflog.peek(key)
+    saved = read_readings(nflog, key_of_recoveries(key))
+    unknown = firing.difference(firing_in(entry), nflog.omitted(key))
     times_ns = {alert_hash: saved[alert_hash].at_ns for alert_hash in unknown.intersection(saved)}
     latest = () if entry is None else [(entry.timestamp_ns, entry.resolved)]
     for at_ns, resolved in (*nflog.recoveries.get(key, ()), *latest):
@@ -58,7 +49,7 @@ def recovered_ns(nflog: NotificationLog, key: Key, firing: frozenset[int]) -> di
 
 
 def ends_among_sent(alerts: Alerts, sent_ns: Mapping[int, int]) -> frozenset[int]:
-    """The resolved alerts whose present end is the one that was sent at the time which :func:`recovered_ns` gave."""
+    """The resolved alerts that have not fired since they were sent as resolved, at the times in ``sent_ns``."""
     if not sent_ns:
         return frozenset()
     sent = only(alerts, frozenset(sent_ns))
@@ -80,7 +71,9 @@ def relapsed(
     if (partial := last_partial(nflog, key)) is not None:
         owed |= acknowledged.firing.intersection(partial.sent.resolved)
     sent_ns = recovered_ns(nflog, key, acknowledged.firing)
-    return owed.union(sent_ns if is_first else of_present_incidents(acknowledged, sent_ns))
+    if is_first:
+        return owed.union(sent_ns)
+    return owed.union(of_present_incidents(acknowledged, sent_ns))
 
 
 def of_present_incidents(acknowledged: Acknowledged, sent_ns: Mapping[int, int]) -> list[int]:
@@ -119,8 +112,9 @@ def note_corrections(nflog: NotificationLog, key: Key, sent_ns: Mapping[int, int
 
 def owed_to_fallback(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
     """The relapses that a failing receiver has not got, and of which its fallback does not know either."""
-    entry, owed = nflog.peek(key), acknowledged.owed & acknowledged.firing
-    return owed.difference(() if entry is None else entry.firing, nflog.omitted(key))
+    entry = nflog.peek(key)
+    owed = acknowledged.owed & acknowledged.firing
+    return owed.difference(firing_in(entry), nflog.omitted(key))
 
 
 def overlooked(nflog: NotificationLog, key: Key, acknowledged: Acknowledged) -> frozenset[int]:
@@ -160,8 +154,10 @@ def unlogged_ends(nflog: NotificationLog, entry: EntryFields) -> frozenset[int]:
     """The alerts that an entry has as firing, although an unsent or unconfirmed end has been noted since."""
     if not (readings := read_readings(nflog, key_of_recoveries(entry[:4]))):
         return frozenset()
-    later = frozenset(hashed for hashed, reading in readings.items() if reading.at_ns > entry.timestamp_ns)
-    return later and later.intersection(entry.firing)
+    later = frozenset(
+        alert_hash for alert_hash, reading in readings.items() if reading.at_ns > entry.timestamp_ns
+    )
+    return later.intersection(entry.firing) if later else later
 
 
 def note_recoveries(nflog: NotificationLog, due: Due, acknowledged: Acknowledged, now_ns: int) -> None:

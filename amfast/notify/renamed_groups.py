@@ -13,16 +13,14 @@ from typing import Final
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.ages import Reading, read_readings, write_readings
+from amfast.notify.entries import resolved_in
+from amfast.notify.log_keys import RECOVERED, IntegrationName, Key, key_of_recoveries
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key, to_be_reminded_of
-from amfast.notify.relapses import RECOVERED, key_of_recoveries
+from amfast.notify.pending_resolved import to_be_reminded_of
 from amfast.runtime.clock import Clock
 
 _HEARD_KEPT_S: Final = 60.0
 """The first flushes within this time share one pass over the notification log."""
-
-IntegrationKey = tuple[str, str, int]
-"""Receiver, integration and its number, as the notification log has them."""
 
 
 @dataclass(slots=True)
@@ -42,27 +40,30 @@ class RenamedGroups:
         self._clock = clock
         self._nflog = nflog
         self._reloaded_ns = 0
-        self._unannounced_before: dict[IntegrationKey, set[int]] = {}
-        self._heard: dict[IntegrationKey, _Heard] | None = None
+        self._unannounced_before: dict[IntegrationName, set[int]] = {}
+        self._heard: dict[IntegrationName, _Heard] | None = None
 
-    def on_reload(self, renamed: Mapping[IntegrationKey, IntegrationKey]) -> None:
+    def on_reload(self, renamed: Mapping[IntegrationName, IntegrationName]) -> None:
         """Note what waits to be announced. ``renamed`` has the new keys of integrations whose receiver was renamed."""
-        self._unannounced_before, self._heard, self._reloaded_ns = {}, None, self._clock.now_ns()
+        self._unannounced_before = {}
+        self._heard = None
+        self._reloaded_ns = self._clock.now_ns()
         for key, hashes in self._nflog.unannounced.items():
             self._unannounced_before.setdefault(renamed.get(key[1:], key[1:]), set()).update(hashes)
 
-    def owed(self) -> dict[IntegrationKey, int]:
+    def owed(self) -> dict[IntegrationName, int]:
         """How many alerts from before the reload each integration has yet to take over."""
         return {key: len(hashes) for key, hashes in self._unannounced_before.items()}
 
     def inherit_missed(self, key: Key, flush: Flush, alerts: Alerts) -> None:
         """Take over the alerts that waited in line before the reload, or that a quiet time has put off."""
-        if not (before := self._unannounced_before.get(key[1:])):
+        if not (waited_before := self._unannounced_before.get(key[1:])):
             return
-        unannounced, entry = self._nflog.unannounced, self._nflog.peek(key)
-        owed = before.intersection(to_be_reminded_of(flush, alerts, entry))
-        owed.difference_update(() if entry is None else entry.resolved)
-        before.difference_update(alerts.hashes, flush.muted)
+        unannounced = self._nflog.unannounced
+        entry = self._nflog.peek(key)
+        owed = waited_before.intersection(to_be_reminded_of(flush, alerts, entry))
+        owed.difference_update(resolved_in(entry))
+        waited_before.difference_update(alerts.hashes, flush.muted)
         unannounced.keep(key, unannounced.of(key) | owed, flush.next_us)
 
     def inherit_older(self, key: Key, flush: Flush, alerts: Alerts) -> None:
@@ -88,10 +89,10 @@ class RenamedGroups:
         if recovered and nflog.peek(key_of_recoveries(key)) is None:
             write_readings(nflog, key_of_recoveries(key), recovered)
 
-    def _all_heard(self) -> dict[IntegrationKey, _Heard]:
+    def _all_heard(self) -> dict[IntegrationName, _Heard]:
         if self._heard is not None:
             return self._heard
-        all_heard: dict[IntegrationKey, _Heard] = {}
+        all_heard: dict[IntegrationName, _Heard] = {}
         self._heard = all_heard
         self._clock.call_later(_HEARD_KEPT_S, self._forget_heard)
         for entry in sorted(self._nflog.entries(), key=lambda entry: entry.timestamp_ns):

@@ -35,9 +35,10 @@ from amfast.model.news import only
 from amfast.model.timestamp import NS
 from amfast.notify.cold_start import REPEATED_S
 from amfast.notify.dedup import REPEAT
+from amfast.notify.entries import firing_in
 from amfast.notify.failure_log import is_failure
+from amfast.notify.log_keys import Key
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 
@@ -75,14 +76,15 @@ class RestoredAlerts:
         one in the entry counts only while nothing else fires, so that no message says that all is over.
         Without ``lists_all``, as for an escalation, an entry also lacks alerts that fire.
         """
-        logged = frozenset(() if entry is None else entry.firing)
+        logged = frozenset(firing_in(entry))
         lapsed = self._lapsed(alerts)
         doubted = set() if entry is None else self._contradicted(alerts, entry, logged | pending, lists_all)
         are_alone = bool(lapsed) and not alerts.without(sorted(doubted.union(lapsed))).firing
         doubted.update(
             position for position, hashed in lapsed.items() if not (are_alone and hashed in logged)
         )
-        return alerts.without(sorted(doubted)) if doubted else alerts, are_alone
+        trusted = alerts.without(sorted(doubted)) if doubted else alerts
+        return trusted, are_alone
 
     def _lapsed(self, alerts: Alerts) -> dict[int, int]:
         """By their positions, the hashes of the alerts that live only on the time that a start has lent them."""
@@ -113,13 +115,14 @@ class RestoredAlerts:
             return set()
         restored = alerts.restored(starts_ns[-1], notified)
         doubted = self._resolved_by_others(alerts, notified) | self._fired_again(alerts, entry, starts_ns[-1])
-        resolved = frozenset(entry.resolved if restored else ())
+        if not restored:
+            return doubted
+        resolved = frozenset(entry.resolved)
         for position, hashed, updated_ns, ends_ns in restored:
             doubted_ns = entry.timestamp_ns if hashed in resolved else self.doubted_ns.get(hashed, 0)
+            is_left_out = lists_all and entry.timestamp_ns > updated_ns
             if doubted_ns > updated_ns or (
-                lists_all
-                and entry.timestamp_ns > updated_ns
-                and not self._fires_without_repeat(alerts, position, updated_ns, ends_ns)
+                is_left_out and not self._fires_without_repeat(alerts, position, updated_ns, ends_ns)
             ):
                 doubted.add(position)
         return doubted
@@ -192,7 +195,8 @@ class RestoredAlerts:
 
     def _fires_without_repeat(self, alerts: Alerts, position: int, updated_ns: int, ends_ns: int) -> bool:
         """Whether an alert fires by the end that its sender gave it, and no repeat is to be expected any more."""
-        started_ns, now_ns = self.downtimes[-1][1], alerts.now_ns
+        started_ns = self.downtimes[-1][1]
+        now_ns = alerts.now_ns
         if ends_ns > started_ns + LEASE_NS:
             return ends_ns > now_ns
         ends_ns = self._given_end_ns(updated_ns, ends_ns)
@@ -259,7 +263,9 @@ class MissedNews:
         has resolved from one that was never notified.
         """
         lasting = {alert_hash(stored.labels) for stored in table if stored.ends_at_ns > now_ns + LEASE_NS}
-        for entry in self._nflog.entries() if lasting else ():
+        if not lasting:
+            return
+        for entry in self._nflog.entries():
             if not is_failure(entry) and (hashes := lasting.intersection(entry.firing)):
                 yield entry[:4], sorted(hashes)
 
@@ -279,7 +285,9 @@ class MissedNews:
         self, table: Table, may_have_muted: Callable[[Labels, int], bool], clock: Clock
     ) -> None:
         """Before alerts are routed: doubt those that an entry has left out, unless a mute explains that."""
-        for batch in batches(table if self.left_out_ns else ()):
+        if not self.left_out_ns:
+            return
+        for batch in batches(table):
             for stored in batch:
                 if left_out_ns := self.left_out_ns.get(hashed := alert_hash(stored.labels)):
                     if may_have_muted(stored.labels, left_out_ns):
@@ -305,7 +313,9 @@ class MissedNews:
             await clock.pause()
         self._started_ns = clock.now_ns()
         resolved_ns, self._resolved_ns, now_ns = self._resolved_ns, {}, clock.now_ns()
-        for batch in batches(table if resolved_ns else ()):
+        if not resolved_ns:
+            return
+        for batch in batches(table):
             for stored in batch:
                 if stored.ends_at_ns > now_ns + LEASE_NS:
                     hashed = alert_hash(stored.labels)
@@ -316,13 +326,16 @@ class MissedNews:
     async def watch(self, table: Table, clock: Clock) -> None:
         """Collect for :data:`WATCH_S`, and then keep only what concerns the alerts that are still restored."""
         await clock.sleep(WATCH_S)
-        kept: dict[int, int] = {}
-        for batch in batches(table if self.doubted_ns else ()):
+        still_doubted_ns: dict[int, int] = {}
+        candidates = table if self.doubted_ns else ()
+        for batch in batches(candidates):
             hashes = [alert_hash(stored.labels) for stored in batch if stored.is_restored]
-            kept |= {hashed: self.doubted_ns[hashed] for hashed in hashes if hashed in self.doubted_ns}
+            still_doubted_ns |= {
+                hashed: self.doubted_ns[hashed] for hashed in hashes if hashed in self.doubted_ns
+            }
             await clock.pause()
         self.close()
-        self.doubted_ns |= kept
+        self.doubted_ns |= still_doubted_ns
 
     def close(self) -> None:
         """Collect no more, and forget what was collected."""

@@ -1,4 +1,4 @@
-"""Says how a lead's alerts age over changes of shifts (docs/on-call.md, Escalate).
+"""Says how a lead's alerts age over changes of shifts (docs/development/on-call-rules.md, Escalation).
 
 An alert ages while the lead's route, a twin of it or a relief is on duty, so no change puts a first call off. One that
 the relief was called for goes to the new lead at once, unless the pager is *swapped* too, as for that of another time
@@ -57,7 +57,8 @@ class Stops:
         return self._by_rota[rota]
 
     def _turns(self, rota: Rota) -> _Turns:
-        flush, change_ns = self._flush, self._quiet[-1].until_ns
+        flush = self._flush
+        change_ns = self._quiet[-1].until_ns
         at_ns = flush.now_ns if change_ns == NEVER_NS else change_ns
         later_steps = {
             shift
@@ -70,7 +71,7 @@ class Stops:
             return _Turns(stopped)
         before, after = self._on_duty(rota, change_ns - 1), self._on_duty(rota, change_ns)
         is_swapped = after - before and (before - after or not before)
-        return _Turns(stopped, change_ns if is_swapped else 0)
+        return _Turns(stopped, change_ns) if is_swapped else _Turns(stopped)
 
     def _on_duty(self, rota: Rota, at_ns: int) -> set[tuple[Shift, ...]]:
         """The hours of the pagers that are on duty at a time."""

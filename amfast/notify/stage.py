@@ -46,7 +46,11 @@ class Silencer(Muter, Protocol):
     async def acknowledged(
         self, alerts: Alerts, now_ns: int, /
     ) -> tuple[dict[int, tuple[str, ...]], dict[int, int]]:
-        """By position, the acknowledgements of alerts that nothing else silences, and else when the last ended."""
+        """Two mappings by the positions of alerts.
+
+        The first has the acknowledgements of each alert that nothing else silences. The second says for each alert
+        without an active silence when its last acknowledgement ended.
+        """
         ...
 
 

@@ -1,6 +1,7 @@
-"""The stages that every flush passes before its alerts are delivered (docs/development/alertmanager/notify.md, Pipeline).
+"""The stages that every flush passes before its alerts are delivered.
 
 The daemon, explain, replay and the simulator all run :data:`STAGES`. A new stage is a class here and an entry there.
+Alertmanager's stages are in docs/development/alertmanager/notify.md, Pipeline.
 """
 
 from __future__ import annotations
@@ -91,8 +92,11 @@ class _IntervalStage(Stage):
             return alerts.without(_begun_after(alerts, flush.first_now_ns))
         if muting and (awaited := flush.awaited) is not None and not flush.has_twin_on_duty:
             quiet = self._muters.intervals.muted_spans(flush.shifts, awaited.since_ns, flush.now_ns)
-            later = _begun_after(alerts, quiet[0].since_ns if quiet else flush.now_ns)
-            return alerts.without([at for at in later if alerts.hashes[at] not in awaited.debts])
+            quiet_since_ns = quiet[0].since_ns if quiet else flush.now_ns
+            later = _begun_after(alerts, quiet_since_ns)
+            return alerts.without(
+                [position for position in later if alerts.hashes[position] not in awaited.debts]
+            )
         flush.group.mark_muted(muting, alerts)
         return alerts.first(0) if muting else alerts
 
@@ -125,13 +129,15 @@ class ActiveIntervals(_IntervalStage):
         return self._with_twin_on_duty(flush, alerts) if len(flush.shifts) > 1 else None
 
     async def _with_twin_on_duty(self, flush: Flush, alerts: Alerts) -> Flush:
-        intervals, now_ns = self._muters.intervals, flush.now_ns
+        intervals = self._muters.intervals
+        now_ns = flush.now_ns
         on_duty = (twin for twin in flush.shifts[1:] if not intervals.muted_spans([twin], now_ns, now_ns))
         return flush._replace(has_twin_on_duty=any(_has_group(twin, flush, alerts) for twin in on_duty))
 
     def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
         names = flush.active_time_intervals
-        return names if names and not self._muters.intervals.holding(names, at_ns) else ()
+        is_outside = names and not self._muters.intervals.holding(names, at_ns)
+        return names if is_outside else ()
 
 
 class MuteIntervals(_IntervalStage):
@@ -181,10 +187,15 @@ class SilenceStage(_MuteStage):
             acknowledged_by, ends_ns = await silences.acknowledged(alerts, flush.now_ns)
         if not acknowledged_by and not ends_ns:
             return flush
-        hashes, resolved = alerts.hashes, frozenset(alerts.resolved)
-        found = frozenset([hashes[position] for position in acknowledged_by])
-        ended = {hashes[at]: end for at, end in ends_ns.items() if hashes[at] not in resolved}
-        return flush._replace(acknowledged=Acknowledged(alerts, found, found - resolved, ended))
+        hashes = alerts.hashes
+        resolved = frozenset(alerts.resolved)
+        acknowledged = frozenset([hashes[position] for position in acknowledged_by])
+        ended = {
+            hashes[position]: end_ns
+            for position, end_ns in ends_ns.items()
+            if hashes[position] not in resolved
+        }
+        return flush._replace(acknowledged=Acknowledged(alerts, acknowledged, acknowledged - resolved, ended))
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         return await self._muters.silences.next_change_ns(alerts, flush.now_ns)
@@ -228,7 +239,9 @@ class AwaitInhibitors(Stage):
 
     def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
         cold_start = self._cold_start
-        return None if cold_start is None or cold_start.is_over else _with_doubts(cold_start, flush, alerts)
+        if cold_start is None or cold_start.is_over:
+            return None
+        return _with_doubts(cold_start, flush, alerts)
 
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
         if self._cold_start is None or not self._cold_start.may_concern(alerts):

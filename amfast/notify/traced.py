@@ -13,8 +13,8 @@ from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.notify.dedup import Due
 from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.log_keys import Key
 from amfast.notify.outgoing import Outgoing, Refresh
-from amfast.notify.pending_resolved import Key
 from amfast.notify.pipeline import Pipeline, Step
 from amfast.notify.stages import Stage
 from amfast.runtime.tracing import Attribute, CurrentTracer
@@ -28,7 +28,7 @@ class _TracedDelivery(Delivery):
         super().__init__(target._replace(integration=traced), context)
 
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts) -> Due | None:
-        with self._context.tracing.span(
+        with self.context.tracing.span(
             "notify.DedupStage.Exec", _attributes(flush, alerts), stays=True
         ) as span:
             due = super()._deduplicate(key, flush, alerts)
@@ -43,7 +43,7 @@ class _TracedDelivery(Delivery):
             "alerting.label.values": (self.integration.kind,),
             "alerting.alerts.count": len(outgoing.notification.alerts),
         }
-        with self._context.tracing.span("notify.RetryStage.Exec", attributes, stays=True) as span:
+        with self.context.tracing.span("notify.RetryStage.Exec", attributes, stays=True) as span:
             try:
                 return await super()._attempt(outgoing, refresh)
             except NotifyError as error:
@@ -51,7 +51,7 @@ class _TracedDelivery(Delivery):
                 raise
 
     def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int, sent_us: int) -> int:
-        with self._context.tracing.span(
+        with self.context.tracing.span(
             "notify.SetNotifiesStage.Exec", _attributes(flush, due.alerts)
         ) as span:
             span.set("alerting.alerts.firing.count", len(due.firing))
@@ -67,7 +67,8 @@ class TracedPipeline(Pipeline):
     """Alertmanager's traces have a span for every stage."""
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        tracing, count = self.context.tracing, {"alerting.alerts.count": len(alerts)}
+        tracing = self.context.tracing
+        count = {"alerting.alerts.count": len(alerts)}
         group: dict[str, Attribute] = {"alerting.aggregation_group.key": flush.group_key, **count}
         routing: dict[str, Attribute] = {"alerting.notify.receiver.name": flush.receiver, **count}
         # A flush begins its own trace, whichever request has made the group.
@@ -100,7 +101,8 @@ class _TracedIntegration:
     def __init__(self, integration: Integration, tracing: CurrentTracer) -> None:
         self.kind, self.index = integration.kind, integration.index
         self.send_resolved = integration.send_resolved
-        self._integration, self._tracing = integration, tracing
+        self._integration = integration
+        self._tracing = tracing
 
     async def notify(self, notification: Notification) -> None:
         attributes: dict[str, Attribute] = {

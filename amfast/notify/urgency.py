@@ -8,12 +8,13 @@ from typing import Final
 
 from amfast.model.severity import URGENCIES, urgency_of
 from amfast.notify.dedup import REPEAT, Due
+from amfast.notify.entries import firing_in
 from amfast.runtime.slices import STEP_ITEMS
 
 NEW_AND_CRITICAL: Final = 0
 """Part of every rate is reserved for notifications of this rank."""
 RESERVES_OF_OLD_NEWS: Final = 1.5
-"""Repeats and most resolutions leave so many reserves of a rate; see :func:`place_in_line`."""
+"""Repeats and most resolutions leave so many reserves of a rate; see :func:`order_in_line`."""
 AGEING_US: Final = 60_000_000
 """A notification that has waited this long goes before a new one of the next better rank, so that none starves."""
 _LAST_US: Final = 2 * 86_400 * 1_000_000
@@ -30,7 +31,7 @@ class News(IntEnum):
     """Alerts have ended before the receiver was notified of them."""
 
 
-def place_in_line(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple[int, float]:
+def order_in_line(rank: int, since_us: int, *, is_reminder: bool = False) -> tuple[int, float]:
     """The order of a notification that has waited since a time, and how many reserves of a rate it has to leave.
 
     One reserve is for new critical alerts. Half of another is for the other new alerts and for the resolutions of
@@ -45,7 +46,9 @@ def place_in_line(rank: int, since_us: int, *, is_reminder: bool = False) -> tup
         return order_us + _LAST_US, 2
     if rank > News.RESOLVED * URGENCIES:
         return order_us, RESERVES_OF_OLD_NEWS
-    return order_us, 0 if rank == NEW_AND_CRITICAL else 1
+    if rank == NEW_AND_CRITICAL:
+        return order_us, 0
+    return order_us, 1
 
 
 def is_firing_news(rank: int) -> bool:
@@ -56,7 +59,8 @@ def is_firing_news(rank: int) -> bool:
 def ranking(due: Due) -> Generator[None, None, int]:
     """Work out the rank of a notification, in steps. Only the alerts for which it is sent count."""
     news, hashes = news_of(due)
-    alerts, urgency = due.alerts, URGENCIES - 1
+    alerts = due.alerts
+    urgency = URGENCIES - 1
     for position, alert_hash in enumerate(alerts.hashes):
         if position % STEP_ITEMS == STEP_ITEMS - 1:
             yield
@@ -76,7 +80,7 @@ def news_of(due: Due) -> tuple[News, Collection[int]]:
     if due.reason == REPEAT:
         return News.REPEATED, frozenset(due.firing)
     resolved = frozenset(due.sent_alerts.resolved)
-    if due.missed and resolved.isdisjoint(() if due.entry is None else due.entry.firing):
+    if due.missed and resolved.isdisjoint(firing_in(due.entry)):
         is_repeat = due.is_repeat_due and due.firing
         return (News.REPEATED, frozenset(due.firing)) if is_repeat else (News.MISSED, due.missed)
     return News.RESOLVED, resolved.difference(due.known_resolved(), due.missed)

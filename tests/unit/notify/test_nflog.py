@@ -9,7 +9,8 @@ from hypothesis import strategies as st
 from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
 from amfast.notify import nflog
 from amfast.notify.hidden_firing import revealed
-from amfast.notify.nflog import LogKey, NotificationLog, without_known
+from amfast.notify.log_keys import LogKey
+from amfast.notify.nflog import NotificationLog, without_known
 from amfast.notify.receiver_data import LISTED, texts_in, with_texts
 from amfast.runtime.slices import exhaust
 from tests.support.virtual import VirtualClock, run_virtual

@@ -10,6 +10,7 @@ from amfast.dispatch.flush import Background
 from amfast.dispatch.group import Group
 from amfast.notify import delivery
 from amfast.notify.ages import Reading
+from amfast.notify.alert_choice import choose_alerts
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall import incident_ends, series
 from amfast.sim.contract.promises import Promises
@@ -28,17 +29,14 @@ def _all_notified(_self, _flush, alerts):
     return Background(alerts, frozenset(alerts.hashes), frozenset(), True, {})
 
 
-def _resolutions_pass(self, flush, alerts):
-    """Neither the stage nor the deliveries hold back the resolution of an alert that was too young."""
-    for lead in self.deliveries:
-        lead._choose_alerts = lambda _key, _flush, chosen, _entry: chosen
-    return _all_notified(self, flush, alerts)
+def _all_chosen_for_lead(ledger, key, flush, alerts, entry):
+    return alerts if flush.is_escalation else choose_alerts(ledger, key, flush, alerts, entry)
 
 
 BROKEN = {
     "escalates .* before": (1, Reading, "advanced", _twice_the_age),
     "has not escalated": (1, Group, "flush_by", lambda *_: None),
-    "of which the lead was not notified": (4, Pipeline, "_background", _resolutions_pass),
+    "of which the lead was not notified": (4, Pipeline, "_background", _all_notified),
     "has not paged for": (1, delivery, "reminders", lambda _flush, _notified_ns: frozenset()),
     "has not ended": (8, incident_ends, "LINGER_S", 3000),
     "was ended while": (1, incident_ends.IncidentEnds, "_is_quiet", lambda *_: True),
@@ -52,4 +50,7 @@ BROKEN = {
 def test_a_broken_promise_is_noticed(violation, monkeypatch):
     seed, *patch = BROKEN[violation]
     monkeypatch.setattr(*patch)
+    if _all_notified in patch:
+        # The deliveries also hold back the resolution of an alert that was too young, as the stage does.
+        monkeypatch.setattr(delivery, "choose_alerts", _all_chosen_for_lead)
     assert re.search(violation, "\n".join(run("oncall", seed, promises=PROMISES).violation_texts))

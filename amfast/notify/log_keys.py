@@ -1,0 +1,100 @@
+"""Builds the keys of the notification log.
+
+A notification is logged under its group and its integration. Whatever else has to survive a restart and reach the
+peers is an entry too, under a name that no receiver has, such as ``pager (outage)``. These names are on disk and are
+read by other releases, so none may change.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple, TypeAlias
+
+Key: TypeAlias = tuple[bytes, str, str, int]
+"""The fields of :class:`LogKey` as a plain tuple, which is cheaper to make."""
+IntegrationName = tuple[str, str, int]
+"""An integration is named by its receiver, its kind and its index."""
+
+ALL_GROUPS: Final = b"(all groups)"
+FAILING: Final = " (failing)"
+OUTAGE: Final = " (outage)"
+RECOVERED: Final = " (recovered)"
+
+
+class LogKey(NamedTuple):
+    """A key with names for its fields, for code that reads them."""
+
+    group_key: bytes
+    receiver: str
+    integration: str
+    idx: int
+
+
+def log_key(group_key: str, receiver: str, kind: str, index: int) -> Key:
+    """The key of a group's notifications to an integration."""
+    return group_key.encode(), receiver, kind, index
+
+
+def key_of_integration(name: IntegrationName) -> Key:
+    """A key without a group, for the functions that look only at the integration, such as those of outages."""
+    return b"", *name
+
+
+def with_receiver(key: Key, receiver: str) -> Key:
+    """The same key with another name for the receiver."""
+    return key[0], receiver, key[2], key[3]
+
+
+# Notes on one group
+
+
+def key_of_failure(key: Key) -> Key:
+    """The key under which the log has since when a group's notification fails."""
+    return key[0], key[1] + FAILING, key[2], key[3]
+
+
+def key_of_lost(key: Key) -> Key:
+    """The key under which the log has the alerts that never arrived."""
+    return key[0], f"{key[1]} (never arrived)", key[2], key[3]
+
+
+def key_of_partial(key: Key) -> Key:
+    """The key under which the log has what some recipients have got."""
+    return key[0], f"{key[1]} (some recipients)", key[2], key[3]
+
+
+def key_of_recoveries(key: Key) -> Key:
+    """The key under which the log has when acknowledged alerts were sent as resolved, in the form of readings."""
+    return key[0], key[1] + RECOVERED, key[2], key[3]
+
+
+def key_of_corrections(key: Key) -> Key:
+    """The key under which the log has, as readings, the fallback's resolutions that an integration has corrected."""
+    return key[0], f"{key[1]} (corrected)", key[2], key[3]
+
+
+def key_of_readings(group_key: str, receiver: str) -> Key:
+    """The key of a group's readings in the notification log."""
+    return group_key.encode(), f"{receiver} (ages)", "min_age", 0
+
+
+# Notes that belong to no group
+
+
+def key_of_outage(key: Key) -> Key:
+    """The key of an integration's outage, given the key of any of its groups."""
+    return ALL_GROUPS, key[1] + OUTAGE, key[2], key[3]
+
+
+def key_of_owed(key: Key) -> Key:
+    """The key of what a node owed an integration when it stopped, given the key of any of its groups."""
+    return ALL_GROUPS, f"{key[1]} (owed)", key[2], key[3]
+
+
+def key_of_addresses(templates_digest: str, kind: str) -> Key:
+    """The key of the failed addresses that some templates have chosen."""
+    return ALL_GROUPS, f"{templates_digest} (addresses)", kind, 0
+
+
+def key_of_heartbeat(heartbeat: str, kind: str) -> Key:
+    """The key of one of the times of a heartbeat."""
+    return heartbeat.encode(errors="replace"), "(heartbeats)", kind, 0

@@ -1,0 +1,128 @@
+"""Builds what an integration gets for a notification that is due, and the texts that the log keeps of it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from amfast.dispatch.flush import Flush
+from amfast.model.notification import WITH_ONE_INCIDENT, Need, Notification
+from amfast.notify.alert_choice import old_recoveries
+from amfast.notify.dedup import FIRST, Due
+from amfast.notify.ledger import IntegrationLedger
+from amfast.notify.missed import (
+    MISSED_LABEL,
+)
+from amfast.notify.receiver_data import (
+    ACKNOWLEDGED_AT,
+    ALL_LISTED_AT,
+    KEY_SUFFIX,
+    LEFT_OUT,
+    NO_RESOLUTIONS,
+    NOTES,
+    WARNING,
+    WARNING_CHARS_MAX,
+    WAS_CUT,
+    all_listed_ns,
+    listed_text,
+    texts_in,
+)
+
+
+def build_notification(ledger: IntegrationLedger, flush: Flush, due: Due) -> Notification:
+    """The notification as the integration and its templates get it."""
+    kept_texts = {}
+    if receiver_data := carried_receiver_data(due):
+        kept_texts = {name: text for name, text in texts_in(receiver_data).items() if name not in NOTES}
+    known_resolved = due.known_resolved()
+    if due.resolved and due.entry is not None:
+        known_resolved = (*known_resolved, *old_recoveries(ledger, due.key, due.sent_alerts, due.entry))
+    route_labels = flush.route_labels
+    if due.missed:
+        route_labels = dict(sorted({**route_labels, MISSED_LABEL: str(len(due.missed))}.items()))
+    known_firing = due.known_firing()
+    if due.reminders:
+        known_firing = tuple(frozenset(known_firing) - due.reminders)
+    has_only_missed = bool(due.missed) and not due.firing
+    # A fallback is the last to hear of missed alerts, and a resolution without an incident would tell nobody.
+    must_open_incident = (
+        has_only_missed and bool(ledger.logged_as) and ledger.integration.kind in WITH_ONE_INCIDENT
+    )
+    return Notification(
+        receiver=flush.receiver,
+        group_key=flush.group_key + _key_suffix_of(ledger, due),
+        group_labels=flush.group_labels,
+        route_labels=route_labels,
+        alerts=due.sent_alerts,
+        reason=due.reason,
+        external_url=ledger.context.external_url,
+        now_ns=flush.now_ns,
+        kept=kept_texts,
+        known_firing=known_firing,
+        known_resolved=known_resolved,
+        is_repeat_due=due.is_repeat_due,
+        has_unasked_resolutions=bool(due.missed) and not ledger.integration.send_resolved,
+        must_be_noticed=_must_be_noticed(flush, due),
+        needs=_needs(ledger, flush, due),
+        must_open_incident=must_open_incident,
+    )
+
+
+def _needs(ledger: IntegrationLedger, flush: Flush, due: Due) -> dict[int, Need]:
+    """See :attr:`amfast.model.notification.Notification.needs`."""
+    needs = dict.fromkeys(due.missed, Need.MISSED)
+    if due.reminders and (newly_firing := due.newly_firing()):
+        needs |= dict.fromkeys(due.reminders.intersection(due.firing) - newly_firing, Need.REMINDED)
+    if ledger.stands_in_for:
+        needs_by_first = [first.still_knows(flush, due.alerts) for first in ledger.stands_in_for]
+        for alert_hash in set(needs_by_first[0]).intersection(*needs_by_first[1:]):
+            needs[alert_hash] = min(of_first[alert_hash] for of_first in needs_by_first)
+    if flush.acknowledged is not None:
+        needs |= dict.fromkeys(flush.acknowledged.firing, Need.ACKNOWLEDGED)
+        needs |= dict.fromkeys(ledger.relapsed(flush), Need.RELAPSED)
+    return needs
+
+
+def _key_suffix_of(ledger: IntegrationLedger, due: Due) -> str:
+    """What follows the group key in a message. An open incident keeps the suffix with which it was opened."""
+    if (entry := due.entry) is not None and entry.firing and due.reason != FIRST:
+        return texts_in(entry.receiver_data).get(KEY_SUFFIX, "") if entry.receiver_data else ""
+    return ledger.key_suffix
+
+
+def texts_to_log(
+    ledger: IntegrationLedger, flush: Flush, due: Due, notification: Notification
+) -> Mapping[str, str]:
+    """What the integration keeps, and the notes of ``receiver_data.py``."""
+    texts = notification.kept
+    if notification.listed is not None and due.entry is not None:
+        texts = {**texts, ALL_LISTED_AT: str(all_listed_ns(due.entry)), **listed_text(notification.listed)}
+    if flush.acknowledged is not None and not flush.acknowledged.firing.isdisjoint(due.firing):
+        texts = {**texts, ACKNOWLEDGED_AT: str(flush.now_ns)}
+    if key_suffix := _key_suffix_of(ledger, due):
+        texts = {**texts, KEY_SUFFIX: key_suffix}
+    if ledger.integration.send_resolved and len(due.sent_alerts) < len(due.alerts):
+        texts = {**texts, **listed_text(set(due.resolved).difference(due.sent_alerts.resolved), LEFT_OUT)}
+    if due.resolved and not ledger.integration.send_resolved:
+        texts = {**texts, NO_RESOLUTIONS: "1"}
+    if notification.is_cut:
+        texts = {**texts, WAS_CUT: "true"}
+    if notification.trouble:
+        texts = {**texts, WARNING: notification.trouble[:WARNING_CHARS_MAX]}
+    return texts
+
+
+def _must_be_noticed(flush: Flush, due: Due) -> bool:
+    """Whether an acknowledgement has ended, or a new alert escalates, falls back or joins acknowledged ones."""
+    if due.reminders:
+        return True
+    has_acknowledged = flush.acknowledged is not None and flush.acknowledged.hashes
+    return bool(
+        (flush.is_escalation or flush.fallback_for or has_acknowledged) and (due.newly_firing() or due.missed)
+    )
+
+
+def carried_receiver_data(due: Due) -> bytes:
+    """What the integration has stored with the group's last notification, unless this is a new incident."""
+    if due.entry is None or due.reason == FIRST:
+        return b""
+    return due.entry.receiver_data
