@@ -1,0 +1,49 @@
+"""Routes alerts into groups, and flushes each group at its times. Begin with ``group.py``.
+
+The dispatcher (``dispatcher.py``) asks the routing tree (``route.py``) which routes take an alert. On each of them the
+alert joins the group that has its values of ``group_by``. A *flush* hands a snapshot of the group's alerts to the
+receiver's pipeline (``flush.py``). The group decides only when that happens. Whether anybody is notified is decided in
+``notify/``, and most flushes send nothing.
+
+**The regular flushes keep a phase** (``group_timer.py``). The first comes after ``group_wait``, or at once if the alert
+has fired for that long already. The others follow at each ``group_interval``, however long a flush takes. A flush *out
+of turn*, as for an alert that reaches a ``min_age``, comes between them (``group_schedule.py``).
+
+**A flush first prepares, and then delivers.** To prepare is to take the snapshot, run the stages and do the peer wait.
+A flush that still prepares delays the next one. One that delivers delays nothing: the next begins beside it, and takes
+over what waits. The state of a group (``group_state.py``) is that of its latest flush:
+
+==========  ===========================================  ========================================
+state       event                                        next state
+==========  ===========================================  ========================================
+NEW         the dispatcher starts the group              RESTING
+RESTING     the timer fires                              PREPARING
+PREPARING   a notification sets out                      DELIVERING
+PREPARING   the flush ends with nothing to send          RESTING
+PREPARING   the timer fires                              OVERDUE
+OVERDUE     the flush begins to deliver, or ends         PREPARING, for the next flush
+DELIVERING  the timer fires                              PREPARING, for the next flush
+DELIVERING  the flush ends                               RESTING
+any         the last flush ends, and no alert is left    HALTED
+any         a reload or a stop                           HALTED, or INTERRUPTED if it was OVERDUE
+==========  ===========================================  ========================================
+
+**Only a flush that has succeeded removes resolved alerts**, and it leaves those whose resolution is still pending. The
+group ends with its last alert.
+
+**A reload makes all groups anew.** If a route has not changed, its groups take over the timers of their predecessors,
+and make a flush again that was cut off or has failed. Over a restart the file of alerts keeps the timers.
+
+An example on a single node, with a ``group_wait`` of 30 s and a ``group_interval`` of 300 s.
+
+=====  ==============================================================================================================
+  0 s  The alert db1 begins to fire, and a group is made for it. Its phase is 30 s.
+ 30 s  The first flush notifies db1.
+100 s  db2 joins the group, and waits for the next flush.
+330 s  The second flush has both alerts. The receiver answers 503, so the flush retries and the group is DELIVERING.
+630 s  The third flush begins on time and takes the notification over, which ends the second. Now the attempt succeeds.
+700 s  Both alerts resolve, and stay in the group.
+930 s  The fourth flush notifies the resolutions and removes the alerts. The group ends, and the next alert would make
+       a new one, with a phase of its own.
+=====  ==============================================================================================================
+"""

@@ -47,7 +47,7 @@ class Blips(NamedTuple):
         if not self.found_ns and len(resolved.begun_before(now_ns - interval_ns)) == len(resolved):
             return NO_BLIPS
         is_out_of_turn = abs(now_ns - self.caught_ns) < NS
-        firing = frozenset(alerts.firing if self.found_ns else ())
+        firing = frozenset(alerts.firing) if self.found_ns else frozenset()
         found_ns = {
             hashed: at_ns
             for hashed, at_ns in self.found_ns.items()

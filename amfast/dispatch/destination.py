@@ -35,8 +35,8 @@ class Destinations:
 
     def __init__(self, root: Route) -> None:
         self._root = root
-        self._asked = _asked(root)
-        self._known: dict[tuple[str | None, ...] | int, RoutedTo] = {}
+        self._asked_values = _asked_values(root)
+        self._by_cache_key: dict[tuple[str | None, ...] | int, RoutedTo] = {}
         self._by_routes: dict[tuple[Route, ...], RoutedTo] = {}
         """Where there is a group for each alert, each is asked about, and most go the same way."""
         self.kinds = ValueKinds(root)
@@ -44,50 +44,53 @@ class Destinations:
     def of(self, labels: Labels, budget: Budget | None = None) -> RoutedTo:
         """Where an alert with these labels goes. A thread may call this, without a budget."""
         key = self._cache_key(labels)
-        found = self._known.get(key)
-        if found is None:
-            found = self._find(labels, budget)
-            if len(self._known) >= REMEMBERED:
-                self._known.clear()
-            self._known[key] = found
-        return found
+        routed_to = self._by_cache_key.get(key)
+        if routed_to is None:
+            routed_to = self._find(labels, budget)
+            if len(self._by_cache_key) >= REMEMBERED:
+                self._by_cache_key.clear()
+            self._by_cache_key[key] = routed_to
+        return routed_to
 
     def _cache_key(self, labels: Labels) -> tuple[str | None, ...] | int:
         """Each name that matchers use, and its value if one may single it out."""
         key: list[str | None] = []
         letters = 0
         for name, value in labels.items():
-            if value and name in self._asked:
-                values = self._asked[name]
-                kept = value if values is None or value in values else None
-                key += name, kept
-                letters += len(name) + len(kept or "")
+            if value and name in self._asked_values:
+                values = self._asked_values[name]
+                asked_value = value if values is None or value in values else None
+                key += name, asked_value
+                letters += len(name) + len(asked_value or "")
         return tuple(key) if letters <= LETTERS_REMEMBERED else hash(tuple(key))
 
     def _find(self, labels: Labels, budget: Budget | None) -> RoutedTo:
         routes = tuple(self._root.match(labels, budget))
-        found = self._by_routes.get(routes)
-        if found is None:
+        routed_to = self._by_routes.get(routes)
+        if routed_to is None:
             if len(self._by_routes) >= REMEMBERED:
                 self._by_routes.clear()
-            found = self._by_routes[routes] = _destination(routes)
-        return found
+            routed_to = self._by_routes[routes] = _destination(routes)
+        return routed_to
 
 
 def _destination(routes: tuple[Route, ...]) -> RoutedTo:
-    names = tuple([route.options.receiver for route in routes])  # a generator takes twice as long
+    names = tuple([route.options.receiver for route in routes])  # A generator takes twice as long.
     return RoutedTo(routes, names, receivers_json(names))
 
 
-def _asked(root: Route) -> dict[str, frozenset[str] | None]:
-    """By name of a label the values that matchers ask for, None where one may see a difference between any two."""
-    asked: dict[str, set[str] | None] = {}
+def _asked_values(root: Route) -> dict[str, frozenset[str] | None]:
+    """By label name, the values that matchers ask for. None means that a matcher may tell any two values apart."""
+    values_by_name: dict[str, set[str] | None] = {}
     for route in root.walk():
         for matcher in route.matchers:
-            known = asked.setdefault(matcher.name, set())
+            asked_values = values_by_name.setdefault(matcher.name, set())
             values = (matcher.value,) if matcher.pattern is None else literals_of(matcher.value)
             if values is None:
-                asked[matcher.name] = None
-            elif known is not None:
-                known.update(values)
-    return {name: None if known is None else frozenset(known) for name, known in asked.items()}
+                values_by_name[matcher.name] = None
+            elif asked_values is not None:
+                asked_values.update(values)
+    return {
+        name: None if asked_values is None else frozenset(asked_values)
+        for name, asked_values in values_by_name.items()
+    }

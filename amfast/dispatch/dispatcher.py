@@ -148,27 +148,27 @@ class Dispatcher:
                 continue
             labels = self._places.routed_labels(stored)
             try:
-                to = self._destinations.of(labels, Budget())
+                routed_to = self._destinations.of(labels, Budget())
             except OverBudgetError:
                 self._arrivals.begin(_LATE_ROUTING, OTHERS_S)
                 self._late.add(partial(self._place_late, stored))
             else:
-                self._put(stored, labels, to)
+                self._put(stored, labels, routed_to)
 
-    def _put(self, stored: StoredAlert, labels: Labels, to: RoutedTo) -> None:
+    def _put(self, stored: StoredAlert, labels: Labels, routed_to: RoutedTo) -> None:
         """Put an alert into its groups, which may have to be made."""
         groups = []
-        for route in to.routes:
+        for route in routed_to.routes:
             values = route.group_values(labels)
             group = self._groups.get(route, values)
             if group is None:
-                pager = self._pagers.of(route, to.routes)
+                pager = self._pagers.of(route, routed_to.routes)
                 group = Group(self._group_route(route), values, stored.starts_at_ns, pager)
                 self._groups.add(group)
                 if self._is_running:
                     group.start(self._clock.now_ns(), self._clock.monotonic_us())
             groups.append(group.rows)
-        self._places.put(stored, tuple(groups), to.receivers_json, to.receivers)
+        self._places.put(stored, tuple(groups), routed_to.receivers_json, routed_to.receivers)
 
     def pager_of(self, route: Route, routes: Sequence[Route], at_ns: int | None = None) -> PagerTimers:
         """See :meth:`PagerBook.make`."""
@@ -179,12 +179,12 @@ class Dispatcher:
         if self._places.join(stored):
             return
         labels = self._places.routed_labels(stored)
-        to = await self._thread.within_budget_or_apart(partial(self._destinations.of, labels))
+        routed_to = await self._thread.within_budget_or_apart(partial(self._destinations.of, labels))
         if not self._places.join(stored):  # An alert like it may have got its groups meanwhile.
-            self._put(stored, labels, to)
+            self._put(stored, labels, routed_to)
         record = self._context.recording.record
         if record is not None:
-            self._record_groups(record, make_alert(*stored.fields()), to.routes)
+            self._record_groups(record, make_alert(*stored.fields()), routed_to.routes)
 
     async def routed(self) -> None:
         """Return when all alerts have their groups, including those that need a long search."""
@@ -192,16 +192,17 @@ class Dispatcher:
 
     def _group_route(self, route: Route) -> GroupRoute:
         """What the groups of a route have in common."""
-        found = self._group_routes.get(route)
-        if found is None:
-            context, pipeline = self._context, self.pipeline_of(route)
+        group_route = self._group_routes.get(route)
+        if group_route is None:
+            context = self._context
+            pipeline = self.pipeline_of(route)
             details = GroupDetails(
                 route, context.clock, context.render_labels, recorded_route(route, pipeline)
             )
             interval_us = route.options.group_interval_ns // 1000
-            found = GroupRoute(route, pipeline, self._places, details, context, interval_us)
-            self._group_routes[route] = found
-        return found
+            group_route = GroupRoute(route, pipeline, self._places, details, context, interval_us)
+            self._group_routes[route] = group_route
+        return group_route
 
     def record(self, posted: Sequence[tuple[bool, Alert]]) -> None:
         """Record alerts that were posted: which are new, and which groups they are in."""
@@ -224,21 +225,24 @@ class Dispatcher:
     async def record_all(self) -> None:
         """Record the groups of all stored alerts, after the groups were made anew."""
         for group in self._groups:
-            for stored in group.rows.stored() if self._context.recording.record else ():
+            if not self._context.recording.record:
+                continue
+            for stored in group.rows.stored():
+                # A reload may have turned the recorder off during the pause.
                 if (record := self._context.recording.record) is not None:
                     record(AlertGrouped(make_alert(*stored.fields()), group.info))
                 await self._clock.pause()
 
-    def members_in_order(self) -> Generator[None, None, list[GroupRows]]:
-        """The members of all groups, sorted in steps by the labels of the group and then by its receiver.
+    def rows_in_order(self) -> Generator[None, None, list[GroupRows]]:
+        """The rows of all groups, sorted in steps by the labels of the group and then by its receiver.
 
         Some of the groups may have ended.
         """
-        return self._groups.members_in_order()
+        return self._groups.rows_in_order()
 
-    def sorted_members(self) -> list[GroupRows]:
-        """The members of the groups that have not ended, sorted without a pause."""
-        return [members for members in completed(self.members_in_order()) if not members.is_closed]
+    def sorted_rows(self) -> list[GroupRows]:
+        """The rows of the groups that have not ended, sorted without a pause."""
+        return [rows for rows in completed(self.rows_in_order()) if not rows.is_closed]
 
     def groups(self) -> Iterator[Group]:
         """All groups. The event loop may go on meanwhile: see :meth:`GroupList.__iter__`."""
@@ -250,8 +254,8 @@ class Dispatcher:
     def routes_with_groups(self) -> list[Route]:
         return self._groups.routes()
 
-    def members_by_key(self) -> Iterator[tuple[str, GroupRows]]:
-        """The key and the members of each present group. A group may end while the caller iterates."""
+    def rows_by_key(self) -> Iterator[tuple[str, GroupRows]]:
+        """The key and the rows of each present group. A group may end while the caller iterates."""
         for group in self._groups:
             if not group.rows.is_closed:
                 yield group.key, group.rows
@@ -277,15 +281,15 @@ class Dispatcher:
         If alerts may be routed differently now, the groups flush at once, as they may have gained alerts.
         """
         is_rerouted = self._root.ways() != old._root.ways()
-        before: LargeDict[GroupName, Group] = LargeDict()
+        predecessors: LargeDict[GroupName, Group] = LargeDict()
         for group in old._groups:
-            before[group.identity] = group
+            predecessors[group.identity] = group
             await self._clock.pause()
         for group in self._groups:
-            if (predecessor := before.get(group.identity)) is not None:
+            if (predecessor := predecessors.get(group.identity)) is not None:
                 group.succeed(predecessor, at_once=is_rerouted)
             await self._clock.pause()
-        await in_steps(emptying(before), self._clock.pause)
+        await in_steps(emptying(predecessors), self._clock.pause)
 
     async def halt(self, *, is_reload: bool = False, end_waits: Callable[[], None] = lambda: None) -> None:
         """Flush no more. Attempts get a moment to be answered; then their flushes are cut off, to be made again.
@@ -297,13 +301,13 @@ class Dispatcher:
         self._is_running = False
         await self._late.stop()
         context = self._context
-        timers = context.timing.on_time, context.timing.together, context.deadlines
-        self._cancelled += [one.clear() for one in timers]
+        all_timers = context.timing.on_time, context.timing.together, context.deadlines
+        self._cancelled += [timers.clear() for timers in all_timers]
         for groups in batches(self._groups):
             for group in groups:
                 group.halt(is_reload=is_reload)
             await self._clock.pause()
-        self._cancelled += [one.clear() for one in timers]  # Flushes may have set timers meanwhile.
+        self._cancelled += [timers.clear() for timers in all_timers]  # Flushes may have set timers meanwhile.
         end_waits()
         flushing = context.flushing
         with contextlib.suppress(TimeoutError):

@@ -146,9 +146,9 @@ class Acknowledged(NamedTuple):
     among: Alerts
     """The alerts that no stage before the silences has dropped."""
     hashes: frozenset[int]
-    """Those of them that nothing but acknowledgements silence."""
+    """The hashes of the alerts in ``among`` that nothing but acknowledgements silence."""
     firing: frozenset[int]
-    """Those of these that fire."""
+    """The firing ones among ``hashes``."""
     ends_ns: Mapping[int, int]
     """For each firing alert that is no longer silenced, when its last acknowledgement ended."""
     owed: frozenset[int] = frozenset()
@@ -164,7 +164,16 @@ class AwaitedFallback(NamedTuple):
 
 
 class Flush(NamedTuple):
-    """One run of a group through its receiver's pipeline."""
+    """One run of a group through its receiver's pipeline.
+
+    The group sets the fields up to ``group_info``, and those that come from its route. The others are notes that one
+    step leaves for a later one, in a copy of the flush:
+
+    * the group: ``lingering``, ``only_for`` and ``first_now_ns``;
+    * the pipeline: ``muted``, ``muted_among``, ``muted_resolved``, ``is_quiet_time`` and ``background``;
+    * the stages: ``muted_after_end``, ``has_twin_on_duty``, ``acknowledged`` and ``maybe_inhibited``;
+    * a fallback: ``awaited``, ``fallback_for`` and ``fired_again``.
+    """
 
     group: FlushedGroup
     receiver: str
@@ -201,7 +210,10 @@ class Flush(NamedTuple):
     interval_us: int = 0
     """The ``group_interval`` of the route."""
     only_for: frozenset[int] = frozenset()
-    """If not empty, the flush is out of turn, and not for integrations that have got these in this interval."""
+    """The hashes of the alerts for which the flush is out of turn; empty for a flush that is for all integrations.
+
+    An integration that has got all these alerts since the last regular flush is passed over.
+    """
     maybe_inhibited: frozenset[int] = frozenset()
     """The hashes of alerts whose inhibiting alert may not have been received since the start."""
     fallback_for: str = ""

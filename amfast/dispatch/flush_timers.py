@@ -69,8 +69,8 @@ class FlushTimers:
         """Cancel all calls. The entries are returned because freeing them at once may take long."""
         if self._timer is not None:
             self._timer.cancel()
-        left, self._heap, self._timer = self._heap, [], None
-        return left
+        entries, self._heap, self._timer = self._heap, [], None
+        return entries
 
     def _set_timer(self) -> None:
         if self._timer is not None:
@@ -81,7 +81,8 @@ class FlushTimers:
         )
 
     def _call_due(self) -> None:
-        heap, now_us = self._heap, self._clock.monotonic_us()
+        heap = self._heap
+        now_us = self._clock.monotonic_us()
         self._timer_us = _BUSY  # What is put meanwhile sets no timer.
         for _ in range(self._at_once):
             if not heap or heap[0][0] > now_us + TIMER_RESOLUTION_US:

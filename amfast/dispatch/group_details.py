@@ -24,16 +24,16 @@ def recorded_route(route: Route, pipeline: FlushPipeline) -> bytes:
     After a reload, only this says for how long an alert had to wait, and whether it could reach anybody.
     """
     options = route.options
-    members: dict[str, object] = {
+    fields: dict[str, object] = {
         "receiver": options.receiver,
         "groupWait": format_duration(options.group_wait_ns),
         "groupInterval": format_duration(options.group_interval_ns),
     }
     if pipeline.min_age_ns:
-        members["minAge"] = format_duration(pipeline.min_age_ns)
+        fields["minAge"] = format_duration(pipeline.min_age_ns)
     if not pipeline.has_receivers:
-        members["hasIntegrations"] = False
-    return encode(members)[1:].encode("utf-8", "replace")
+        fields["hasIntegrations"] = False
+    return encode(fields)[1:].encode("utf-8", "replace")
 
 
 class GroupDetails:
@@ -55,15 +55,15 @@ class GroupDetails:
         """The name under which the history knows the group with these values."""
         return self._route.name, values
 
-    def __call__(self, members: GroupRows) -> bytes | Generator[None, None, bytes]:
+    def __call__(self, rows: GroupRows) -> bytes | Generator[None, None, bytes]:
         """The last part of a group's JSON, or a generator that computes it in steps."""
-        labels = self._route.group_labels(members.values)
+        labels = self._route.group_labels(rows.values)
         if self._route.options.labels_are_templates:
-            return self._in_steps(members, labels)
+            return self._in_steps(rows, labels)
         return self._json(labels, self._route.options.labels)
 
-    def _in_steps(self, members: GroupRows, labels: Labels) -> Generator[None, None, bytes]:
-        rendered = yield from self._rendered(members, labels)
+    def _in_steps(self, rows: GroupRows, labels: Labels) -> Generator[None, None, bytes]:
+        rendered = yield from self._rendered(rows, labels)
         return self._json(labels, rendered)
 
     def _json(self, labels: Labels, route_labels: Labels) -> bytes:
@@ -74,15 +74,17 @@ class GroupDetails:
         }
         return encode(shown)[1:].encode("utf-8", "replace")
 
-    def _rendered(self, members: GroupRows, labels: Labels) -> Generator[None, None, Labels]:
+    def _rendered(self, rows: GroupRows, labels: Labels) -> Generator[None, None, Labels]:
         """The route labels, rendered over the alerts of this moment or of shortly before."""
         now_us = self._clock.monotonic_us()
         if now_us - self._shown_since_us >= LABELS_SHOWN_US:
-            self._shown, self._shown_since_us = {}, now_us
-        shown = self._shown.get(members.values)
+            self._shown = {}
+            self._shown_since_us = now_us
+        shown = self._shown.get(rows.values)
         if shown is None:
-            route, now_ns = self._route, self._clock.now_ns()
-            snapshot, held = yield from take_held_snapshot(members, now_ns)
+            route = self._route
+            now_ns = self._clock.now_ns()
+            snapshot, held = yield from take_held_snapshot(rows, now_ns)
             flush = Flush(
                 DetachedGroup(),
                 receiver=route.options.receiver,
@@ -94,6 +96,6 @@ class GroupDetails:
                 route_labels=route.options.labels,
             )
             shown, _problems = yield from self._render_labels(flush, snapshot.alerts())
-            self._shown[members.values] = shown
+            self._shown[rows.values] = shown
             del held
         return shown

@@ -70,9 +70,12 @@ class GroupList:
     def clear(self) -> Iterator[None]:
         """Remove all groups. The iterator that this returns frees their memory, a slice at each step."""
         steps = [*map(emptying, self._by_route.values()), self._order.emptying(), emptying(self._slots)]
-        self._by_route, self._slots, self._free_slots, self._order = {}, [], array("I"), GroupOrder()
+        self._by_route = {}
+        self._slots = []
+        self._free_slots = array("I")
+        self._order = GroupOrder()
         return chain.from_iterable(steps)
 
-    def members_in_order(self) -> Generator[None, None, list[GroupRows]]:
-        """See :meth:`GroupOrder.members`."""
-        return self._order.members()
+    def rows_in_order(self) -> Generator[None, None, list[GroupRows]]:
+        """See :meth:`GroupOrder.rows`."""
+        return self._order.rows()

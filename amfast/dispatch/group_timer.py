@@ -16,7 +16,10 @@ from amfast.runtime.clock import Clock
 
 _IN_STEP_BEFORE_US: Final = 500_000
 _IN_STEP_AFTER_US: Final = 2_000_000
-"""A group is in step with a collision that came at most so long before and after the end of its own peer wait."""
+"""A group is in step with a collision that came at most so long before and after the end of its own peer wait.
+
+:meth:`GroupTimer._is_in_step` has an example.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,7 +119,9 @@ class GroupTimer:
     @property
     def is_next_extra(self) -> bool:
         """Whether the next flush was asked for, and comes before the next regular time."""
-        return self.due_us is not None and self._asked_us == self.due_us != self.due_after(self.due_us - 1)
+        if self.due_us is None or self._asked_us != self.due_us:
+            return False
+        return self.due_us != self.due_after(self.due_us - 1)
 
     def forget_asked(self) -> None:
         """Note that a flush begins, which asks anew for what it needs."""
@@ -135,7 +140,9 @@ class GroupTimer:
 
     def tick(self) -> None:
         """Set the time of the next flush, and call the group."""
-        group, due_us, timing = self._group, self.due_us, self._timing
+        group = self._group
+        due_us = self.due_us
+        timing = self._timing
         if group is None or due_us is None:
             return
         now_us = timing.clock.monotonic_us()
@@ -162,7 +169,8 @@ class GroupTimer:
         Say the group is due at 600 s, with an interval of 300 s and a peer wait of 15 s. It had its turn at 315 s, so
         it is in step with a collision between 314.5 s and 317 s.
         """
-        timing, collided_us = self._timing, self._timing.collided_us()
+        timing = self._timing
+        collided_us = self._timing.collided_us()
         if not collided_us or self.due_us is None:
             return False
         if timing.clock.monotonic_us() - collided_us > self._interval_us:

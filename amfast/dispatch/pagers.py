@@ -30,14 +30,18 @@ class Pagers:
 
     @property
     def group_wait_ns(self) -> int:
-        """The lead's own, within the range of the routes on duty. Nothing else tells a pager from a chat."""
+        """The lead's own ``group_wait``, kept between the shortest and the longest of the routes on duty.
+
+        The node cannot know which of those routes pages and which only writes to a chat.
+        """
         now_ns = self.now_ns()
         on_duty = [
             route
             for route in self.paging
             if not self.muting(route.active_time_intervals, route.mute_time_intervals, now_ns)
         ]
-        waits_ns = [route.options.group_wait_ns for route in on_duty or self.paging or [self.lead]]
+        routes = on_duty or self.paging or [self.lead]
+        waits_ns = [route.options.group_wait_ns for route in routes]
         return min(max(self.lead.options.group_wait_ns, min(waits_ns)), max(waits_ns))
 
     @property
@@ -55,7 +59,7 @@ class PagerBook:
         self._pipelines = pipelines
         self._muting = muting
         self._clock = clock
-        self._made: dict[tuple[Route, tuple[Route, ...]], PagerTimers] = {}
+        self._pagers: dict[tuple[Route, tuple[Route, ...]], PagerTimers] = {}
 
     def of_alert(self, route: Route, labels: Labels) -> PagerTimers | None:
         """The pagers of one alert on a route; None if routing it takes too long."""
@@ -66,21 +70,29 @@ class PagerBook:
 
     def of(self, route: Route, routes: tuple[Route, ...]) -> PagerTimers:
         """What :meth:`make` gives for the present, made once for all alerts with these routes."""
-        if (pager := self._made.get((route, routes))) is None:
-            if len(self._made) >= REMEMBERED:
-                self._made.clear()
-            pager = self._made[route, routes] = self.make(route, routes)
+        if (pager := self._pagers.get((route, routes))) is None:
+            if len(self._pagers) >= REMEMBERED:
+                self._pagers.clear()
+            pager = self._pagers[route, routes] = self.make(route, routes)
         return pager
 
     def make(self, route: Route, routes: Sequence[Route], at_ns: int | None = None) -> PagerTimers:
         """``routes`` are all that take an alert. With ``at_ns`` the answer is for that time."""
         if len(routes) == 1 or not self._pipelines[route.options.receiver].min_age_ns:
             return route.options
-        pipelines = {other: self._pipelines[other.options.receiver] for other in routes}
-        paging = [other for other, its in pipelines.items() if its.has_receivers and not its.min_age_ns]
-        rota = _rota_of(route, {other: its.min_age_ns for other, its in pipelines.items()}, paging)
+        pipelines = {taking_route: self._pipelines[taking_route.options.receiver] for taking_route in routes}
+        paging = [
+            taking_route
+            for taking_route, pipeline in pipelines.items()
+            if pipeline.has_receivers and not pipeline.min_age_ns
+        ]
+        rota = _rota_of(
+            route, {taking_route: pipeline.min_age_ns for taking_route, pipeline in pipelines.items()}, paging
+        )
         now_ns = self._clock.now_ns if at_ns is None else lambda: at_ns
-        return Pagers(route, paging, rota, self._muting, now_ns) if paging or rota.reliefs else route.options
+        if not paging and not rota.reliefs:
+            return route.options
+        return Pagers(route, paging, rota, self._muting, now_ns)
 
 
 def _rota_of(lead: Route, min_ages_ns: Mapping[Route, int], paging: Sequence[Route]) -> Rota:

@@ -61,7 +61,7 @@ _ROOT_DEFAULTS = RouteOptions(
 class Route:
     """One node of the tree, what it inherits filled in.
 
-    ``key`` is printed into group keys and may repeat among siblings; ``id`` is unique, and another when a route is put
+    ``key`` is printed into group keys and may repeat among siblings; ``id`` is unique, and changes when a route is put
     before this one. ``name`` is the key, with a number behind it for each further route that has the same.
     """
 
@@ -81,13 +81,13 @@ class Route:
     asked_labels: frozenset[str] = frozenset()
     """The names in the matchers of this route and of those above it."""
     _index: MatcherIndex[int] | None = field(init=False, repr=False, default=None)
-    """The places of the children, by what they need to match; None without children."""
+    """The positions of the children, by what they need to match; None without children."""
 
     def __post_init__(self) -> None:
         if self.children:
             index: MatcherIndex[int] = MatcherIndex()
-            for place, child in enumerate(self.children):
-                index.add(place, child.matchers)
+            for position, child in enumerate(self.children):
+                index.add(position, child.matchers)
             object.__setattr__(self, "_index", index)
 
     @property
@@ -106,14 +106,14 @@ class Route:
             return []
         if self._index is None:
             return [self]
-        found: list[Route] = []
-        for place in sorted(self._index.candidates(labels, budget)):
-            child = self.children[place]
-            taken = child.match(labels, budget)
-            found += taken
-            if taken and not child.goes_on:
+        routes: list[Route] = []
+        for position in sorted(self._index.candidates(labels, budget)):
+            child = self.children[position]
+            child_routes = child.match(labels, budget)
+            routes += child_routes
+            if child_routes and not child.goes_on:
                 break
-        return found or [self]
+        return routes or [self]
 
     def walk(self) -> Iterator[Route]:
         """This route and all below it, parents first."""
@@ -219,5 +219,5 @@ def _inherit(config: RouteConfig, inherited: RouteOptions) -> RouteOptions:
     )
 
 
-def _or(own: int | None, inherited: int) -> int:
-    return inherited if own is None else own
+def _or(configured: int | None, inherited: int) -> int:
+    return inherited if configured is None else configured

@@ -18,7 +18,7 @@ _COMPARISONS: Final = 20
 
 
 async def snapshot_between_requests(
-    members: GroupRows, arrivals: Arrivals, clock: Clock, *, with_texts: bool
+    rows: GroupRows, arrivals: Arrivals, clock: Clock, *, with_texts: bool
 ) -> Snapshot:
     """Take a snapshot at a moment when no request is half stored, so that none is split over two flushes.
 
@@ -26,7 +26,7 @@ async def snapshot_between_requests(
     """
     first_waited_us = None
     while True:
-        if not members.sort(STEP_ITEMS * _COMPARISONS):
+        if not rows.sort(STEP_ITEMS * _COMPARISONS):
             await clock.pause()
             continue
         if not arrivals.is_under_way:
@@ -36,32 +36,32 @@ async def snapshot_between_requests(
         elif clock.monotonic_us() - first_waited_us >= OTHERS_S * 1e6:
             break
         await arrivals.wait()
-    snapshot = Snapshot(members, clock.now_ns(), make_alert)
+    snapshot = Snapshot(rows, clock.now_ns(), make_alert)
     while not snapshot.read(STEP_ITEMS, with_texts):
         await clock.pause()
     return snapshot
 
 
 def take_snapshot(
-    members: GroupRows, now_ns: int, *, with_texts: bool = True
+    rows: GroupRows, now_ns: int, *, with_texts: bool = True
 ) -> Generator[None, None, Snapshot]:
     """Sort the alerts and copy their state, in steps. Without texts, only their labels can be asked for."""
-    while not members.sort(STEP_ITEMS * _COMPARISONS):
+    while not rows.sort(STEP_ITEMS * _COMPARISONS):
         yield
-    snapshot = Snapshot(members, now_ns, make_alert)
+    snapshot = Snapshot(rows, now_ns, make_alert)
     while not snapshot.read(STEP_ITEMS, with_texts):
         yield
     return snapshot
 
 
 def take_held_snapshot(
-    members: GroupRows, now_ns: int
+    rows: GroupRows, now_ns: int
 ) -> Generator[None, None, tuple[Snapshot, list[StoredAlert]]]:
     """Take a snapshot outside a flush. It is valid for as long as the caller keeps the list of stored alerts.
 
     Otherwise a flush might remove alerts from the group meanwhile, and the table would give their rows to others.
     """
-    while not members.sort(STEP_ITEMS * _COMPARISONS):
+    while not rows.sort(STEP_ITEMS * _COMPARISONS):
         yield
-    held = members.stored()
-    return (yield from take_snapshot(members, now_ns)), held
+    held = rows.stored()
+    return (yield from take_snapshot(rows, now_ns)), held

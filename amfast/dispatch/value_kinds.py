@@ -46,26 +46,26 @@ class ValueKinds:
         budget = Budget()
         candidates = self._patterns[name].candidates(value, budget) if name in self._patterns else []
         try:
-            found = frozenset([one for one in candidates if one.matches(value, budget)])
+            matching = frozenset([pattern for pattern in candidates if pattern.matches(value, budget)])
         except OverBudgetError:
             return None
-        if not found:
+        if not matching:
             return 0
-        kind = self._kinds.get((name, found))
+        kind = self._kinds.get((name, matching))
         if kind is None and len(self._kinds) < KINDS_MAX:
-            kind = self._kinds[name, found] = len(self._kinds) + 1
+            kind = self._kinds[name, matching] = len(self._kinds) + 1
         return kind
 
 
 def _keys(root: Route) -> dict[Key, None]:
     """The values and patterns of all matchers, but for labels that group alerts or whose absence a matcher accepts."""
     keys: dict[Key, None] = {}
-    whole = {name for route in root.walk() for name in route.options.group_by}
+    names_without_kinds = {name for route in root.walk() for name in route.options.group_by}
     for route in root.walk():
         for matcher in route.matchers:
             values = (matcher.value,) if matcher.pattern is None else filed_by(matcher.value)
             if values is None or "" in values:
-                whole.add(matcher.name)
+                names_without_kinds.add(matcher.name)
             else:
-                keys.update({(matcher.name, one): None for one in values})
-    return {key: None for key in keys if key[0] not in whole}
+                keys.update({(matcher.name, literal_or_pattern): None for literal_or_pattern in values})
+    return {key: None for key in keys if key[0] not in names_without_kinds}

@@ -82,7 +82,7 @@ def test_the_routes_are_asked_once_for_all_new_alerts_of_one_kind(monkeypatch: p
         monkeypatch.setattr(Destinations, "of", lambda *args: asked.append(args) or find(*args))
         post(side, range(1000), 100)
         assert len(asked) == 1
-        assert len(side.dispatcher.sorted_members()[0]) == 1000
+        assert len(side.dispatcher.sorted_rows()[0]) == 1000
 
     run_virtual(main)
 
@@ -107,7 +107,7 @@ def test_the_routes_are_asked_once_for_all_values_that_their_matchers_do_not_tel
         monkeypatch.setattr(Destinations, "of", lambda *args: asked.append(args) or find(*args))
         post(side, range(1000), 100)
         assert len(asked) == 2
-        assert sorted(map(len, side.dispatcher.sorted_members())) == [1, 999]
+        assert sorted(map(len, side.dispatcher.sorted_rows())) == [1, 999]
 
     run_virtual(main)
 
@@ -148,13 +148,13 @@ def test_alerts_that_fire_again_are_not_searched_for_one_by_one() -> None:
         count = 3000
         post(side, range(count), 1)
         await clock.sleep(15)
-        assert [len(group) for group in side.dispatcher.sorted_members()] == [
+        assert [len(group) for group in side.dispatcher.sorted_rows()] == [
             count
         ]  # the other group has notified the resolution
         before = side.store.places.searched
         for first in range(0, count, 100):
             post(side, range(first, first + 100), 1000)
-        assert [len(group) for group in side.dispatcher.sorted_members()] == [count, count]
+        assert [len(group) for group in side.dispatcher.sorted_rows()] == [count, count]
         assert side.store.places.searched - before <= 2 * count
         await side.dispatcher.stop()
 
@@ -168,7 +168,7 @@ def test_new_members_of_a_large_group_come_into_order_in_slices_and_cost_what_th
         random.Random(SEED).shuffle(numbers)
         for first in range(0, 58_000, 1000):
             post(side, numbers[first : first + 1000], 1000)
-        (group,) = side.dispatcher.sorted_members()
+        (group,) = side.dispatcher.sorted_rows()
         while not group.sort(100_000):
             pass
         post(side, numbers[58_000:], 1000)

@@ -478,7 +478,7 @@ def test_a_route_to_a_receiver_that_is_not_there_is_no_configuration() -> None:
             await node.running.apply(replace(node.running.config, receivers=()))
         post(node.store, WARNING)
         assert node.queries.dispatcher is not None
-        assert len(node.queries.dispatcher.sorted_members()) == 1
+        assert len(node.queries.dispatcher.sorted_rows()) == 1
         await node.running.stop()
 
     run_virtual(main)

@@ -89,7 +89,7 @@ def test_a_label_is_that_of_the_alerts_which_were_there_when_it_was_asked_for(
 
     async def main(clock: VirtualClock) -> None:
         side = with_label(clock, monkeypatch, "{{ (index .Alerts 4999).Labels.instance }}")
-        (members,) = side.dispatcher.sorted_members()
+        (members,) = side.dispatcher.sorted_rows()
         assert members.sort(1_000_000)
         steps = GroupDetails(side.dispatcher.root, clock, alert_side._unrendered)(members)
         assert isinstance(steps, Generator)

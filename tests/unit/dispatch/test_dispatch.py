@@ -247,7 +247,7 @@ def test_groups_are_listed_by_their_labels_in_whatever_order_they_come() -> None
             for team in teams:
                 put(alert(team=team, i="1"))
             named = {id(group.rows): group.labels["team"] for group in dispatcher._groups}
-            listed = [named[id(members)] for members in dispatcher.sorted_members()]
+            listed = [named[id(members)] for members in dispatcher.sorted_rows()]
             assert listed == sorted(named.values())
         await dispatcher.stop()
 
@@ -279,7 +279,7 @@ def test_a_few_large_groups_are_let_go_while_other_things_go_on(monkeypatch: pyt
         monkeypatch.setattr(clock, "sleep", lambda seconds: pauses.append(seconds) or sleep(seconds))
         await dispatcher.stop()
         assert pauses.count(0) >= 3
-        assert not dispatcher.sorted_members()
+        assert not dispatcher.sorted_rows()
 
     run_virtual(main)
 
@@ -288,10 +288,10 @@ def test_a_resolved_alert_is_notified_once_and_the_empty_group_goes() -> None:
     async def main(clock: VirtualClock) -> None:
         dispatcher, recorder, put = await build(clock)
         put(alert(team="t", i="1", ends=10))
-        assert len(dispatcher.sorted_members()) == 1
+        assert len(dispatcher.sorted_rows()) == 1
         await clock.sleep(100)
         assert recorder.flushes == [(5, ["1"], [False]), (25, ["1"], [True])]
-        assert dispatcher.sorted_members() == list(dispatcher._groups) == []
+        assert dispatcher.sorted_rows() == list(dispatcher._groups) == []
         put(alert(team="t", i="1", starts=100, ends=200))
         await clock.sleep(6)
         assert recorder.times[-1] == 105, "a new group waits again"

@@ -44,7 +44,7 @@ def test_a_list_has_every_group_once_and_in_order_whatever_happens_while_it_is_m
             groups.pop(rng.randrange(len(groups))).rows.is_closed = True
             order.forget()
         elif action < 0.7:
-            lists.append((order.members(), groups.copy()))
+            lists.append((order.rows(), groups.copy()))
             continue
         for making in rng.sample(lists, min(len(lists), 2)):
             members, before = making
@@ -66,17 +66,17 @@ def test_groups_that_have_ended_do_not_pile_up() -> None:
     for number in range(5000):
         group = Group((number, ""), Rows(number))
         order.add(group)  # type: ignore[arg-type]
-        for _ in order.members():
+        for _ in order.rows():
             pass
         group.rows.is_closed = True
         order.forget()
-    assert len(order._members) < 1000
+    assert len(order._rows) < 1000
 
 
 def test_groups_that_are_in_order_already_are_handed_over_in_slices() -> None:
     order = GroupOrder()
     for number in range(30_000):
         order.add(Group((number, ""), Rows(number)))  # type: ignore[arg-type]
-    for _ in order.members():
+    for _ in order.rows():
         pass
-    assert len(list(order.members())) == 30_000 // group_order.STEP_ITEMS - 1
+    assert len(list(order.rows())) == 30_000 // group_order.STEP_ITEMS - 1

@@ -171,9 +171,9 @@ def test_a_group_that_a_time_interval_mutes_is_shown_so_after_a_reload_that_keep
         node.recorder.whole[0].group.mark_muted(("night",), PlainAlerts((), 0))
         await node.load(mute_time_intervals=("night",))
         assert node.dispatcher is not None
-        assert [members.muted_by for members in node.dispatcher.sorted_members()] == [("night",)]
+        assert [members.muted_by for members in node.dispatcher.sorted_rows()] == [("night",)]
         await node.load()
-        assert [members.muted_by for members in node.dispatcher.sorted_members()] == [()]
+        assert [members.muted_by for members in node.dispatcher.sorted_rows()] == [()]
         await node.dispatcher.stop()
 
     run_virtual(main)

@@ -61,7 +61,7 @@ def test_groups_that_have_ended_are_let_go_though_nobody_lists_groups() -> None:
             seen.update(side.dispatcher.groups())
             await clock.sleep(200)
         assert 50 <= len(seen) < 100
-        assert len(side.dispatcher.sorted_members()) == 50
+        assert len(side.dispatcher.sorted_rows()) == 50
         await side.dispatcher.stop()
 
     run_virtual(main)

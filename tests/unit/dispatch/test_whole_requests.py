@@ -102,7 +102,7 @@ def test_a_request_that_comes_while_a_flush_copies_the_alerts_is_left_to_the_nex
         names = [str(n) for n in range(3 * STEP_ITEMS)]
         life.post(*(alert(i=name, ends=9000) for name in names))
         await life.clock.sleep(10)
-        (members,) = life.queries.dispatcher.sorted_members()
+        (members,) = life.queries.dispatcher.sorted_rows()
         copying = take_snapshot(members, life.clock.now_ns())
         next(copying)
         life.post(*(alert(i=name, ends=10) for name in names))

@@ -201,11 +201,11 @@ def test_destinations_are_remembered_within_bounds() -> None:
     destinations = Destinations(build_routes(RouteConfig(receiver="r", routes=(child,))))
     first, long = destinations.of({"a": "x0"}), {"a": "x" * LETTERS_REMEMBERED}
     assert destinations.of(long) is first
-    assert [key for key in destinations._known if not isinstance(key, int)] == [("a", "x0")]
+    assert [key for key in destinations._by_cache_key if not isinstance(key, int)] == [("a", "x0")]
     for number in range(REMEMBERED + 1):
         assert destinations.of({"a": f"x{number}"}) is first
     assert first.receivers == ("x",)
-    assert ("a", "x0") not in destinations._known
+    assert ("a", "x0") not in destinations._by_cache_key
 
 
 def test_values_of_more_kinds_than_are_known_go_their_ways_also_after_others_have_gone() -> None:

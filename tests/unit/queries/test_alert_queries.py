@@ -273,7 +273,7 @@ def test_a_list_that_the_cycle_collector_ends_lets_go_of_the_group_it_was_showin
         listing = side.queries._listing(
             side.queries._query(AlertFilter())
         )  # The collector begins with the oldest.
-        groups: list[object] = [*side.dispatcher.sorted_members()]
+        groups: list[object] = [*side.dispatcher.sorted_rows()]
         listing.set_groups(groups)
         assert listing.in_groups()
         groups.append(listing)

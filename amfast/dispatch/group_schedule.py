@@ -1,0 +1,302 @@
+"""Decides when a group is flushed out of turn, or moves its phase. The regular times are in ``group_timer.py``.
+
+An alert that joins a group normally waits for the next regular flush. It need not if the group *awaits* it
+(``group_state.py``), if it flaps so that no regular flush sees it (``blips.py``), or if it reaches a ``min_age``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import Final, Protocol
+
+from amfast._ext.alerts.fingerprint import alert_hash
+from amfast._ext.alerts.grouping import GroupRows
+from amfast._ext.alerts.table import StoredAlert
+from amfast.dispatch.blips import NO_BLIPS
+from amfast.dispatch.flush import (
+    MARGIN_US,
+    NO_ESCALATION,
+    STAGGER,
+    Escalation,
+    FlushPipeline,
+    PagerTimers,
+    spacing_ns,
+)
+from amfast.dispatch.group_state import (
+    NO_HASHES,
+    STOPPED,
+    Awaited,
+    GroupState,
+    RunningFlush,
+)
+from amfast.dispatch.group_timer import GroupTimer, GroupTiming
+from amfast.dispatch.route import Route
+from amfast.model.labels import Labels
+from amfast.runtime.clock import Clock
+
+_LOOK_SPACING_NS: Final = 1_000_000_000
+"""In a storm, new alerts make an escalated group go through its rows only this often."""
+
+
+class _Context(Protocol):
+    """What a schedule needs of :class:`amfast.dispatch.group.GroupContext`."""
+
+    @property
+    def clock(self) -> Clock: ...
+
+    @property
+    def timing(self) -> GroupTiming: ...
+
+    @property
+    def pager_of(self) -> Callable[[Route, Labels], PagerTimers | None]: ...
+
+
+class _Shared(Protocol):
+    """What a schedule needs of :class:`amfast.dispatch.group.GroupRoute`."""
+
+    @property
+    def route(self) -> Route: ...
+
+    @property
+    def pipeline(self) -> FlushPipeline: ...
+
+    @property
+    def context(self) -> _Context: ...
+
+    @property
+    def interval_us(self) -> int: ...
+
+
+class GroupSchedule:
+    """The part of :class:`amfast.dispatch.group.Group` that watches the alerts and sets the timer.
+
+    It is a base class because a second object for each of tens of thousands of groups would cost memory.
+    """
+
+    __slots__ = (
+        "_awaited",
+        "_blips",
+        "_fired",
+        "_key",
+        "_labels",
+        "_running",
+        "_shared",
+        "escalation",
+        "flushed_us",
+        "pager",
+        "rows",
+        "state",
+        "timer",
+    )
+
+    def __init__(self, shared: _Shared, rows: GroupRows, pager: PagerTimers) -> None:
+        self._shared = shared
+        self.rows = rows
+        self.pager = pager
+        """The timers of the group's own route, unless its receiver has a ``min_age``.
+
+        Then they are those of the routes that notify its first alert without one. The group takes this
+        ``group_wait``, and this ``group_interval`` until it escalates, so that it looks at its alerts as often.
+        """
+        self.state = GroupState.NEW
+        self.timer = GroupTimer(shared.context.timing, shared.interval_us)
+        self.flushed_us: int | None = None
+        """The monotonic time at which the last flush began, also under an earlier configuration."""
+        self._running: tuple[RunningFlush, ...] = ()
+        """The latest comes last. The others deliver."""
+        self._fired = NO_HASHES
+        """The hashes of the firing alerts of the last flush for all, once one has ended while a notification waited."""
+        self._blips = NO_BLIPS
+        self._key = ""
+        self._labels: Labels | None = None
+        self.escalation = NO_ESCALATION
+        self._await(Awaited.NONE)
+
+    @property
+    def route(self) -> Route:
+        return self._shared.route
+
+    @property
+    def values(self) -> tuple[str, ...]:
+        """The values of the group labels, as ``Route.group_values`` gives them."""
+        return self.rows.values
+
+    @property
+    def labels(self) -> Labels:
+        if self._labels is None:
+            self._labels = self.route.group_labels(self.values)
+        return self._labels
+
+    @property
+    def key(self) -> str:
+        """The group's name in the notification log (docs/development/alertmanager/notify.md, Groups)."""
+        self._key = self._key or self.route.group_key(self.labels)
+        return self._key
+
+    @property
+    def is_halted(self) -> bool:
+        return self.state in STOPPED
+
+    @property
+    def due_us(self) -> int | None:
+        """The monotonic time of the next flush, once it is set."""
+        return self.timer.due_us
+
+    # Flushes that other parts ask for
+
+    def flush_by(self, time_us: int) -> None:
+        """See :class:`amfast.dispatch.flush.FlushedGroup`."""
+        if self._awaited is Awaited.EXTRA_FLUSH:
+            self._await(Awaited.NONE)
+        self.timer.ask_for(time_us)
+
+    def flush_for(self, hashes: frozenset[int]) -> None:
+        """Flush now for the integrations that lack one of these alerts, or for all if more is asked for."""
+        if self._awaited is Awaited.EXTRA_FLUSH or not self.timer.is_asked_for:
+            self._fired |= hashes
+            self._await(Awaited.EXTRA_FLUSH)
+        self.timer.ask_for(self._shared.context.clock.monotonic_us())
+
+    def only_for(self, *, is_under_way: bool) -> frozenset[int]:
+        """What :attr:`amfast.dispatch.flush.Flush.only_for` is for the latest flush, or will be for the next."""
+        if is_under_way:
+            return self._running[-1].only_for if self._running else NO_HASHES
+        is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_next_extra
+        return self._fired if is_extra else NO_HASHES
+
+    def on_older_incidents(self) -> None:
+        """Flush now if the group has yet to escalate, because the time that it has asked for may be too late."""
+        if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
+            self.flush_by(self._shared.context.clock.monotonic_us())
+
+    # Awaited alerts
+
+    def _await(self, awaited: Awaited) -> None:
+        """Note which alerts are awaited. The rows call :meth:`_on_alert` only while needed, as they may be many."""
+        self._awaited = awaited
+        is_watching = awaited is not Awaited.NONE or self._blips.in_step or self._shared.pipeline.min_age_ns
+        self.rows.on_alert = self._on_alert if is_watching else None
+
+    def _await_new_life(self, only_for: frozenset[int]) -> None:
+        """Note that nothing fires. After a flush for some integrations only, the others need the phase as it is."""
+        self._await(Awaited.SUCCESSOR if only_for else Awaited.NEW_LIFE)
+
+    def _on_alert(self, alert: StoredAlert, has_joined: bool) -> None:
+        """An alert has joined the group or fires again: decide whether the next flush has to come at another time."""
+        clock = self._shared.context.clock
+        awaited = self._awaited
+        now_ns = clock.now_ns()
+        if alert.ends_at_ns <= now_ns:
+            return  # Prometheus repeats resolutions too, and those must not put off the ones that wait.
+        min_age_ns = self._shared.pipeline.min_age_ns
+        pager = self._pager_of(alert.labels) if min_age_ns else self.pager
+        group_wait_ns = pager.group_wait_ns
+        waited_us = clock.monotonic_us() + group_wait_ns // 1000
+        if awaited is Awaited.NEW_LIFE:
+            self._await(Awaited.NONE)
+            if self.due_us is not None and not self.is_halted:
+                self.timer.set_phase(waited_us)
+        elif self._is_awaited(alert, has_joined=has_joined):
+            is_only_reason = awaited in (Awaited.RELAPSE, Awaited.SUCCESSOR) and not self.timer.is_asked_for
+            self._await(Awaited.EXTRA_FLUSH if is_only_reason else Awaited.NONE)
+            # A flush that still waits for the peers would delay the regular one, and put this node out of step.
+            turn_us = waited_us + int(self._shared.context.timing.cluster_wait_s() * (1 + STAGGER) * 1e6)
+            if not is_only_reason or self.due_us is None or turn_us < self.due_us:
+                self.timer.ask_for(waited_us)
+        elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
+            clock.call_later(group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
+        if min_age_ns and (not self.escalation.has_begun or self._begins_next_outage(alert, now_ns)):
+            self._flush_when_old_enough(alert, now_ns, group_wait_ns)
+        elif self.escalation.in_gap and alert_hash(alert.labels) in self.escalation.in_gap:
+            self._move_flushes_to(waited_us)
+
+    def _is_awaited(self, alert: StoredAlert, *, has_joined: bool) -> bool:
+        if self._awaited is Awaited.MISSED and self.flushed_us is not None:
+            clock = self._shared.context.clock
+            flushed_ns = clock.now_ns() - (clock.monotonic_us() - self.flushed_us) * 1000
+            return has_joined and alert.starts_at_ns < flushed_ns
+        if self._awaited is Awaited.RELAPSE:
+            return not has_joined and alert_hash(alert.labels) in self._fired
+        return self._awaited in (Awaited.ANY, Awaited.SUCCESSOR)
+
+    # Blips
+
+    def _wants_blip(self, alert: StoredAlert, now_ns: int) -> bool:
+        pipeline = self._shared.pipeline
+        quiet_ns = now_ns - pipeline.notified_ns(self.key, self.rows.receiver)
+        is_rested = quiet_ns >= self.route.options.group_interval_ns
+        return pipeline.wants_blip(self.key, alert.labels, is_rested=is_rested)
+
+    def _flush_if_still_firing(self, alert: StoredAlert) -> None:
+        """Flush out of turn for an alert that no regular flush would see firing."""
+        clock = self._shared.context.clock
+        now_ns = clock.now_ns()
+        if not self.is_halted and alert.ends_at_ns > now_ns and self._blips.is_to_catch(alert, now_ns):
+            self._blips = self._blips.catching(now_ns)
+            self.flush_by(clock.monotonic_us())
+
+    # Escalation
+
+    def _pager_of(self, labels: Labels) -> PagerTimers:
+        """See :attr:`amfast.dispatch.flush.Flush.pager_of`."""
+        return self._shared.context.pager_of(self.route, labels) or self.pager
+
+    def _begins_next_outage(self, alert: StoredAlert, now_ns: int) -> bool:
+        """Whether all that has escalated is over, and the flush that would notice comes too late for this alert."""
+        flushed_ns = self.escalation.flushed_ns
+        is_slow = self._shared.interval_us * 1000 > self._shared.pipeline.min_age_ns
+        if not is_slow or alert.incident_began_ns <= flushed_ns or now_ns < self.escalation.next_look_ns:
+            return False
+        self.escalation = self.escalation._replace(next_look_ns=now_ns + _LOOK_SPACING_NS)
+        older = (stored for stored in self.rows.stored() if stored.incident_began_ns <= flushed_ns)
+        return all(stored.ends_at_ns <= now_ns for stored in older)
+
+    def _move_flushes_to(self, time_us: int) -> None:
+        """Flush while an alert fires that was in a gap at the last flush. In step with them it would never escalate.
+
+        The receiver's last notification has to be a whole interval old by then, and a running flush may send one.
+        """
+        if self._running:
+            return
+        shared = self._shared
+        clock = self._shared.context.clock
+        notified_ns = shared.pipeline.notified_ns(self.key, self.rows.receiver)
+        rested_us = clock.monotonic_us() + (notified_ns - clock.now_ns()) // 1000 + shared.interval_us
+        if self.due_us is not None and rested_us <= time_us < self.due_us and not self.is_halted:
+            self.timer.set_phase(time_us)
+
+    def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, paged_ns: int) -> None:
+        """Flush when an alert reaches ``min_age``, as no regular flush may see it firing.
+
+        Before a first escalation, also flush after ``paged_ns`` as the pager's group would, because only a flush
+        notices a mute. An alert that is old enough waits as long, so that the lead is spared the pager's blips.
+        """
+        min_age_ns = self._shared.pipeline.min_age_ns
+        escalation = self.escalation
+        wait_ns = min_age_ns - max(now_ns - alert.incident_began_ns, 0)
+        is_quiet = escalation.is_quiet(now_ns, min_age_ns)
+        if wait_ns < 0:
+            if not is_quiet or alert_hash(alert.labels) in escalation.acknowledged:
+                return  # A flapping alert must not call the lead more often than the pager.
+            wait_ns = paged_ns
+        elif is_quiet:
+            wait_ns = min(wait_ns, max(paged_ns, spacing_ns(min_age_ns)))
+        self.flush_by(self._shared.context.clock.monotonic_us() + wait_ns // 1000 + MARGIN_US)
+
+    def watch_after(self, time_us: int, escalation: Escalation) -> int | None:
+        """When the group next looks for mutes that begin or end; None if its regular flushes are enough."""
+        min_age_ns = self._shared.pipeline.min_age_ns
+        paged_ns = self.pager.group_interval_ns
+        interval_us = min(paged_ns, escalation.watch_ns or paged_ns) // 1000
+        is_slower = min_age_ns and interval_us < self._shared.interval_us
+        if not is_slower or escalation.has_begun:
+            return None
+        if not escalation.is_quiet(escalation.flushed_ns, min_age_ns):
+            if not escalation.watch_ns:
+                return None
+            # A muted alert of the next outage cannot be old enough before the group is quiet.
+            clock = self._shared.context.clock
+            quiet_us = clock.monotonic_us() + (escalation.passed_ns + min_age_ns - clock.now_ns()) // 1000
+            time_us = max(time_us, quiet_us)
+        return self.timer.due_after(time_us, interval_us)
