@@ -22,18 +22,19 @@ class MutesInForce:
     """Compares each configuration with the one before."""
 
     def __init__(self) -> None:
-        self._known: tuple[object, object] = None, None
+        self._in_force: tuple[object, object] = None, None
         self._since = InForceSince()
 
     def note(self, config: Config, now_ns: int) -> InForceSince:
         """Take a configuration that comes into force."""
-        rules, intervals = config.inhibit_rules, (config.intervals, set(_uses(config.route, "")))
-        known_rules, known_intervals = self._known
-        self._known = rules, intervals
-        self._since = InForceSince(
-            self._since.inhibitions_ns if rules == known_rules else now_ns,
-            self._since.intervals_ns if intervals == known_intervals else now_ns,
-        )
+        rules = config.inhibit_rules
+        intervals = (config.intervals, set(_uses(config.route, "")))
+        old_rules, old_intervals = self._in_force
+        self._in_force = rules, intervals
+        if rules != old_rules:
+            self._since = self._since._replace(inhibitions_ns=now_ns)
+        if intervals != old_intervals:
+            self._since = self._since._replace(intervals_ns=now_ns)
         return self._since
 
 

@@ -29,8 +29,8 @@ from amfast.model.labels import Labels, label_key
 from amfast.model.span import Span
 from amfast.mute.inhibition_buckets import (
     NOTHING,
+    Cause,
     Equal,
-    Found,
     InhibitionSource,
     InhibitionSources,
     SourceAlert,
@@ -139,9 +139,9 @@ class Inhibitor:
         if end_ns <= now_ns:
             self._forget(key)
             return
-        for sources in source.places:
+        for sources in source.filed_in:
             self._changed(sources)
-        if end_ns < source.queued_ns:  # a later end is seen when the queue comes to the earlier one
+        if end_ns < source.queued_ns:  # A later end is seen when the queue comes to the earlier one.
             source.queued_ns = end_ns
             self._ends.add(source)
 
@@ -165,9 +165,9 @@ class Inhibitor:
             if key in self._undecided:
                 labels = self._undecided[key].labels
                 sides = await self._sides.select_in_steps(labels, self._clock.pause, is_source=True)
-                found = await self._thread.run(sides) if callable(sides) else sides
+                decided_sides = await self._thread.run(sides) if callable(sides) else sides
                 if key in self._undecided:  # Otherwise other rules are in force by now.
-                    self._add_source(self._undecided[key], labels, found)
+                    self._add_source(self._undecided[key], labels, decided_sides)
         finally:
             self._undecided.pop(key, None)
             if not self._undecided:
@@ -192,21 +192,23 @@ class Inhibitor:
         if source is None:
             return
         self._on_forgotten(source.alert)
-        for sources in source.places:
+        for sources in source.filed_in:
             if sources.remove(source):
                 self._changed(sources)
 
     def _changed(self, sources: InhibitionSources) -> None:
-        """Note that other sources there inhibit than before."""
+        """Drop the verdicts of the targets that these sources may inhibit, and report their rows."""
         self.version += 1
         rows: set[int] = set()
         for targets in sources.equal.concerned(sources):
             targets.version += 1
-            targets.found = None
-            some, targets.rows = targets.rows, None
-            if some:
-                rows, some = (rows, some) if len(rows) > len(some) else (some, rows)
-                rows |= some
+            targets.cause = None
+            asked_rows, targets.rows = targets.rows, None
+            if asked_rows:
+                # The smaller set is added to the larger one.
+                if len(rows) <= len(asked_rows):
+                    rows, asked_rows = asked_rows, rows
+                rows |= asked_rows
         if rows:
             self.on_changed(rows)
 
@@ -220,8 +222,8 @@ class Inhibitor:
         Of several, it is the one that ends last, of the first rule that has any. ``key`` is a number that no
         other labels have, and ``now_ns`` the present, if the caller has them.
         """
-        found = self.verdict(labels, key, now_ns)
-        return () if found is None else (f"{found[1].fingerprint:016x}",)
+        verdict = self.verdict(labels, key, now_ns)
+        return () if verdict is None else (f"{verdict[1].fingerprint:016x}",)
 
     def verdict(
         self,
@@ -240,26 +242,33 @@ class Inhibitor:
             return None
         if key is None:
             key = label_key(labels)
-        its = self._known.get(key)
-        if its is None:
-            its = self._keep_targets(labels, key, self._sides.of_target(labels, budget))
-        if not its:
+        target_sets = self._known.get(key)
+        if target_sets is None:
+            target_sets = self._keep_targets(labels, key, self._sides.of_target(labels, budget))
+        if not target_sets:
             return None
-        found = self._find(its, self._clock.now_ns() if now_ns is None else now_ns)
-        if found is None and self._undecided and budget is not None:
+        if now_ns is None:
+            now_ns = self._clock.now_ns()
+        verdict = self._find(target_sets, now_ns)
+        if verdict is None and self._undecided and budget is not None:
             raise OverBudgetError
-        if row is not None:  # only now, as what was found to have ended may have concerned any of them
-            for targets in its:
+        # The row is noted only after the search, which drops the noted rows when it meets a source that has ended.
+        if row is not None:
+            for targets in target_sets:
                 if targets.rows is None:
                     targets.rows = set()
                 targets.rows.add(row)
-        return found
+        return verdict
 
     def known(self, key: int, now_ns: int) -> tuple[Verdict | None, bool]:
         """The verdict on an alert that was asked about before, and whether it is known without the labels."""
-        its = self._known.get(key)
-        found = self._find(its, now_ns) if its else None
-        return found, found is not None or its == () or (its is not None and not self._undecided)
+        target_sets = self._known.get(key)
+        if target_sets is None:
+            return None, False
+        if not target_sets:
+            return None, True  # The alert is the target of no rule.
+        verdict = self._find(target_sets, now_ns)
+        return verdict, verdict is not None or not self._undecided
 
     async def search(
         self, labels: Labels, key: int, deadline_us: int | None = None, now_ns: int | None = None
@@ -270,9 +279,10 @@ class Inhibitor:
         """
         has_waited = False
         while True:
-            found, is_known = self.known(key, self._clock.now_ns() if now_ns is None else now_ns)
+            at_ns = self._clock.now_ns() if now_ns is None else now_ns
+            verdict, is_known = self.known(key, at_ns)
             if is_known:
-                return found, True
+                return verdict, True
             if self._known.get(key) is None:
                 sides = await self._sides.select_in_steps(labels, self._clock.pause, is_source=False)
                 keep = partial(self._keep_targets, labels, key)
@@ -297,7 +307,8 @@ class Inhibitor:
         spans = []
         for targets in self._known.get(key) or ():
             bucket = targets.equal.sources.get(targets.equal_values)
-            for sources in () if bucket is None else list(bucket.concerned(targets.side.rules)):
+            concerned = () if bucket is None else list(bucket.concerned(targets.side.rules))
+            for sources in concerned:
                 is_by_rule = first_between(sources.side, targets.side) != NO_RULE
                 if is_by_rule and self._firing(sources, now_ns) is not None:
                     spans.append(Span(sources.since_ns, NEVER_NS))
@@ -305,33 +316,35 @@ class Inhibitor:
             spans += [span for side, span in ended if first_between(side, targets.side) != NO_RULE]
         return spans
 
-    def _find(self, its: tuple[Targets, ...], now_ns: int) -> Verdict | None:
+    def _find(self, target_sets: tuple[Targets, ...], now_ns: int) -> Verdict | None:
         """The source that ends last, of the first rule that has any."""
-        first, source = NOTHING
-        for targets in its:
-            found = targets.found
-            if found is None or (found[1] is not None and found[1].end_ns <= now_ns):
-                found = targets.found = self._firing_against(targets, now_ns)
-            if found[0] < first:
-                first, source = found
-        return None if source is None else (self.rules[first], source.alert)
+        first_rule, source = NOTHING
+        for targets in target_sets:
+            cause = targets.cause
+            # The cause is looked for if it is not cached, or if its source has ended since.
+            if cause is None or (cause[1] is not None and cause[1].end_ns <= now_ns):
+                cause = targets.cause = self._firing_against(targets, now_ns)
+            if cause[0] < first_rule:
+                first_rule, source = cause
+        return None if source is None else (self.rules[first_rule], source.alert)
 
-    def _firing_against(self, targets: Targets, now_ns: int) -> Found:
+    def _firing_against(self, targets: Targets, now_ns: int) -> Cause:
         """Find the first rule and its source for targets that agree in some equal labels."""
         bucket = targets.equal.sources.get(targets.equal_values)
         if bucket is None:
             return NOTHING
-        for last, some in bucket.in_rule_order(targets.side.rules):
-            first, found = NOTHING
-            for sources in some:
+        for last_rule, batch in bucket.in_rule_order(targets.side.rules):
+            first_rule, best_source = NOTHING
+            for sources in batch:
                 rule = first_between(sources.side, targets.side)
-                if rule == NO_RULE or rule > min(first, last):
+                if rule == NO_RULE or rule > min(first_rule, last_rule):
                     continue
                 source = self._firing(sources, now_ns)
-                if source is not None and (rule < first or source.is_after(found)):
-                    first, found = rule, source
-            if found is not None:
-                return first, found
+                if source is not None and (rule < first_rule or source.is_after(best_source)):
+                    first_rule = rule
+                    best_source = source
+            if best_source is not None:
+                return first_rule, best_source
         return NOTHING
 
     def _keep_targets(self, labels: Labels, key: int, sides: Sides) -> tuple[Targets, ...]:
@@ -339,9 +352,11 @@ class Inhibitor:
         if len(self._known) >= REMEMBERED_MAX:
             self._leaving = [self._known]  # Only the last one is kept, or there would be no bound.
             self._known = LargeDict()
-        found = tuple([self._equals[number].targets_like(labels, side) for number, side in sides.as_target])
-        self._known[key] = found
-        return found
+        target_sets = tuple(
+            [self._equals[number].targets_like(labels, side) for number, side in sides.as_target]
+        )
+        self._known[key] = target_sets
+        return target_sets
 
     def _firing(self, sources: InhibitionSources, now_ns: int) -> InhibitionSource | None:
         """Find the source that ends last. Those that are found to have ended are forgotten."""
@@ -368,8 +383,8 @@ class Inhibitor:
     def collect_garbage(self) -> Generator[None, None, None]:
         """Forget sources that have ended and label sets that nobody asks about, in steps."""
         self.forgotten += 1
-        for some in self._forget_targets():
-            yield from emptying(some)
+        for cache in self._forget_targets():
+            yield from emptying(cache)
         yield from self._ends.tidy()
         while not self.expire():
             yield
@@ -382,7 +397,8 @@ class Inhibitor:
     def _forget_targets(self) -> list[LargeDict[Any, Any]]:
         """Replace the caches of targets by empty ones, and return the old ones."""
         leaving = [*self._leaving, self._known, *[equal.targets for equal in self._equals]]
-        self._leaving, self._known = [], LargeDict()
+        self._leaving = []
+        self._known = LargeDict()
         for equal in self._equals:
             equal.targets = LargeDict()
         return leaving
@@ -397,9 +413,9 @@ class Inhibitor:
         for equal in self._equals:
             equal.sources = LargeDict()
         for part in sources.parts:
-            for some in batches(list(part.values())):
-                for source in some:
-                    source.places.clear()  # or it would be part of a circle of references
+            for batch in batches(list(part.values())):
+                for source in batch:
+                    source.filed_in.clear()  # It would otherwise be part of a cycle of references.
                 yield
-        for one in leaving:
-            yield from emptying(one)
+        for cache in leaving:
+            yield from emptying(cache)

@@ -19,7 +19,7 @@ from amfast.mute.rule_sides import NO_RULE, Side
 SCANNED_MAX: Final = 64
 """Up to this many entries of a bucket are scanned. More are indexed by their rules."""
 ENDED_BUCKETS_MAX: Final = 5000
-ENDED_PLACES_MAX: Final = 16
+ENDED_SPANS_MAX: Final = 16
 """Inhibitions that have ended are remembered for this many buckets, and this many for each."""
 
 Values = tuple[str, ...]
@@ -55,7 +55,7 @@ class SourceAlert(Protocol):
 class InhibitionSource:
     """An alert that may inhibit, and where it is filed."""
 
-    __slots__ = ("alert", "key", "number", "places", "queued_ns")
+    __slots__ = ("alert", "filed_in", "key", "number", "queued_ns")
 
     def __init__(self, alert: SourceAlert, number: int) -> None:
         self.alert = alert
@@ -64,7 +64,7 @@ class InhibitionSource:
         """A source that came later has a larger number."""
         self.queued_ns = alert.ends_at_ns
         """Its time in the queue of ends, which is never after its end. Other entries of it do not count."""
-        self.places: list[InhibitionSources] = []
+        self.filed_in: list[InhibitionSources] = []
 
     @property
     def end_ns(self) -> int:
@@ -95,7 +95,7 @@ class InhibitionSources(OrderedDict[int, InhibitionSource]):
     def add(self, source: InhibitionSource, now_ns: int) -> bool:
         """Add a source, and return whether it is the latest."""
         self[source.key] = source
-        source.places.append(self)
+        source.filed_in.append(self)
         # The sender's start is believed only within the incident, as it may be much older. An alert that is posted
         # with nothing but an end has that as its start, and inhibits at once all the same.
         began_ns = max(source.alert.starts_at_ns, source.alert.incident_began_ns)
@@ -119,13 +119,13 @@ class InhibitionSources(OrderedDict[int, InhibitionSource]):
 class Targets:
     """Alerts that were asked about, and that the same sources inhibit."""
 
-    __slots__ = ("equal", "equal_values", "found", "rows", "side", "version")
+    __slots__ = ("cause", "equal", "equal_values", "rows", "side", "version")
 
     def __init__(self, equal: Equal, equal_values: Values, side: Side) -> None:
         self.equal = equal
         self.equal_values = equal_values
         self.side = side
-        self.found: Found | None = None
+        self.cause: Cause | None = None
         """What inhibits them. None if that is to be found out."""
         self.version = 0
         """Grows when they may be inhibited otherwise than before."""
@@ -133,9 +133,9 @@ class Targets:
         """These rows were asked about since the last change."""
 
 
-Found = tuple[int, InhibitionSource | None]
+Cause = tuple[int, InhibitionSource | None]
 """The number of a rule and a source."""
-NOTHING: Final[Found] = (NO_RULE, None)
+NOTHING: Final[Cause] = (NO_RULE, None)
 
 
 class _Sided(Protocol):
@@ -164,8 +164,8 @@ class InhibitionBucket(Generic[T]):
             self._file(self._by_rule, entry)
         elif len(self.by_side) > SCANNED_MAX:
             self._by_rule = {}
-            for one in self.by_side.values():
-                self._file(self._by_rule, one)
+            for filed in self.by_side.values():
+                self._file(self._by_rule, filed)
 
     def _file(self, by_rule: dict[int, dict[Side, T]], entry: T) -> None:
         for rule in bits_of(entry.side.rules):
@@ -177,14 +177,14 @@ class InhibitionBucket(Generic[T]):
         del self.by_side[entry.side]
         if self._by_rule is None:
             return
-        gone = []
+        unused_rules = []
         for rule in bits_of(entry.side.rules):
-            its = self._by_rule[rule]
-            del its[entry.side]
-            if not its:
+            entries = self._by_rule[rule]
+            del entries[entry.side]
+            if not entries:
                 del self._by_rule[rule]
-                gone.append(rule)
-        self._rules ^= with_bits(gone, self._rules.bit_length())
+                unused_rules.append(rule)
+        self._rules ^= with_bits(unused_rules, self._rules.bit_length())
 
     def in_rule_order(self, rules: int) -> Iterator[tuple[int, Collection[T]]]:
         """Give the entries on a side of these rules, in batches, each with the last rule that it may be used for."""
@@ -192,23 +192,23 @@ class InhibitionBucket(Generic[T]):
             yield NO_RULE, list(self.by_side.values())
             return
         for rule in bits_of(rules & self._rules):
-            its = self._by_rule.get(rule)  # what is looked at may be removed
-            if its is not None:
-                yield rule, list(its.values())
+            entries = self._by_rule.get(rule)  # The caller may have removed entries meanwhile.
+            if entries is not None:
+                yield rule, list(entries.values())
 
     def concerned(self, rules: int) -> Collection[T]:
         """The entries on a side of any of these rules."""
         if self._by_rule is not None:
-            found: dict[Side, T] = {}
+            concerned: dict[Side, T] = {}
             seen = 0
             for rule in bits_of(rules & self._rules):
-                its = self._by_rule[rule]
-                seen += len(its)
+                entries = self._by_rule[rule]
+                seen += len(entries)
                 if seen > len(self.by_side):
-                    break  # it is quicker to look at everything
-                found.update(its)
+                    break  # It is quicker to look at everything.
+                concerned.update(entries)
             else:
-                return found.values()
+                return concerned.values()
         return [entry for entry in self.by_side.values() if entry.side.rules & rules]
 
 
@@ -222,7 +222,7 @@ class Equal:
         self.sources: LargeDict[Values, InhibitionBucket[InhibitionSources]] = LargeDict()
         self.targets: LargeDict[Values, InhibitionBucket[Targets]] = LargeDict()
         self.ended: dict[Values, tuple[tuple[Side, Span], ...]] = {}
-        """When places had sources that have none any more. The age for an escalation leaves those times out."""
+        """When sources fired that have all ended since. The age for an escalation leaves those times out."""
 
     def sources_like(self, labels: Labels, side: Side) -> InhibitionSources:
         """Where a source with these labels belongs."""
@@ -243,17 +243,17 @@ class Equal:
         bucket = buckets.get(values)
         if bucket is None:
             buckets[values] = bucket = InhibitionBucket()
-        found = bucket.by_side.get(side)
-        if found is None:
-            found = make(self, values, side)
-            bucket.add(found)
-        return found
+        entry = bucket.by_side.get(side)
+        if entry is None:
+            entry = make(self, values, side)
+            bucket.add(entry)
+        return entry
 
     def remove(self, sources: InhibitionSources) -> None:
-        """Let go of a place where there are no sources any more, and remember when it had some."""
+        """Drop a set of sources that has become empty, and remember when they fired."""
         if len(self.ended) >= ENDED_BUCKETS_MAX and sources.equal_values not in self.ended:
             self.ended.clear()
-        earlier = self.ended.get(sources.equal_values, ())[1 - ENDED_PLACES_MAX :]
+        earlier = self.ended.get(sources.equal_values, ())[1 - ENDED_SPANS_MAX :]
         span = Span(sources.since_ns, sources.until_ns)
         self.ended[sources.equal_values] = (*earlier, (sources.side, span))
         bucket = self.sources.get(sources.equal_values)

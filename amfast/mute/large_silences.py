@@ -5,7 +5,7 @@ A silence mutes nothing until it is read, which may take half a second. So flush
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from functools import partial
 from typing import Final
 
@@ -50,9 +50,15 @@ class LargeSilences:
             self._are_read.clear()
             self.on_unread()
 
-    def pending_work(self) -> Callable[[], Awaitable[object]] | None:
-        """Something to call and wait for until all silences are read; None if they are."""
-        return self._are_read.wait if self._unread else None
+    @property
+    def are_read(self) -> bool:
+        """Whether no silence is still to be read."""
+        return not self._unread
+
+    async def wait_read(self) -> None:
+        """Return when all silences are read."""
+        if self._unread:
+            await self._are_read.wait()
 
     async def read_all(self, run: RunInThread) -> None:
         """Read in a thread whatever is there to be read."""
@@ -62,12 +68,12 @@ class LargeSilences:
             if silence is None:
                 del self._unread[silence_id]
                 continue
-            found = await run(partial(read, silence))
+            sets_or_error = await run(partial(read, silence))
             latest = self._get(silence_id)
             if latest is None or latest.matcher_sets == silence.matcher_sets:
                 del self._unread[silence_id]
                 if latest is not None:
-                    self._take(silence_id, found)
+                    self._take(silence_id, sets_or_error)
         self._are_read.set()
 
 
@@ -89,14 +95,14 @@ def compile_sets(silence: Silence) -> tuple[tuple[Matcher, ...], ...]:
     """The matchers of a silence. Raises ValueError or MatcherError if they are too many, too large or wrong."""
     if sum(len(specs) for specs in silence.matcher_sets) > MATCHERS_MAX:
         raise ValueError(f"there are more than {MATCHERS_MAX}")
-    effort = CompileBudget()
+    budget = CompileBudget()
     sets = []
     for specs in silence.matcher_sets:
         matchers = []
         for spec in specs:
-            made = Matcher(MatchType(spec.type), spec.name, spec.pattern)
-            effort.take(made.pattern)
-            matchers.append(made)
+            matcher = Matcher(MatchType(spec.type), spec.name, spec.pattern)
+            budget.take(matcher.pattern)
+            matchers.append(matcher)
         if matchers:
             sets.append(tuple(matchers))
     return tuple(sets)

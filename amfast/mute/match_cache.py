@@ -1,7 +1,7 @@
 """Remembers which silences match which label sets.
 
-What a label set matches does not depend on the time. So it is worked out once which silences match one that is known by
-a number. Later only those that came since are tried. Listing alerts again and again then costs a look-up for each.
+What a label set matches does not depend on the time. So the silences that match it are found once, and kept under its
+key. Later only the silences that came since are tried. Listing alerts again and again then costs a look-up for each.
 """
 
 from __future__ import annotations
@@ -48,8 +48,8 @@ class MatchCache:
         self._order: list[str] = []
         self._added = 0
         """The number of silences that ever came. With each verdict is kept how many it has seen."""
-        self._known: LargeDict[int, tuple[int, tuple[str, ...]]] = LargeDict()
-        self._old: LargeDict[int, tuple[int, tuple[str, ...]]] = LargeDict()
+        self._verdicts: LargeDict[int, tuple[int, tuple[str, ...]]] = LargeDict()
+        self._old_verdicts: LargeDict[int, tuple[int, tuple[str, ...]]] = LargeDict()
         """What was known at the last :meth:`age`, and was not asked about since."""
         self._leaving: list[LargeDict[int, tuple[int, tuple[str, ...]]]] = []
         """What is no longer needed, until the next :meth:`age`."""
@@ -76,8 +76,8 @@ class MatchCache:
             return
         self._order.append(silence_id)
         self._added += 1
-        for some in sets:
-            self._index.add(silence_id, some)
+        for matchers in sets:
+            self._index.add(silence_id, matchers)
 
     def file(self, silence_ids: list[str], needs: list[Needs]) -> None:
         """Add the first silences, one after the other, by what their sets of matchers need.
@@ -86,8 +86,8 @@ class MatchCache:
         """
         self._order += silence_ids
         self._added += len(silence_ids)
-        for silence_id, some in zip(silence_ids, needs, strict=True):
-            self._index.file(silence_id, some)
+        for silence_id, needs_of_set in zip(silence_ids, needs, strict=True):
+            self._index.file(silence_id, needs_of_set)
 
     def remove(self, silence_ids: Collection[str]) -> None:
         """Take out silences, while they are still here to be asked about.
@@ -105,26 +105,26 @@ class MatchCache:
 
     def forget_verdicts(self) -> None:
         """Work out anew for every label set which silences match it."""
-        self._leaving += self._known, self._old
-        self._known, self._old = LargeDict(), LargeDict()
+        self._leaving += self._verdicts, self._old_verdicts
+        self._verdicts, self._old_verdicts = LargeDict(), LargeDict()
         self._removals += 1
 
     def forget_alerts(self, keys: Sequence[int]) -> None:
         """Forget which silences match the label sets with these keys."""
         for key in keys:
-            self._known.pop(key)
-            self._old.pop(key)
+            self._verdicts.pop(key)
+            self._old_verdicts.pop(key)
 
     def age(self) -> Iterator[None]:
         """Forget the label sets that were not asked about since the last call: alerts come and go.
 
         Memory is given back in steps.
         """
-        leaving = [*self._leaving, self._old]
-        self._leaving, self._old, self._known = [], self._known, LargeDict()
+        leaving = [*self._leaving, self._old_verdicts]
+        self._leaving, self._old_verdicts, self._verdicts = [], self._verdicts, LargeDict()
         self._shared.clear()
-        for some in leaving:
-            yield from emptying(some)
+        for cache in leaving:
+            yield from emptying(cache)
 
     @property
     def index(self) -> MatcherIndex[str]:
@@ -135,20 +135,18 @@ class MatchCache:
         """Ids of all silences that match, active or not. ``key`` is a number that no other labels have, if known."""
         if key is None:
             key = label_key(labels)
-        seen, found = self._recall(key) or (-1, ())
+        seen, matching_ids = self._recall(key) or (-1, ())
         self.spared += max(seen, 0)
         unseen = self._added - seen
         if not unseen:
-            return found
+            return matching_ids
         if seen >= 0 and unseen <= _FEW:
-            new = self._index.select(self._order[-unseen:], labels, budget)
+            new_ids = self._index.select(self._order[-unseen:], labels, budget)
         else:
-            new = self._index.matching(labels, budget)
-        return (
-            self._remember(labels, key, self._added, [*found, *new])
-            if new
-            else self._keep(key, self._added, found)
-        )
+            new_ids = self._index.matching(labels, budget)
+        if new_ids:
+            return self._remember(labels, key, self._added, [*matching_ids, *new_ids])
+        return self._keep(key, self._added, matching_ids)
 
     async def search(self, labels: Labels, key: int, deadline_us: int | None) -> tuple[tuple[str, ...], bool]:
         """Do as :meth:`matching` does, with pauses and with a thread for long searches.
@@ -156,19 +154,20 @@ class MatchCache:
         The second result is False if a search is not over by the monotonic deadline. More silences may match then.
         """
         while True:
-            seen, found = self._recall(key) or (-1, ())
-            added, removals = self._added, self._removals
+            seen, matching_ids = self._recall(key) or (-1, ())
+            added = self._added
+            removals = self._removals
             if seen == added:
-                return found, True
+                return matching_ids, True
             untried = self._index.candidates(labels) if seen < 0 else self._order[seen - added :]
             selection = await self._index.select_in_steps(untried, labels, self._clock.pause)
-            selection.found.extend(found)
+            selection.matched.extend(matching_ids)
             keep = partial(self._remember_unless_removed, labels, key, added, removals)
             if not selection.undecided:
-                keep(selection.found)
+                keep(selection.matched)
             elif not await self._thread.run_until(deadline_us, key, selection.finish, keep):
                 self._is_answer_owed = True
-                indexed = [silence_id for silence_id in selection.found if silence_id in self._index]
+                indexed = [silence_id for silence_id in selection.matched if silence_id in self._index]
                 return self._sorted(self._covering(labels, indexed)), False
 
     def _remember_unless_removed(
@@ -181,29 +180,29 @@ class MatchCache:
 
     def known(self, key: int) -> tuple[str, ...] | None:
         """The cached answer of :meth:`matching` for a key, or None if there is no current one."""
-        seen, found = self._recall(key) or (-1, ())
-        return found if seen == self._added else None
+        seen, matching_ids = self._recall(key) or (-1, ())
+        return matching_ids if seen == self._added else None
 
     def count_known(self, questions: int) -> None:
         """Count as many questions about labels that are :meth:`known`."""
         self.spared += questions * self._added
 
     def _recall(self, key: int) -> tuple[int, tuple[str, ...]] | None:
-        known = self._known.get(key)
-        if known is None and (known := self._old.pop(key)) is not None:
-            self._known[key] = known
-        return known
+        cached = self._verdicts.get(key)
+        if cached is None and (cached := self._old_verdicts.pop(key)) is not None:
+            self._verdicts[key] = cached
+        return cached
 
     def _remember(self, labels: Labels, key: int, added: int, silence_ids: list[str]) -> tuple[str, ...]:
         """Keep the ids, each once and in order. All alerts that the same silences mute share one tuple."""
-        found = self._sorted(self._covering(labels, silence_ids))
+        matching_ids = self._sorted(self._covering(labels, silence_ids))
         if len(self._shared) >= SHARED_MAX:
             self._shared.clear()
-        return self._keep(key, added, self._shared.setdefault(found, found))
+        return self._keep(key, added, self._shared.setdefault(matching_ids, matching_ids))
 
-    def _keep(self, key: int, added: int, found: tuple[str, ...]) -> tuple[str, ...]:
-        if len(self._known) >= REMEMBERED_MAX:
-            self._leaving = [self._known]  # Only the last one is kept, or there would be no bound.
-            self._known = LargeDict()
-        self._known[key] = (added, found)
-        return found
+    def _keep(self, key: int, added: int, matching_ids: tuple[str, ...]) -> tuple[str, ...]:
+        if len(self._verdicts) >= REMEMBERED_MAX:
+            self._leaving = [self._verdicts]  # Only the last one is kept, or there would be no bound.
+            self._verdicts = LargeDict()
+        self._verdicts[key] = (added, matching_ids)
+        return matching_ids

@@ -42,7 +42,8 @@ class LastMutes:
         """Those of some alerts that this cause has not muted last time."""
         if len(self._last) >= REMEMBERED_MAX:
             self._last = LargeDict()
-        last, news = self._last, []
+        last = self._last
+        news = []
         for position, key, starts_ns in cohort:
             if last.get(key) != cause ^ starts_ns:
                 last[key] = cause ^ starts_ns
@@ -64,7 +65,7 @@ def _hashes_of(alerts: Alerts, cohort: Cohort) -> list[int]:
 
 def _resolved_among(alerts: Alerts) -> frozenset[int]:
     """The hashes of the resolved alerts. A group whose receiver has no integrations keeps none."""
-    return frozenset(alerts.resolved if alerts.has_texts else ())
+    return frozenset(alerts.resolved) if alerts.has_texts else _NO_HASHES
 
 
 class _Searches:
@@ -92,19 +93,21 @@ class _Searches:
     ) -> tuple[T, bool]:
         """Match within a budget, or else search until a deadline. Also gives whether the answer is complete."""
         try:
-            found, is_known = match(labels, key, budget=None if self._may_block else Budget()), True
+            budget = None if self._may_block else Budget()
+            answer = match(labels, key, budget=budget)
+            is_known = True
         except OverBudgetError:
             if len(self.deadlines) >= REMEMBERED_MAX:
                 self.deadlines.clear()
-            found, is_known = await search(labels, key, self.deadlines.setdefault(key, deadline_us))
+            answer, is_known = await search(labels, key, self.deadlines.setdefault(key, deadline_us))
         if is_known:
             self.deadlines.pop(key, None)
         await self._clock.pause()
-        return found, is_known
+        return answer, is_known
 
 
 class RecordingInhibitor:
-    """See :class:`amfast.notify.stages.Muter`."""
+    """See :class:`amfast.notify.stage.Muter`."""
 
     def __init__(
         self,
@@ -134,8 +137,11 @@ class RecordingInhibitor:
 
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are inhibited. The first alert of a cohort is asked about for all."""
-        inhibitor, deadlines, muted = self._inhibitor, self._searches.deadlines, []
-        deadline_us, over = 0, _NO_HASHES
+        inhibitor = self._inhibitor
+        deadlines = self._searches.deadlines
+        muted = []
+        deadline_us = 0
+        resolved_hashes = _NO_HASHES
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
                 await self._clock.pause()
@@ -156,8 +162,8 @@ class RecordingInhibitor:
                 if verdict is not None:
                     muted += [position for position, _, _ in cohort]
                     if is_recorded:
-                        over = over or _resolved_among(alerts)
-                        self._record(alerts, cohort, verdict, over)
+                        resolved_hashes = resolved_hashes or _resolved_among(alerts)
+                        self._record(alerts, cohort, verdict, resolved_hashes)
                 elif is_recorded and is_known:
                     self._last.forget_alerts([key for _, key, _ in cohort])
         muted.sort()
@@ -180,9 +186,12 @@ class RecordingInhibitor:
             await self._clock.pause()
         return by_position
 
-    def _record(self, alerts: Alerts, cohort: Cohort, verdict: Verdict, over: frozenset[int]) -> None:
+    def _record(
+        self, alerts: Alerts, cohort: Cohort, verdict: Verdict, resolved_hashes: frozenset[int]
+    ) -> None:
         record, keep = self._recording.record, self._recording.keep
-        rule, source = verdict[0], verdict[1].fingerprint
+        rule = verdict[0]
+        source = verdict[1].fingerprint
         if record is not None:
             for position, _, _ in cohort:
                 labels = alerts.labels_at(position)
@@ -192,13 +201,14 @@ class RecordingInhibitor:
                 )
         if keep is None or not (news := self._last.news(cohort, source)):
             return
-        (_, asked_key, _), (_, _, starts_ns) = cohort[0], news[0]
+        _, asked_key, _ = cohort[0]
+        _, _, starts_ns = news[0]
         since_ns = self._inhibited_since_ns(asked_key, starts_ns, alerts.now_ns)
         hashes = _hashes_of(alerts, news)
-        if firing := [hashed for hashed in hashes if hashed not in over]:
+        if firing := [hashed for hashed in hashes if hashed not in resolved_hashes]:
             keep(Inhibited(rule.name, source, firing, since_ns, is_over=False))
         if len(firing) < len(hashes):
-            resolved = [hashed for hashed in hashes if hashed in over]
+            resolved = [hashed for hashed in hashes if hashed in resolved_hashes]
             keep(Inhibited(rule.name, source, resolved, since_ns, is_over=True))
 
     def _inhibited_since_ns(self, key: int, starts_ns: int, now_ns: int) -> int:
@@ -209,7 +219,7 @@ class RecordingInhibitor:
 
 
 class RecordingSilences:
-    """See :class:`amfast.notify.stages.Silencer`."""
+    """See :class:`amfast.notify.stage.Silencer`."""
 
     def __init__(
         self,
@@ -235,7 +245,7 @@ class RecordingSilences:
         """The hash of those ids. Thousands of silences may mute each alert of a group."""
 
     def may_mute(self, alerts: Alerts) -> bool:
-        if len(alerts) > STEP_ITEMS or self._silences.pending_matchers() is not None:
+        if len(alerts) > STEP_ITEMS or not self._silences.are_indexed:
             return True
         return bool(alerts.marked(0, STEP_ITEMS, self._marks()))
 
@@ -243,21 +253,21 @@ class RecordingSilences:
         """The positions of the alerts that are silenced."""
         silences = self._silences
         muted: list[int] = []
-        deadline_us, over = self._searches.deadline_us(), _NO_HASHES
+        deadline_us = self._searches.deadline_us()
+        resolved_hashes = _NO_HASHES
         for _ in range(PASSES_MAX):
-            while (wait := silences.pending_matchers()) is not None:
-                await wait()  # A silence that has arrived mutes nothing until its matchers are indexed.
+            # A silence that has arrived mutes nothing until its matchers are indexed.
+            await silences.wait_indexed()
             version = silences.version
             muted = []
-            for count, (position, key, matching, is_known) in enumerate(
-                await self._matching(alerts, deadline_us), 1
-            ):
+            matches = await self._matching(alerts, deadline_us)
+            for count, (position, key, matching, is_known) in enumerate(matches, 1):
                 ids = silences.active(matching, now_ns) if matching else ()
                 if ids:
                     muted.append(position)
                     if is_recorded:
-                        over = over or _resolved_among(alerts)
-                        self._record(alerts, position, key, ids, over)
+                        resolved_hashes = resolved_hashes or _resolved_among(alerts)
+                        self._record(alerts, position, key, ids, resolved_hashes)
                 elif is_recorded and is_known:
                     self._last.forget_alerts([key])
                 if len(matching) > STEP_ITEMS or count % STEP_ITEMS == 0:
@@ -274,14 +284,15 @@ class RecordingSilences:
     async def acknowledged(
         self, alerts: Alerts, now_ns: int
     ) -> tuple[dict[int, tuple[str, ...]], dict[int, int]]:
-        """By position, the acknowledgements of alerts that nothing else silences, and else when the last ended."""
-        silences, acknowledged_by, ends_ns = self._silences, {}, {}
-        while (wait := silences.pending_matchers()) is not None:
-            await wait()
+        """See :meth:`amfast.notify.stage.Silencer.acknowledged`."""
+        silences = self._silences
+        acknowledged_by = {}
+        ends_ns = {}
+        await silences.wait_indexed()
         # The alerts of a storm share their silences, and those of several days may have gathered.
         by_silences: dict[tuple[str, ...], tuple[tuple[str, ...], int]] = {}
-        for some in batches(await self._matching(alerts, self._searches.deadline_us())):
-            for position, _, matching, _ in some:
+        for batch in batches(await self._matching(alerts, self._searches.deadline_us())):
+            for position, _, matching, _ in batch:
                 if matching not in by_silences:
                     by_silences[matching] = self._acknowledging(matching, now_ns)
                 active, end_ns = by_silences[matching]
@@ -295,16 +306,20 @@ class RecordingSilences:
     def _acknowledging(self, matching: tuple[str, ...], now_ns: int) -> tuple[tuple[str, ...], int]:
         """The active silences if all are acknowledgements. If none is active, when the last of those ended."""
         silences = self._silences
-        if not (its := list(filter(silences.kinds.acknowledgements.__contains__, matching))):
+        if not (acknowledgement_ids := list(filter(silences.kinds.acknowledgements.__contains__, matching))):
             return (), 0
         if active := silences.active(matching, now_ns):
-            return active if silences.kinds.are_acknowledgements(active) else (), 0
-        return (), _last_end_ns(silences.stored(its), now_ns) or 0
+            if silences.kinds.are_acknowledgements(active):
+                return active, 0
+            return (), 0
+        return (), _last_end_ns(silences.stored(acknowledgement_ids), now_ns) or 0
 
     async def next_change_ns(self, alerts: Alerts, since_ns: int) -> int | None:
         """The first time after ``since_ns`` at which a silence of one of the alerts begins or ends."""
-        found = {matching for _, _, matching, _ in await self._matching(alerts, self._searches.deadline_us())}
-        times = (self._silences.next_change_ns(matching, since_ns) for matching in found)
+        id_lists = {
+            matching for _, _, matching, _ in await self._matching(alerts, self._searches.deadline_us())
+        }
+        times = (self._silences.next_change_ns(matching, since_ns) for matching in id_lists)
         return min((time for time in times if time is not None), default=None)
 
     async def muted_spans(self, alerts: Alerts, since_ns: int, _now_ns: int) -> dict[int, Sequence[Span]]:
@@ -323,7 +338,9 @@ class RecordingSilences:
         self, alerts: Alerts, deadline_us: int
     ) -> list[tuple[int, int, tuple[str, ...], bool]]:
         """For each alert that a silence may match: its position, its key, the silences, and whether these are all."""
-        silences, deadlines, found = self._silences, self._searches.deadlines, []
+        silences = self._silences
+        deadlines = self._searches.deadlines
+        matches = []
         cached = 0
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
@@ -332,23 +349,24 @@ class RecordingSilences:
                 if (matching := silences.known(key)) is not None:
                     cached += 1
                     deadlines.pop(key, None)
-                    found.append((position, key, matching, True))
+                    matches.append((position, key, matching, True))
                     continue
                 labels = alerts.labels_at(position)
                 ids, is_known = await self._searches.answer(
                     silences.matching, silences.search, labels, key, deadline_us
                 )
-                found.append((position, key, ids, is_known))
+                matches.append((position, key, ids, is_known))
         if cached:
             silences.count_known(cached)
-        return found
+        return matches
 
     def _record(
-        self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...], over: frozenset[int]
+        self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...], resolved_hashes: frozenset[int]
     ) -> None:
         record, keep = self._recording.record, self._recording.keep
         if ids is not self._hashed_ids:
-            self._hashed_ids, self._cause = ids, hash(ids)
+            self._hashed_ids = ids
+            self._cause = hash(ids)
         (starts_ns,) = alerts.starts_ns(position, 1)
         if keep is not None and not self._last.news([(position, key, starts_ns)], self._cause):
             keep = None
@@ -357,13 +375,20 @@ class RecordingSilences:
         labels = alerts.labels_at(position)
         # The same silences mute many alerts of a group.
         if (ids, self._silences.version) != self._stored_for:
-            self._stored, self._stored_for = self._silences.stored(ids), (ids, self._silences.version)
+            self._stored = self._silences.stored(ids)
+            self._stored_for = (ids, self._silences.version)
         if record is not None:
             fingerprint = label_fingerprint(labels)
             for silence in self._stored:
                 record(SilenceMuted(silence, labels, fingerprint))
         if keep is not None:
-            keep(Silenced(self._stored, labels, is_over=bool(over) and alerts.hashes[position] in over))
+            keep(
+                Silenced(
+                    self._stored,
+                    labels,
+                    is_over=bool(resolved_hashes) and alerts.hashes[position] in resolved_hashes,
+                )
+            )
 
 
 def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:

@@ -87,24 +87,24 @@ class RuleSides:
         self.tested = _tested_by([*sources, *targets]) | {name: None for names in equals for name in names}
         """Alerts that agree in these labels get the same verdict."""
         self._count = len(rules)
-        self._of_equals = [with_bits(some, self._count) for some in equals.values()]
+        self._of_equals = [with_bits(numbers, self._count) for numbers in equals.values()]
         self._of_sources = list(sources.values())
         self._of_targets = list(targets.values())
-        self._known: dict[tuple[int, int], Sides] = {}
+        self._cached_sides: dict[tuple[int, int], Sides] = {}
 
     def of_source(self, labels: Labels, budget: Budget | None) -> Sides:
         """The sides that an alert is on, or none if it is the source of no rule."""
         sources = self.by_source.matching(labels, budget)
-        return (
-            self._charged(sources, self.by_target.matching(labels, budget), budget) if sources else NO_SIDES
-        )
+        if not sources:
+            return NO_SIDES
+        return self._charged(sources, self.by_target.matching(labels, budget), budget)
 
     def of_target(self, labels: Labels, budget: Budget | None) -> Sides:
         """The sides that an alert is on, or none if it is the target of no rule."""
         targets = self.by_target.matching(labels, budget)
-        return (
-            self._charged(self.by_source.matching(labels, budget), targets, budget) if targets else NO_SIDES
-        )
+        if not targets:
+            return NO_SIDES
+        return self._charged(self.by_source.matching(labels, budget), targets, budget)
 
     def _charged(self, sources: list[int], targets: list[int], budget: Budget | None) -> Sides:
         sides = self._sides(sources, targets)
@@ -116,42 +116,42 @@ class RuleSides:
         self, labels: Labels, pause: Callable[[], Awaitable[None]], *, is_source: bool
     ) -> Sides | Callable[[], Sides]:
         """Do as :meth:`of_source` or :meth:`of_target` does, with pauses. Long searches are left to a function."""
-        own, other = (self.by_source, self.by_target) if is_source else (self.by_target, self.by_source)
-        first = await own.select_in_steps(own.candidates(labels), labels, pause)
-        if not first.found and not first.undecided:
+        first_index, second_index = (
+            (self.by_source, self.by_target) if is_source else (self.by_target, self.by_source)
+        )
+        first = await first_index.select_in_steps(first_index.candidates(labels), labels, pause)
+        if not first.matched and not first.undecided:
             return NO_SIDES
-        second = await other.select_in_steps(other.candidates(labels), labels, pause)
+        second = await second_index.select_in_steps(second_index.candidates(labels), labels, pause)
 
         def finish() -> Sides:
-            if not (found := first.finish()):
+            if not (matching := first.finish()):
                 return NO_SIDES
-            return self._sides(found, second.finish()) if is_source else self._sides(second.finish(), found)
+            if is_source:
+                return self._sides(matching, second.finish())
+            return self._sides(second.finish(), matching)
 
-        return finish if first.undecided or second.undecided else finish()
+        needs_thread = first.undecided or second.undecided
+        return finish if needs_thread else finish()
 
     def _sides(self, sources: list[int], targets: list[int]) -> Sides:
         """Where an alert is that matches these sources and targets, as the indexes name them."""
-        asked = with_bits(sources, self._count), with_bits(targets, self._count)
-        found = self._known.get(asked)
-        if found is None:
-            if len(self._known) >= REMEMBERED_MAX:
-                self._known.clear()
-            found = self._known[asked] = self._find_out(sources, targets)
-        return found
+        cache_key = with_bits(sources, self._count), with_bits(targets, self._count)
+        sides = self._cached_sides.get(cache_key)
+        if sides is None:
+            if len(self._cached_sides) >= REMEMBERED_MAX:
+                self._cached_sides.clear()
+            sides = self._cached_sides[cache_key] = self._find_out(sources, targets)
+        return sides
 
     def _find_out(self, sources: list[int], targets: list[int]) -> Sides:
         as_source = with_bits([rule for side in sources for rule in self._of_sources[side]], self._count)
         as_target = with_bits([rule for side in targets for rule in self._of_targets[side]], self._count)
         both = as_source & as_target
-        return Sides(
-            *[
-                tuple(
-                    [
-                        (number, Side(some & rules, both & rules))
-                        for number, rules in enumerate(self._of_equals)
-                        if some & rules
-                    ]
-                )
-                for some in (as_source, as_target)
-            ]
-        )
+        source_sides, target_sides = [], []
+        for number, rules in enumerate(self._of_equals):
+            if as_source & rules:
+                source_sides.append((number, Side(as_source & rules, both & rules)))
+            if as_target & rules:
+                target_sides.append((number, Side(as_target & rules, both & rules)))
+        return Sides(tuple(source_sides), tuple(target_sides))

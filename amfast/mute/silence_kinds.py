@@ -61,11 +61,12 @@ class SilenceKinds:
 
     def covering(self, labels: Labels, silence_ids: list[str]) -> list[str]:
         """Of the silences whose matchers an alert fulfils, those that mute it."""
-        if (own := reminded_of(labels)) is not None:  # No silence mutes the reminder of its own end.
-            silence_ids = [silence_id for silence_id in silence_ids if silence_id != own]
+        if (reminded_id := reminded_of(labels)) is not None:  # No silence mutes the reminder of its own end.
+            silence_ids = [silence_id for silence_id in silence_ids if silence_id != reminded_id]
         if self._named.keys().isdisjoint(silence_ids):
             return silence_ids
-        fingerprint, named = label_fingerprint(labels), self._named
+        fingerprint = label_fingerprint(labels)
+        named = self._named
         return [
             silence_id
             for silence_id in silence_ids

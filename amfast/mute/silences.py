@@ -8,11 +8,11 @@ older value of it would have been: a node that was away may still have that one,
 from __future__ import annotations
 
 import logging
-from collections.abc import Awaitable, Callable, Collection, Generator, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Generator, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from operator import attrgetter
 
-from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences, encode_silence, in_portions
+from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences, in_portions
 from amfast._ext.codec.silence_records import (
     SilenceRecord,
     active_of,
@@ -37,14 +37,16 @@ from amfast.model.metric import Family, Histogram, Kind, single
 from amfast.model.silence import Silence, SilenceNotFound, SilenceRefused
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
-from amfast.mute.large_silences import MATCHERS_MAX, SMALL_BYTES_MAX, LargeSilences, is_large, read
+from amfast.mute.large_silences import SMALL_BYTES_MAX, LargeSilences, is_large, read
 from amfast.mute.match_cache import MatchCache
 from amfast.mute.silence_kinds import SilenceKinds, may_have_kinds
-from amfast.mute.stored_silences import StoredSilences, decoded, record_of
+from amfast.mute.silence_size import check_size, size_when_new
+from amfast.mute.stored_silences import StoredSilences, decoded, record_of, sized_batches
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
-from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, Slices, batches, completed
+from amfast.runtime.slices import STEP_BYTES, batches, completed, exhaust
+from amfast.runtime.work_queue import WorkQueue
 
 TIMED_EVERY = 16
 """One question in so many is timed, as reading the clock costs nearly what an answer does."""
@@ -55,12 +57,6 @@ ENDED_SILENCE_NS = 3600 * NS
 """A silence stays in the index this long after its end, because the next flush must know when an alert began to age."""
 ENDED_ACKNOWLEDGEMENT_NS = 31 * 86_400 * NS
 """An ended acknowledgement stays in the index this long if it is retained. It pages again, if need be after a mute."""
-CREATED_BYTES_MAX = DELIMITED_BYTES_MAX - 100
-"""The size of the largest silence that may be created, with its length. Peers, and this node when it starts again, can
-read it even if its times take more bytes later."""
-_ID_CHARS = 36
-_TIMES_BYTES = 12
-"""The start and the update of a silence get their values when it is stored, and may then take this many bytes more."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +80,7 @@ class Silences:
         limits: SilenceLimits = SilenceLimits(),
         recording: Recording | None = None,
         stopwatch_ns: Callable[[], int] | None = None,
-        slices: Slices | None = None,
+        queue: WorkQueue | None = None,
     ) -> None:
         self._clock = clock
         self._retention_ns = retention_ns
@@ -104,7 +100,9 @@ class Silences:
         self.kinds.on_coverage_changed = self._verdicts.forget_verdicts
         self.large = LargeSilences(self.find, self._take_large)
         """Reads the silences that take long to read."""
-        self._slices = slices or Slices(clock)
+        self._queue = queue
+        self._run_steps: Callable[[Iterator[None]], None] = exhaust if queue is None else queue.add
+        """Long work is done in the background, or at once if there is no queue."""
         self._unfiled: set[str] = set()
         """Ids of silences that match nothing yet, as their matchers are still to be read."""
         self._ended: set[str] = set()
@@ -112,7 +110,7 @@ class Silences:
         self.check: Callable[[Silence, Silence | None], None] = lambda _silence, _old: None
         """This gets what :meth:`set` would store, and the silence that it updates. It may raise SilenceRefused."""
         self._query_times = Histogram()
-        self._asked = TimedFunction(
+        self._timed_matching = TimedFunction(
             self._verdicts.matching,
             stopwatch_ns or (lambda: clock.monotonic_us() * 1000),
             self._query_times,
@@ -145,7 +143,9 @@ class Silences:
 
     def get(self, silence_id: str) -> Silence | None:
         stored = self._by_id.get(silence_id)
-        return None if stored is None or self._is_past(stored) else decoded(stored)
+        if stored is None or self._is_past(stored):
+            return None
+        return decoded(stored)
 
     def stored(self, silence_ids: Sequence[str]) -> Iterable[Silence]:
         """The silences as they are now, which have to be here. Each is decoded when it is reached."""
@@ -167,13 +167,16 @@ class Silences:
     def spans(self, silence_ids: Iterable[str], since_ns: int) -> Sequence[Span]:
         """The times of those of the silences that end after ``since_ns``."""
         records = filter(None, map(self._by_id.get, silence_ids))
-        return [Span(one.starts_at_ns, one.ends_at_ns) for one in records if one.ends_at_ns > since_ns]
+        return [
+            Span(record.starts_at_ns, record.ends_at_ns) for record in records if record.ends_at_ns > since_ns
+        ]
 
     def ending_within(self, within_ns: int, now_ns: int) -> Generator[None, None, tuple[Sequence[str], int]]:
         """Find, in steps, the ids of the active silences that end that soon, and until when the answer holds."""
-        ending, until_ns = [], self.steady_until_ns()
-        for some in batches(large_list(self._by_id.values())):
-            for stored in some:
+        ending = []
+        until_ns = self.steady_until_ns()
+        for batch in batches(large_list(self._by_id.values())):
+            for stored in batch:
                 if now_ns < (soon_ns := stored.ends_at_ns - within_ns):
                     until_ns = min(until_ns, soon_ns)
                 elif stored.state(now_ns) == "active":
@@ -195,8 +198,8 @@ class Silences:
 
         ``key`` is a number that no other labels have. The answer for the same labels changes only with ``version``.
         """
-        found: tuple[str, ...] = self._asked(labels, key, budget)
-        return found
+        silence_ids: tuple[str, ...] = self._timed_matching(labels, key, budget)
+        return silence_ids
 
     async def search(
         self, labels: Labels, key: int, deadline_us: int | None = None
@@ -217,11 +220,21 @@ class Silences:
 
     def active(self, silence_ids: tuple[str, ...], now_ns: int | None = None) -> tuple[str, ...]:
         """Choose the silences that are active now, or at another time. If all are, it gives the tuple that it got."""
-        return active_of(silence_ids, self._by_id, self._clock.now_ns() if now_ns is None else now_ns)
+        at_ns = self._clock.now_ns() if now_ns is None else now_ns
+        return active_of(silence_ids, self._by_id, at_ns)
 
-    def pending_matchers(self) -> Callable[[], Awaitable[object]] | None:
-        """A function to await until every silence that came is found by its matchers; None if each is."""
-        return self._slices.pending_work() or self.large.pending_work()
+    @property
+    def are_indexed(self) -> bool:
+        """Whether the matchers of every stored silence are in the index. Until then a silence mutes nothing."""
+        return (self._queue is None or self._queue.is_done) and self.large.are_read
+
+    async def wait_indexed(self) -> None:
+        """Return when :attr:`are_indexed` is true."""
+        while not self.are_indexed:
+            if self._queue is not None and not self._queue.is_done:
+                await self._queue.done()
+            else:
+                await self.large.wait_read()
 
     def known(self, key: int) -> tuple[str, ...] | None:
         """The cached answer of :meth:`matching` for a key, or None if there is no current one."""
@@ -229,7 +242,7 @@ class Silences:
 
     def count_known(self, questions: int) -> None:
         """Count questions that were not asked, as the answers were known to be the same."""
-        self._asked.repeat(questions)
+        self._timed_matching.repeat(questions)
         self._verdicts.count_known(questions)
 
     @property
@@ -314,7 +327,8 @@ class Silences:
                 ends_at_ns=now_ns,
                 updated_at_ns=_after(silence, now_ns),
             )
-            self._change(self._record(ended), user, automatic_ns=ended.updated_at_ns if is_automatic else 0)
+            automatic_ns = ended.updated_at_ns if is_automatic else 0
+            self._change(self._record(ended), user, automatic_ns=automatic_ns)
         return True
 
     def _record(self, silence: Silence) -> SilenceRecord:
@@ -331,18 +345,19 @@ class Silences:
         self.persistence.add(record.data)
         self.on_change(record.data)
 
-    def pending_write(self) -> Awaitable[None] | None:
-        """An awaitable that ends when all changes so far are on disk, or None if they are."""
-        return self.persistence.pending_write()
+    @property
+    def is_write_pending(self) -> bool:
+        """Whether a change still waits for the disk."""
+        return self.persistence.is_write_pending
+
+    async def wait_written(self) -> None:
+        """Return when all changes so far are on disk."""
+        await self.persistence.wait_written()
 
     def is_too_large(self, silence: Silence) -> bool:
         """Whether the limit on the size would refuse a new silence."""
         limit = self._limits.silence_bytes_max
-        with_id = replace(silence, id="0" * _ID_CHARS)
-        return (
-            limit > 0
-            and _stored_bytes(with_id, silence.ends_at_ns + self._retention_ns) + _TIMES_BYTES > limit
-        )
+        return limit > 0 and size_when_new(silence, silence.ends_at_ns + self._retention_ns) > limit
 
     def check_room(self, more: int) -> None:
         """Raise SilenceRefused unless the limit leaves room for so many new silences."""
@@ -353,15 +368,9 @@ class Silences:
                 raise SilenceRefused(f"exceeded maximum number of silences: {count} (limit: {limit})")
 
     def _check_limits(self, record: SilenceRecord, *, is_new: bool) -> None:
-        silence = decoded(record)
-        self.check_room(1 if is_new else 0)
-        if sum(len(matchers) for matchers in silence.matcher_sets) > MATCHERS_MAX:
-            raise SilenceRefused(f"a silence can have at most {MATCHERS_MAX} matchers")
-        limit = self._limits.silence_bytes_max
-        if limit > 0 and (size := _stored_bytes(silence, record.expires_at_ns)) > limit:
-            raise SilenceRefused(f"silence exceeded maximum size: {size} bytes (limit: {limit} bytes)")
-        if len(record.data) > CREATED_BYTES_MAX:
-            raise SilenceRefused(f"a silence can have at most {CREATED_BYTES_MAX} bytes")
+        if is_new:
+            self.check_room(1)
+        check_size(record, self._limits.silence_bytes_max)
 
     def _store(
         self,
@@ -372,19 +381,19 @@ class Silences:
         is_lazy: bool = False,
         automatic_ns: int = 0,
     ) -> None:
-        """Put a silence in the place of what was known of it, and see that it is found by its matchers.
+        """Replace what was known of a silence, and see that it is found by its matchers.
 
         Its matchers are made when they are first needed if it was checked before, or ``is_lazy``. ``user`` is None
         unless the change was made on this node.
         """
         old = self._by_id.get(record.id)
-        matches_others = old is None or old.id in self._ended or not same_matchers(old, record)
-        if old is not None and matches_others:
+        needs_indexing = old is None or old.id in self._ended or not same_matchers(old, record)
+        if old is not None and needs_indexing:
             self._forget_matchers([old.id])
         self._put(record)
         if old is None or not self._is_mere_release(old, record):
             self._keep(record, user, automatic_ns)
-        if matches_others:
+        if needs_indexing:
             self._index(record, is_checked=is_checked, is_lazy=is_lazy)
 
     def _index(self, record: SilenceRecord, *, is_checked: bool = False, is_lazy: bool = True) -> None:
@@ -405,22 +414,24 @@ class Silences:
         All of it is known at once, but what is new is found by its matchers a little later.
         """
         arrivals = self._arrivals
-        stored, others, changed = store_many(records, self._by_id, arrivals, self._clock.now_ns())
+        stored, remaining, changed = store_many(records, self._by_id, arrivals, self._clock.now_ns())
         if stored:
             self._changes += 1
             self._steady_ns = 0, 0
             self._arrivals += len(stored)
-            missing = [one.id for one in stored if one.arrival > arrivals or one.id in self._ended]
+            missing = [
+                record.id for record in stored if record.arrival > arrivals or record.id in self._ended
+            ]
             self._unfiled.update(missing)
             self._ended.difference_update(missing)
             self.persistence.add(join_records(stored))
-            self._slices.do(self._take_in(stored, are_news=self._recording.keep is not None))
-        return changed, others
+            self._run_steps(self._take_in(stored, are_news=self._recording.keep is not None))
+        return changed, remaining
 
     def _take_in(self, records: Iterable[SilenceRecord], *, are_news: bool) -> Iterator[None]:
-        for some in _portions(records):
+        for batch in sized_batches(records):
             small = []
-            for record in some:
+            for record in batch:
                 if are_news:  # A journal is read before the history begins, and may be taken in after that.
                     self._keep(record)
                 self.kinds.note(self._by_id.get(record.id, record), is_new=record.id in self._unfiled)
@@ -457,26 +468,30 @@ class Silences:
         owners: list[str] = []
         needs: list[Needs] = []
         for record in records:
-            found = record.needs(filed_by)
-            owners += [record.id] * len(found)
-            needs += found
+            needs_of_sets = record.needs(filed_by)
+            owners += [record.id] * len(needs_of_sets)
+            needs += needs_of_sets
         self._verdicts.file(owners, needs)
 
-    def _take_large(self, silence_id: str, found: MatcherSets | Exception) -> None:
+    def _take_large(self, silence_id: str, sets_or_error: MatcherSets | Exception) -> None:
         """Take what was read of a large silence, unless it has other matchers by now."""
         if silence_id in self._unfiled:
             self._unfiled.remove(silence_id)
-            self._file_large(silence_id, found)
+            self._file_large(silence_id, sets_or_error)
 
-    def _file_large(self, silence_id: str, found: MatcherSets | Exception) -> None:
+    def _file_large(self, silence_id: str, sets_or_error: MatcherSets | Exception) -> None:
         """Have a large silence mute alerts from now on."""
         self._changes += 1
-        self._verdicts.add(silence_id, self._sets_of(silence_id, found))
+        self._verdicts.add(silence_id, self._sets_of(silence_id, sets_or_error))
 
     def _forget_matchers(self, silence_ids: Collection[str]) -> None:
         """Let silences match nothing more. They must still be stored."""
         self._verdicts.remove(
-            [one for one in silence_ids if one not in self._unfiled and one not in self._ended]
+            [
+                silence_id
+                for silence_id in silence_ids
+                if silence_id not in self._unfiled and silence_id not in self._ended
+            ]
         )
         self._unfiled.difference_update(silence_ids)
         self._ended.difference_update(silence_ids)
@@ -484,12 +499,15 @@ class Silences:
     def _put(self, record: SilenceRecord) -> None:
         self._changes += 1
         old = self._by_id.get(record.id)
-        now_ns, (since_ns, until_ns) = self._clock.now_ns(), self._steady_ns
+        now_ns = self._clock.now_ns()
+        since_ns, until_ns = self._steady_ns
         if since_ns <= now_ns < until_ns:
             if old is not None and until_ns in (old.starts_at_ns, old.ends_at_ns):
                 self._steady_ns = 0, 0
             else:
-                times = [one for one in (record.starts_at_ns, record.ends_at_ns) if now_ns < one < until_ns]
+                times = [
+                    at_ns for at_ns in (record.starts_at_ns, record.ends_at_ns) if now_ns < at_ns < until_ns
+                ]
                 self._steady_ns = now_ns, min(times, default=until_ns)
         self._arrivals += old is None
         record.arrival = self._arrivals if old is None else old.arrival
@@ -504,12 +522,12 @@ class Silences:
     def _load(self, silence_id: str) -> MatcherSets:
         return self._sets_of(silence_id, read(decoded(self._by_id[silence_id])))
 
-    def _sets_of(self, silence_id: str, found: MatcherSets | Exception) -> MatcherSets:
+    def _sets_of(self, silence_id: str, sets_or_error: MatcherSets | Exception) -> MatcherSets:
         """What was read of a silence. If it could not be read the log says why, and the silence matches nothing."""
-        if not isinstance(found, Exception):
-            return found
+        if not isinstance(sets_or_error, Exception):
+            return sets_or_error
         self._compile_errors += 1
-        attrs = {"silence_id": silence_id, "err": str(found)}
+        attrs = {"silence_id": silence_id, "err": str(sets_or_error)}
         self._log.error("Compiling silence matchers failed", extra={"attrs": attrs})
         return ()
 
@@ -520,7 +538,7 @@ class Silences:
 
     def marshalling(self) -> Iterator[bytes]:
         """Give the parts of what :meth:`marshal` does, in steps."""
-        return map(join_records, _portions(large_list(self._by_id.values())))
+        return map(join_records, sized_batches(large_list(self._by_id.values())))
 
     def merge(self, data: bytes) -> int:
         """Take over what is newer than what is stored; returns how many silences changed.
@@ -536,8 +554,8 @@ class Silences:
         for portion in in_portions(data, STEP_BYTES):
             changes += scan_news(portion, self._by_id)
             yield
-        for some in _portions(changes):
-            self._take(some, are_many=len(changes) > CHECKED_MAX)
+        for batch in sized_batches(changes):
+            self._take(batch, are_many=len(changes) > CHECKED_MAX)
             yield
 
     def _take(self, changes: Sequence[SilenceRecord], *, are_many: bool) -> int:
@@ -547,12 +565,13 @@ class Silences:
         if are_many:
             changed, changes = self._store_many(changes)
         for number, record in enumerate(changes):
-            old, latest = self._by_id.get(record.id), record
+            old = self._by_id.get(record.id)
+            latest = record
             is_newer = old is None or old.updated_at_ns < record.updated_at_ns
             if old is not None:
-                latest, other = (record, old) if is_newer else (old, record)
-                if latest.expires_at_ns < other.expires_at_ns:
-                    latest = kept_as_long(latest, other)
+                latest, older = (record, old) if is_newer else (old, record)
+                if latest.expires_at_ns < older.expires_at_ns:
+                    latest = kept_as_long(latest, older)
             if latest is old or latest.expires_at_ns < now_ns:
                 continue
             if len(latest.data) > DELIMITED_BYTES_MAX:
@@ -609,8 +628,9 @@ class Silences:
         self._by_id = by_id
         self._arrivals = len(records)
         self._verdicts.file(owners, needs)
-        for record in records if may_have_kinds(data) else ():
-            self.kinds.note(record, is_new=True)
+        if may_have_kinds(data):
+            for record in records:
+                self.kinds.note(record, is_new=True)
 
     def is_certain(self, record: bytes) -> bool:
         """Whether the bytes are one delimited record of a silence beyond doubt."""
@@ -634,28 +654,27 @@ class Silences:
         now_ns = self._clock.now_ns()
         self._refused.clear()
         yield from self._verdicts.age()
-        over: list[str] = []
-        for some in batches(large_list(self._by_id.values())):
-            over += [one.id for one in some if one.expires_at_ns <= now_ns]
-            self._update_index([one.id for one in some])
+        expired: list[str] = []
+        for batch in batches(large_list(self._by_id.values())):
+            expired += [record.id for record in batch if record.expires_at_ns <= now_ns]
+            self._update_index([record.id for record in batch])
             yield
-        gone = yield from self._expiry.look(over)
+        gone = yield from self._expiry.look(expired)
         if gone:
-            self._slices.do(self._forget(gone))
+            self._run_steps(self._forget(gone))
         return len(gone)
 
     def clock_set(self) -> None:
         """Have the silences mute again that seemed expired only because the wall clock was ahead."""
-        self._slices.do(map(self._update_index, batches(list(self._ended))))
+        self._run_steps(map(self._update_index, batches(list(self._ended))))
 
     def _update_index(self, silence_ids: Iterable[str]) -> None:
         """Take those of the silences out of the index that expired a while ago, and put the others back."""
         now_ns = self._clock.now_ns()
         ended = []
         for record in filter(None, map(self._by_id.get, silence_ids)):
-            kept_ns = (
-                ENDED_ACKNOWLEDGEMENT_NS if record.id in self.kinds.acknowledgements else ENDED_SILENCE_NS
-            )
+            is_acknowledgement = record.id in self.kinds.acknowledgements
+            kept_ns = ENDED_ACKNOWLEDGEMENT_NS if is_acknowledgement else ENDED_SILENCE_NS
             has_ended = record.ends_at_ns + kept_ns <= now_ns
             if has_ended == (record.id in self._ended):
                 continue
@@ -671,9 +690,9 @@ class Silences:
     def _forget(self, silence_ids: Sequence[str]) -> Iterator[None]:
         now_ns = self._clock.now_ns()
         for batch in batches(silence_ids):
-            some = map(self._by_id.get, batch)
+            records = map(self._by_id.get, batch)
             # A peer may have sent a later one meanwhile.
-            gone = [one.id for one in some if one is not None and one.expires_at_ns <= now_ns]
+            gone = [record.id for record in records if record is not None and record.expires_at_ns <= now_ns]
             self._changes += 1
             self._forget_matchers(gone)
             for silence_id in gone:
@@ -695,7 +714,8 @@ class Silences:
             [(("index",), self._compile_errors), (("load_snapshot",), 0)],
             ("stage",),
         )
-        prefix, queries = "alertmanager_silences_", self._query_times
+        prefix = "alertmanager_silences_"
+        queries = self._query_times
         yield single(
             f"{prefix}query_duration_seconds",
             "histogram",
@@ -715,7 +735,12 @@ class Silences:
             "Silences whose order is known, so that only later ones are tried.",
             filed,
         )
-        yield "queries_total", "counter", "Look-ups of the silences that match an alert.", self._asked.calls
+        yield (
+            "queries_total",
+            "counter",
+            "Look-ups of the silences that match an alert.",
+            self._timed_matching.calls,
+        )
         yield (
             "query_silences_scanned_total",
             "counter",
@@ -726,20 +751,6 @@ class Silences:
         yield "query_silences_skipped_total", "counter", skipped, self._verdicts.spared
         yield "query_errors_total", "counter", "Always 0: a look-up cannot fail.", 0
         yield "gc_errors_total", "counter", "Always 0: removing a silence cannot fail.", 0
-
-
-def _portions(records: Iterable[SilenceRecord]) -> Iterator[list[SilenceRecord]]:
-    """Cut records into steps, which have fewer records if these are long."""
-    some: list[SilenceRecord] = []
-    size = 0
-    for record in records:
-        some.append(record)
-        size += record.size
-        if len(some) == STEP_ITEMS or size >= STEP_BYTES:
-            yield some
-            some, size = [], 0
-    if some:
-        yield some
 
 
 def _after(old: Silence, now_ns: int) -> int:
@@ -755,12 +766,3 @@ def _can_update(old: Silence, new: Silence, now_ns: int) -> bool:
     if state == "active":
         return new.starts_at_ns // NS == old.starts_at_ns // NS and new.ends_at_ns >= now_ns
     return state == "pending" and new.starts_at_ns >= now_ns
-
-
-def _stored_bytes(silence: Silence, expires_at_ns: int) -> int:
-    """The size of the encoded record without the old copy of the matchers and the length in front."""
-    legacy = replace(silence, matcher_sets=((), *silence.matcher_sets))
-    empty_set_bytes = 2  # one tag and one length of the empty first set, which keeps the old copy out
-    record = encode_silence(legacy, expires_at_ns)
-    prefix_bytes = next(i for i, byte in enumerate(record, 1) if byte < 0x80)  # noqa: PLR2004
-    return len(record) - prefix_bytes - empty_set_bytes

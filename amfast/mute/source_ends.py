@@ -20,7 +20,7 @@ _End = tuple[int, int]
 
 
 class SourceEnds:
-    """A queue. An entry counts if it has the time that its source is queued for, and is dropped else."""
+    """A heap of the ends of sources. An entry whose time is not its source's ``queued_ns`` is outdated, and dropped."""
 
     def __init__(self, sources: LargeDict[int, InhibitionSource]) -> None:
         self._sources = sources
@@ -71,8 +71,8 @@ class SourceEnds:
             return
         heap = self._new_heap = []
         for part in self._sources.parts:
-            for some in batches(list(part)):
-                for key in some:
+            for keys in batches(list(part)):
+                for key in keys:
                     source = self._sources.get(key)
                     if source is not None:
                         heappush(heap, (source.queued_ns, key))

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import cast
 
 from amfast._ext.codec.pb import decode_silences, encode_silence
 from amfast._ext.codec.silence_records import SilenceRecord
 from amfast.model.silence import MatcherSpec, Silence
+from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 
 
 class StoredSilences:
@@ -32,3 +33,18 @@ def decoded(record: SilenceRecord) -> Silence:
         specs = tuple(tuple(MatcherSpec(*spec) for spec in matchers) for matchers in fields.matcher_sets)
         record.silence = Silence(fields.id, specs, *fields[2:-1])
     return cast(Silence, record.silence)
+
+
+def sized_batches(records: Iterable[SilenceRecord]) -> Iterator[list[SilenceRecord]]:
+    """Cut records into steps, which have fewer records if these are long."""
+    batch: list[SilenceRecord] = []
+    size = 0
+    for record in records:
+        batch.append(record)
+        size += record.size
+        if len(batch) == STEP_ITEMS or size >= STEP_BYTES:
+            yield batch
+            batch = []
+            size = 0
+    if batch:
+        yield batch

@@ -14,7 +14,9 @@ from amfast._ext.codec.pb import encode_silence
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import label_key
 from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
-from amfast.mute.silences import CREATED_BYTES_MAX, MATCHERS_MAX, SilenceLimits, Silences
+from amfast.mute.large_silences import MATCHERS_MAX
+from amfast.mute.silence_size import CREATED_BYTES_MAX
+from amfast.mute.silences import SilenceLimits, Silences
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit._ext.test_pb import OFFICIAL, delimited, undelimited
 
@@ -714,12 +716,12 @@ def test_however_many_label_sets_are_asked_about_so_many_are_remembered(
             assert silences.silencing({"job": job}) == tuple(
                 silence_id for silence_id, end in ids.items() if job.endswith(end)
             )
-            assert len(silences._verdicts._known) <= 10
+            assert len(silences._verdicts._verdicts) <= 10
             assert len(silences._verdicts._leaving) <= 1
         silences.collect_garbage()
         assert silences.silencing({"job": "x95"}) == ("id-6",)
         silences.collect_garbage()
-        assert len(silences._verdicts._old) == 1, "nobody has asked about the others since"
+        assert len(silences._verdicts._old_verdicts) == 1, "nobody has asked about the others since"
 
     run_virtual(main)
 
