@@ -97,7 +97,8 @@ class AlertnameLimit:
 
     def _ended(self, name: str) -> StoredAlert | None:
         """Return the alert that was resolved first, or None if all are firing."""
-        alerts, ends = self._alerts[name], self._ends[name]
+        alerts = self._alerts[name]
+        ends = self._ends[name]
         while ends:
             end_ns, row = ends[0]
             alert = alerts.get(row)

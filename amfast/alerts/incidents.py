@@ -24,8 +24,11 @@ class Incidents:
 
     def of(self, fingerprint: int) -> Incident | None:
         """The last incident of an alert, which may have ended; None if the node knows of none."""
-        known = incidents.find(self._table, fingerprint)
-        return None if known is None else Incident(known[0] * 1000, known[1] * 1000, known[2])
+        fields = incidents.find(self._table, fingerprint)
+        if fields is None:
+            return None
+        began_us, fired_until_us, was_resolved = fields
+        return Incident(began_us * 1000, fired_until_us * 1000, was_resolved)
 
     def alert(self, fingerprint: int) -> StoredAlert | None:
         """The alert of an incident, unless it was removed after its resolution."""

@@ -28,8 +28,10 @@ class RecentAlerts:
         return len(self._table.recent)
 
     def watch(self, on_change: Callable[[], None], saved: Callable[[], asyncio.Future[None]]) -> None:
-        self.on_change, self.saved = on_change, saved
-        self._table.recent_max, self._table.repeated_within_s = CHANGES_MAX, LEASE_NS // NS
+        self.on_change = on_change
+        self.saved = saved
+        self._table.recent_max = CHANGES_MAX
+        self._table.repeated_within_s = LEASE_NS // NS
 
     def dump(self) -> bytes:
         return dump_some(self._table, list({stored.row: stored for stored in self._table.recent}.values()))

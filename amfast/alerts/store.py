@@ -55,7 +55,9 @@ def _ignore(_news: object) -> None:
 def part_of(body: bytes, start: int, following: int) -> bytes:
     """Return a part as a body of its own. ``following`` is where the next part starts, or 0 for the last."""
     opening = b"[" if start else b""
-    return opening + (body[start : following - 1] + b"]" if following else body[start:])
+    if following:
+        return opening + (body[start : following - 1] + b"]")
+    return opening + body[start:]
 
 
 class AlertStore:
@@ -93,9 +95,9 @@ class AlertStore:
         self.places = Places(self.table)
         self.recent = RecentAlerts(self.table)
         self.incidents = Incidents(self.table, clock)
-        self._alertname_limit = (
-            AlertnameLimit(self.table, clock, per_alertname_max) if per_alertname_max > 0 else None
-        )
+        self._alertname_limit: AlertnameLimit | None = None
+        if per_alertname_max > 0:
+            self._alertname_limit = AlertnameLimit(self.table, clock, per_alertname_max)
         self._per_alertname_max = per_alertname_max
         self._names_in_metrics = names_in_metrics
         self._limited = self._saved_limit = 0
@@ -167,7 +169,8 @@ class AlertStore:
 
         Returns None, with nothing stored, for a body that needs :meth:`post_in_parts`. Raises as :meth:`post` does.
         """
-        started_ns, now_ns = self._stopwatch_ns(), self._clock.now_ns()
+        started_ns = self._stopwatch_ns()
+        now_ns = self._clock.now_ns()
         if not self._offset_from_ns <= now_ns < self._offset_until_ns:
             self._offset_s = self._local_offset_s(now_ns)
             self._offset_from_ns = now_ns - now_ns % OFFSET_HOLDS_NS
@@ -181,6 +184,7 @@ class AlertStore:
             if posted.has_recent:
                 self.recent.on_change()
             steps = self._follow_up(posted)
+            # The first step is made at once, unless earlier requests wait. Most requests need no second one.
             if self._behind or next(steps, _IS_OVER) is not _IS_OVER:
                 self._put_off(steps)
         self._stored += posted.stored
@@ -224,7 +228,8 @@ class AlertStore:
         except ValueError:
             # This raises the error that the whole body would get.
             return [self.post(body, resolve_timeout_ns)]
-        posted, request = [], object()
+        posted = []
+        request = object()
         self.arrivals.begin(request, OWN_WORK_S)
         self.bodies_in_parts.begin(request, OWN_WORK_S)
         try:
@@ -239,10 +244,11 @@ class AlertStore:
 
     async def _check_parts(self, body: bytes) -> list[int]:
         """Return where the parts of a body start, followed by a 0. Raises ValueError if the body is invalid."""
-        starts, count = [0], 0
+        starts = [0]
+        count = 0
         while len(starts) == 1 or starts[-1]:
-            more, following = self._parser.check_part(body, starts[-1], PART_EFFORT)
-            count += more
+            part_count, following = self._parser.check_part(body, starts[-1], PART_EFFORT)
+            count += part_count
             if count > ALERTS_MAX:
                 raise ValueError("there are too many")
             starts.append(following)
@@ -269,7 +275,7 @@ class AlertStore:
 
     def _follow_up(self, posted: PostedAlerts) -> Iterator[None]:
         """Route new alerts and report them to inhibition and the recorder, in steps."""
-        yield from self._place_some()
+        yield from self._place_unplaced()
         for number, stored in enumerate(self.table.take_news()):
             if number and number % STEP_ITEMS == 0:
                 yield
@@ -287,19 +293,19 @@ class AlertStore:
             attrs = {"alerts": posted.dropped, "limit": self._per_alertname_max}
             self._log.warning("Alerts dropped, too many of one alertname", extra={"attrs": attrs})
 
-    def _place_some(self) -> Iterator[None]:
+    def _place_unplaced(self) -> Iterator[None]:
         """Find the groups of the alerts that have none yet, in steps."""
-        for number, some in enumerate(batches(self.places.take_unplaced())):
+        for number, batch in enumerate(batches(self.places.take_unplaced())):
             if number:
                 yield
-            self.place(some)
+            self.place(batch)
 
     async def sources(self) -> AsyncIterator[StoredAlert]:
         """Yield the stored alerts that could inhibit others, with pauses."""
         start = -1
         while start:
-            start, found = self.table.sources(max(start, 0), STEP_ITEMS)
-            for stored in found:
+            start, candidates = self.table.sources(max(start, 0), STEP_ITEMS)
+            for stored in candidates:
                 if stored.may_inhibit:
                     yield stored
             await self._clock.pause()
@@ -309,7 +315,7 @@ class AlertStore:
         start = -1
         while start:
             start = self.places.sweep(max(start, 0), STEP_ITEMS)
-            for _ in self._place_some():
+            for _ in self._place_unplaced():
                 await self._clock.pause()
             await self._clock.pause()
 
@@ -365,7 +371,8 @@ class AlertStore:
         await self.incidents.forget_ended()
 
     async def _remove_resolved(self, age_ns: int, *, only_idle: bool) -> int:
-        count, start = 0, -1
+        count = 0
+        start = -1
         self._give_back()
         while start:
             self.table.watcher.now_us = self._clock.monotonic_us()
@@ -388,15 +395,16 @@ class AlertStore:
 
     async def _pass_on_freed(self) -> None:
         while keys := self.table.freed:
-            some = keys[-STEP_ITEMS:]
+            batch = keys[-STEP_ITEMS:]
             del keys[-STEP_ITEMS:]
-            self._on_freed(some)
+            self._on_freed(batch)
             if keys:
                 await self._clock.pause()
 
     def metrics(self) -> Iterator[Family]:
         processing = Summary()
-        processing.count, processing.total = self._stored, self._storing_ns / NS
+        processing.count = self._stored
+        processing.total = self._storing_ns / NS
         yield single(
             "alertmanager_dispatcher_alert_processing_duration_seconds",
             "summary",
@@ -411,11 +419,9 @@ class AlertStore:
         )
         limited: list[tuple[tuple[str, ...], float]] = [((), self._limited)] if self._limited else []
         if self._names_in_metrics:
-            limited = (
-                [((name,), count) for name, count in self._alertname_limit.refused.items()]
-                if self._alertname_limit
-                else []
-            )
+            limited = []
+            if self._alertname_limit:
+                limited = [((name,), count) for name, count in self._alertname_limit.refused.items()]
         yield Family(
             "alertmanager_alerts_limited_total",
             "counter",
