@@ -55,7 +55,7 @@ class CancelledNotifications(NamedTuple):
     """These lack an alert that others have got. Receivers with a ``min_age`` are not among them."""
 
 
-class Made(NamedTuple):
+class NewAcknowledgement(NamedTuple):
     """A new acknowledgement."""
 
     silence: Silence
@@ -107,10 +107,10 @@ class Acknowledgements:
             wishes = []
             for alerts_of_team in await self._by_owners(alerts, grants):
                 wishes += await self._covering(wish, alerts_of_team, ())
-            made = await self._store(earlier, wishes, user)
+            created = await self._store(earlier, wishes, user)
             for silence, _ in earlier:
                 self._silences.expire(silence.id, user, is_replaced=True)
-        return made, [silence for silence, _ in earlier]
+        return created, [silence for silence, _ in earlier]
 
     async def _by_owners(self, alerts: Sequence[Labels], grants: Grants) -> Sequence[Sequence[Labels]]:
         """Divide alerts, so that each team can later change the silences for its own part."""
@@ -151,8 +151,10 @@ class Acknowledgements:
 
     async def count_out_of_reach(self, alerts: Sequence[Labels], grants: Grants) -> int:
         """Count the alerts that have an acknowledgement which a client may not take back."""
+        if not grants.is_scoped:
+            return 0
         fingerprints = set()
-        for silence, covered in await self._acknowledging(alerts if grants.is_scoped else ()):
+        for silence, covered in await self._acknowledging(alerts):
             may_divide = _may_divide(silence, grants)
             for labels in covered:
                 if not (may_divide and self.is_allowed(labels, grants)):
@@ -165,13 +167,16 @@ class Acknowledgements:
         """End an acknowledgement with all that is left of it. ``labels_of`` finds an alert by its fingerprint."""
         async with self._changing:
             first = self._silences.get(silence_id)
-            parts = self._rests_of(silence_id) or ([] if first is None else [first])
+            parts = self._rests_of(silence_id)
+            if not parts and first is not None:
+                parts = [first]
             ending = [(part, list(filter(None, map(labels_of, part.named_alerts or ())))) for part in parts]
-            for part, alerts in ending if grants.is_scoped else ():
-                # An acknowledgement for two teams has an expression, and somebody who is in both may end it.
-                are_all_known = bool(alerts) and len(alerts) == len(part.named_alerts or ())
-                if not (are_all_known and all(self.is_allowed(labels, grants) for labels in alerts)):
-                    grants.check(part)
+            if grants.is_scoped:
+                for part, alerts in ending:
+                    # An acknowledgement for two teams has an expression, and somebody who is in both may end it.
+                    are_all_known = bool(alerts) and len(alerts) == len(part.named_alerts or ())
+                    if not (are_all_known and all(self.is_allowed(labels, grants) for labels in alerts)):
+                        grants.check(part)
             await self._end(ending, user)
 
     async def _end(self, ending: Sequence[tuple[Silence, list[Labels]]], user: str) -> list[str]:
@@ -180,13 +185,14 @@ class Acknowledgements:
         Those are stored first, so that no flush finds their alerts unacknowledged. If a limit refuses one, its alerts
         page, because nothing may keep a person from taking an acknowledgement back.
         """
-        authors, ending_acts = set(), {_act_of(silence) for silence, _ in ending}
+        authors = set()
+        ending_acts = {_act_of(silence) for silence, _ in ending}
         for silence, alerts in ending:
-            for replaced, its_alerts in await self._replaced_by(silence, alerts):
+            for replaced, covered in await self._replaced_by(silence, alerts):
                 if _act_of(replaced) in ending_acts:
                     continue  # The same request takes back what was left of it.
                 with suppress(SilenceRefused):
-                    await self._store([], await self._covering(_going_on(replaced), its_alerts, ()), user)
+                    await self._store([], await self._covering(_going_on(replaced), covered, ()), user)
                     authors.add(replaced.created_by)
         for silence, _ in ending:
             self._silences.expire(silence.id, user)
@@ -195,16 +201,17 @@ class Acknowledgements:
     async def _replaced_by(
         self, slip: Silence, alerts: Sequence[Labels]
     ) -> list[tuple[Silence, list[Labels]]]:
-        """What an acknowledgement has replaced of other people's, if it is undone in time and they would still hold.
+        """The acknowledgements of other people that hold again when ``slip``, which replaced them, is undone in time.
 
         Each comes with its old deadline, and with those of the alerts that it covered.
         """
-        now_ns, slip_ns = self._clock.now_ns(), slip.acknowledged_at_ns
+        now_ns = self._clock.now_ns()
+        slip_ns = slip.acknowledged_at_ns
         if slip.state(now_ns) != "active" or now_ns - slip_ns >= UNDO_NS:
             return []
         return [
-            (replaced, its_alerts)
-            for ended, its_alerts in await self._acknowledging(alerts, with_ended=True)
+            (replaced, covered)
+            for ended, covered in await self._acknowledging(alerts, with_ended=True)
             if ended.state(now_ns) == "expired"
             and ended.acknowledged_at_ns <= slip_ns <= ended.ends_at_ns
             and ended.created_by != slip.created_by
@@ -214,15 +221,15 @@ class Acknowledgements:
 
     def _rests_of(self, silence_id: str) -> list[Silence]:
         """The silences in which an acknowledgement goes on, after some of its alerts were taken out of it."""
-        silences, first = self._silences, self._silences.get(silence_id)
+        silences = self._silences
+        first = self._silences.get(silence_id)
         if first is None or not first.is_acknowledgement or first.state(self._clock.now_ns()) != "expired":
             return []
         named = first.named_alerts
+        active_ids = silences.active(tuple(silences.kinds.acknowledgements))
         return [
             rest
-            for rest in filter(
-                None, map(silences.get, silences.active(tuple(silences.kinds.acknowledgements)))
-            )
+            for rest in filter(None, map(silences.get, active_ids))
             if _act_of(rest) == _act_of(first)
             and (rest_named := rest.named_alerts) is not None
             and (named is None or rest_named <= named)
@@ -233,8 +240,10 @@ class Acknowledgements:
     ) -> list[tuple[Silence, list[Labels]]]:
         """The active acknowledgements of some alerts, each with those of the alerts that it covers."""
         silences = self._silences
+        if not silences.kinds.acknowledgements:
+            return []
         covered: dict[str, list[Labels]] = {}
-        for labels in alerts if silences.kinds.acknowledgements else ():
+        for labels in alerts:
             matching, _ = await silences.search(labels, label_key(labels))
             silence_ids = matching if with_ended else silences.active(matching)
             for silence_id in filter(silences.kinds.acknowledgements.__contains__, silence_ids):
@@ -265,7 +274,8 @@ class Acknowledgements:
 
     async def _rest_of(self, silence: Silence, released: Sequence[Labels]) -> list[Silence]:
         """Silences like one that is about to end, for the alerts that it covers besides the released ones."""
-        named, gone = silence.named_alerts, set(map(label_fingerprint, released))
+        named = silence.named_alerts
+        gone = set(map(label_fingerprint, released))
         if named is not None and named <= gone:
             return []
         firing = {
@@ -288,14 +298,16 @@ class Acknowledgements:
         """Silences like ``wish`` for some alerts, each small enough to be stored. Raises SilenceRefused."""
         silences = []
         for coverage in coverages(alerts, avoided):
-            some = coverage.alerts
-            silence = replace(wish, matcher_sets=(coverage.matchers(),)).naming(map(label_fingerprint, some))
+            covered = coverage.alerts
+            silence = replace(wish, matcher_sets=(coverage.matchers(),)).naming(
+                map(label_fingerprint, covered)
+            )
             if not self._silences.is_too_large(silence):
                 silences.append(silence)
-            elif half := len(some) // 2:
+            elif half := len(covered) // 2:
                 # The matchers of a half take no more than those of the whole, so they avoid the same alerts.
-                silences += await self._covering(wish, some[:half], ())
-                silences += await self._covering(wish, some[half:], ())
+                silences += await self._covering(wish, covered[:half], ())
+                silences += await self._covering(wish, covered[half:], ())
             else:
                 raise SilenceRefused(
                     "an acknowledgement is a silence with all labels of its alert, and this one would be too large: "
@@ -306,7 +318,10 @@ class Acknowledgements:
 
 
 def _may_divide(silence: Silence, grants: Grants) -> bool:
-    """One of karma names no alerts. What goes on of it would no longer mute the later alerts of other teams."""
+    """Whether a client may take some alerts out of an acknowledgement.
+
+    One of karma names no alerts, so what is left of it would no longer mute the later alerts of other teams.
+    """
     return silence.named_alerts is not None or grants.covers(silence)
 
 

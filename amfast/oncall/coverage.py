@@ -30,14 +30,14 @@ class CoveredAlerts(NamedTuple):
 
     def matchers(self) -> tuple[MatcherSpec, ...]:
         """One matcher for each label."""
-        return tuple(
-            MatcherSpec(int(MatchType.EQUAL), name, values[0])
-            if len(values) == 1
-            else MatcherSpec(
-                int(MatchType.REGEXP), name, "|".join(_SPECIAL.sub(r"\\\g<0>", one) for one in values)
-            )
-            for name, values in self.values.items()
-        )
+        matchers = []
+        for name, values in self.values.items():
+            if len(values) == 1:
+                matchers.append(MatcherSpec(int(MatchType.EQUAL), name, values[0]))
+            else:
+                pattern = "|".join(_SPECIAL.sub(r"\\\g<0>", label_value) for label_value in values)
+                matchers.append(MatcherSpec(int(MatchType.REGEXP), name, pattern))
+        return tuple(matchers)
 
     def covers(self, labels: Labels) -> bool:
         """Whether the matchers take an alert."""
@@ -49,10 +49,10 @@ def coverages(alerts: Sequence[Labels], avoided: Sequence[Labels] = ()) -> Itera
     alike: dict[tuple[object, ...], list[Labels]] = defaultdict(list)
     for labels in alerts:
         alike[*map(labels.get, _SEPARATE), *sorted(labels)].append(labels)
-    for some in alike.values():
-        some.sort(key=lambda labels: sorted(labels.items()))
-        for start in range(0, len(some), ALERTS_MAX):
-            yield from _divided(some[start : start + ALERTS_MAX], avoided)
+    for similar_alerts in alike.values():
+        similar_alerts.sort(key=lambda labels: sorted(labels.items()))
+        for start in range(0, len(similar_alerts), ALERTS_MAX):
+            yield from _divided(similar_alerts[start : start + ALERTS_MAX], avoided)
 
 
 def _divided(alerts: Sequence[Labels], avoided: Sequence[Labels]) -> Iterator[CoveredAlerts]:
@@ -61,7 +61,9 @@ def _divided(alerts: Sequence[Labels], avoided: Sequence[Labels]) -> Iterator[Co
         alerts, {name: sorted({labels.get(name, "") for labels in alerts}) for name in names}
     )
     covered = list(filter(whole.covers, avoided))
-    chars = sum(len(one) for values in whole.values.values() if len(values) > 1 for one in values)
+    chars = sum(
+        len(label_value) for values in whole.values.values() if len(values) > 1 for label_value in values
+    )
     if len(alerts) == 1 or not (covered or chars > CHARS_MAX):
         yield whole
         return

@@ -59,7 +59,8 @@ class HeartbeatListener:
         """Take the matchers of each heartbeat by its name."""
         if matchers == self._matchers:
             return
-        self._matchers, self._index = matchers, MatcherIndex()
+        self._matchers = matchers
+        self._index = MatcherIndex()
         for name, heartbeat_matchers in matchers.items():
             self._index.add(name, heartbeat_matchers)
         self._table.on_heard = self._note_posted if matchers else None
@@ -108,7 +109,8 @@ class HeartbeatListener:
         at_us = min(now_us, ends_us)
         *_, is_timeout = stored.fields()
         starts_us = ends_us - (stored.ends_at_ns - stored.starts_at_ns) // 1000
-        given_end_us = at_us if is_timeout or self._assumes_repeats else ends_us
+        lacks_given_end = is_timeout or self._assumes_repeats
+        given_end_us = at_us if lacks_given_end else ends_us
         for name in names:
             self._on_beat(Beat(name, starts_us, at_us, given_end_us))
         if self._assumes_repeats and ends_us > now_us:
@@ -118,7 +120,8 @@ class HeartbeatListener:
 
     async def _heartbeats_of(self, stored: StoredAlert) -> list[str]:
         """The node's own alerts never count, or ``HeartbeatMissing`` could resolve itself."""
-        labels, matchers = stored.labels, self._matchers
+        labels = stored.labels
+        matchers = self._matchers
         if labels.get("alertname") in (HEARTBEAT_MISSING, SILENCE_ENDS_SOON):
             return []
         return [

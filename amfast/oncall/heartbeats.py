@@ -100,7 +100,8 @@ class _Watch:
         if beat.starts_us >= self.report.known_us or now_us - beat.at_us <= _IN_TRANSIT_US:
             self.passed_end_us = NEVER_US
             return True
-        is_first, self.passed_end_us = self.passed_end_us == NEVER_US, beat.at_us
+        is_first = self.passed_end_us == NEVER_US
+        self.passed_end_us = beat.at_us
         return is_first and self.is_alive(now_us)
 
 
@@ -141,7 +142,8 @@ class Heartbeats:
 
     def sightings(self) -> dict[str, HeartbeatSighting]:
         """Return what this node answers to the others."""
-        now_us, sightings = self._clock.monotonic_us(), {}
+        now_us = self._clock.monotonic_us()
+        sightings = {}
         for name, watch in self._watches.items():
             watch.report.read_log()
             # The one who asks adds ``within`` to this time, and so waits for a repeat as long as this node does.
@@ -155,19 +157,21 @@ class Heartbeats:
 
     async def judge(self) -> None:
         """Raise and resolve the alerts. While all heartbeats are known to be alive, no member is asked."""
-        watches, asked_us = self._watches, self._clock.monotonic_us()
+        watches = self._watches
+        asked_us = self._clock.monotonic_us()
         for watch in watches.values():
             watch.report.read_log()
         is_all_well = all(watch.has_asked and watch.is_alive(asked_us) for watch in watches.values())
-        answers = HeartbeatAnswers() if is_all_well and not self.alerts.firing else await self._ask()
+        must_ask = not is_all_well or self.alerts.firing
+        answers = await self._ask() if must_ask else HeartbeatAnswers()
         # A resolution reaches all nodes, so it would end the alert of a member that still misses the heartbeat.
-        wanted = {name: alert for name, alert in self.alerts.firing.items() if answers.is_missed(name)}
+        firing = {name: alert for name, alert in self.alerts.firing.items() if answers.is_missed(name)}
         for name, watch in watches.items():
             _learn(watch, answers.of(name), asked_us)
             watch.report.write_log(watch.expectation.within_ns)
             if self._is_missing(watch, answers, asked_us):
-                wanted[name] = self._alert(watch, answers.unasked)
-        await self.alerts.set(wanted)
+                firing[name] = self._alert(watch, answers.unasked)
+        await self.alerts.set(firing)
 
     def _watch_of(self, expectation: Expectation) -> _Watch:
         watch = self._watches.get(expectation.name)
@@ -191,7 +195,8 @@ class Heartbeats:
             watch.repeat_due_us = max(watch.repeat_due_us, due_us)
 
     def _is_missing(self, watch: _Watch, answers: HeartbeatAnswers, asked_us: int) -> bool:
-        name, now_us = watch.expectation.name, self._clock.monotonic_us()
+        name = watch.expectation.name
+        now_us = self._clock.monotonic_us()
         if watch.is_alive(asked_us):
             watch.doubted_us = None
             watch.wait.reset()

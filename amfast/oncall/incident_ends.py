@@ -108,11 +108,11 @@ class IncidentEnds:
         for silence_id, over in ended.items():
             if (silence := self._silences.get(silence_id)) is None:
                 continue
-            made_ns = silence.acknowledged_at_ns
+            acknowledged_ns = silence.acknowledged_at_ns
             certain = [
                 fingerprint
                 for fingerprint, seen in over.items()
-                if self._is_certain(fingerprint, seen, made_ns, view)
+                if self._is_certain(fingerprint, seen, acknowledged_ns, view)
             ]
             if certain:
                 self._release(silence, certain)
@@ -126,7 +126,7 @@ class IncidentEnds:
             for watched in self._watched.values()
             for incident in watched.values()
         )
-        return min((ns for ns in left_ns if ns > 0), default=LINGER_S * NS) / NS
+        return min((remaining_ns for remaining_ns in left_ns if remaining_ns > 0), default=LINGER_S * NS) / NS
 
     async def look(self) -> dict[str, dict[int, Incident]]:
         """Note the incidents of acknowledged alerts, and return those that have ended for all this node knows."""
@@ -172,12 +172,13 @@ class IncidentEnds:
 
     def _has_ended(self, fingerprint: int, watched: dict[int, Incident], silence: Silence) -> bool:
         """Bring what is watched of an alert up to date, and say whether that incident is over."""
-        seen, latest = watched.get(fingerprint), self._incident_of(fingerprint)
-        made_ns = silence.acknowledged_at_ns
+        seen = watched.get(fingerprint)
+        latest = self._incident_of(fingerprint)
+        acknowledged_ns = silence.acknowledged_at_ns
         if seen is None and latest is not None and self._began_after(fingerprint, latest, silence):
             # The acknowledged incident has ended unseen, such as just before a stop.
-            seen = watched[fingerprint] = Incident(made_ns, made_ns, was_resolved=False)
-        if seen is not None and latest is not None and _is_next(latest.began_ns, seen, made_ns):
+            seen = watched[fingerprint] = Incident(acknowledged_ns, acknowledged_ns, was_resolved=False)
+        if seen is not None and latest is not None and _is_next(latest.began_ns, seen, acknowledged_ns):
             return True
         if latest is not None:
             seen = watched[fingerprint] = latest
@@ -195,24 +196,26 @@ class IncidentEnds:
     def _is_quiet(self, fired_until_ns: int) -> bool:
         return fired_until_ns + LINGER_S * NS <= self._clock.now_ns()
 
-    def _is_certain(self, fingerprint: int, seen: Incident, made_ns: int, view: PeersView) -> bool:
-        """Whether the incident that was acknowledged at ``made_ns`` is over, given that the one seen here is."""
-        if seen.fired_until_ns + LINGER_S * NS <= made_ns:
+    def _is_certain(self, fingerprint: int, seen: Incident, acknowledged_ns: int, view: PeersView) -> bool:
+        """Whether the acknowledged incident is over, given that the one seen here is."""
+        if seen.fired_until_ns + LINGER_S * NS <= acknowledged_ns:
             # Whoever acknowledged knew more: the alert has fired since, and this node has not seen that end.
-            seen = seen._replace(fired_until_ns=made_ns, was_resolved=False)
-        theirs = view.incidents.get(fingerprint)
+            seen = seen._replace(fired_until_ns=acknowledged_ns, was_resolved=False)
+        peer_incidents = view.incidents.get(fingerprint)
         alert = self._alert(fingerprint)
         has_begun_anew = alert is not None and alert.starts_at_ns > seen.fired_until_ns
-        if theirs is None or not (seen.was_resolved or has_begun_anew or view.is_complete):
+        if peer_incidents is None or not (seen.was_resolved or has_begun_anew or view.is_complete):
             return False
         return all(
-            _is_next(began_ns, seen, made_ns) or self._is_quiet(until_ns) for began_ns, until_ns in theirs
+            _is_next(began_ns, seen, acknowledged_ns) or self._is_quiet(until_ns)
+            for began_ns, until_ns in peer_incidents
         )
 
     def _release(self, silence: Silence, fingerprints: Collection[int]) -> None:
         named = silence.named_alerts
         covered = frozenset(self._watched.get(silence.id, ())) if named is None else named
-        now_ns, is_over = self._clock.now_ns(), covered.issubset(fingerprints)
+        now_ns = self._clock.now_ns()
+        is_over = covered.issubset(fingerprints)
         if named is None:
             if is_over:
                 self._silences.expire(silence.id, is_automatic=True)
@@ -226,9 +229,9 @@ class IncidentEnds:
             self._silences.add(silence, now_ns)
 
 
-def _is_next(began_ns: int, seen: Incident, made_ns: int) -> bool:
-    """Whether a start is that of an incident after the one that was acknowledged at ``made_ns``.
+def _is_next(began_ns: int, seen: Incident, acknowledged_ns: int) -> bool:
+    """Whether a start is that of an incident after the one that was acknowledged at ``acknowledged_ns``.
 
     Nodes see the start of one incident a little apart, but the next cannot begin that soon.
     """
-    return began_ns > made_ns and began_ns >= seen.began_ns + LINGER_S * NS
+    return began_ns > acknowledged_ns and began_ns >= seen.began_ns + LINGER_S * NS

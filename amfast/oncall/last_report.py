@@ -72,7 +72,8 @@ class LastReport:
         if logged_ns is None or logged_ns == self._read_ns:
             return
         self._read_ns = logged_ns
-        logged_us, now_us = self._monotonic_us(logged_ns), self._clock.monotonic_us()
+        logged_us = self._monotonic_us(logged_ns)
+        now_us = self._clock.monotonic_us()
         self.known_us = max(self.known_us, min(logged_us, now_us))
         if self._is_starting and logged_us <= now_us:
             self.witnessed_us = max(self.witnessed_us, logged_us)
@@ -93,7 +94,8 @@ class LastReport:
             self._awaited.renew()
 
     def _write_report(self, lag_ns: int) -> None:
-        logged_ns, known_ns = self._reported.read_ns(), self._wall_ns(self.known_us)
+        logged_ns = self._reported.read_ns()
+        known_ns = self._wall_ns(self.known_us)
         is_behind = logged_ns is None or logged_ns < known_ns - lag_ns
         is_in_future = logged_ns is not None and logged_ns > self._clock.now_ns() + lag_ns
         if is_behind or (is_in_future and self._may_correct):

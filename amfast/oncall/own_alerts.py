@@ -47,9 +47,9 @@ async def alerts_having(
     """Yield the stored alerts that have all these labels, including resolved ones, with pauses."""
     start = -1
     while start:
-        start, found = table.having(pairs, max(start, 0), _ROWS_SCANNED)
-        for some in batches(found):
-            for stored in some:
+        start, alerts = table.having(pairs, max(start, 0), _ROWS_SCANNED)
+        for batch in batches(alerts):
+            for stored in batch:
                 yield stored
             await clock.pause()
         await clock.pause()
@@ -83,35 +83,38 @@ class OwnAlerts:
                 self._starts_ns[labels[self._label]] = stored.starts_at_ns
         self.firing = firing
 
-    async def set(self, wanted: Mapping[str, OwnAlert]) -> None:
+    async def set(self, firing: Mapping[str, OwnAlert]) -> None:
         """Have these alerts fire, and resolve the others. The mapping must not be changed afterwards."""
-        now_us, before = self._clock.monotonic_us(), self.firing
+        now_us = self._clock.monotonic_us()
+        before = self.firing
         is_renewal = now_us >= self._renew_us
-        if wanted is before and not is_renewal:
+        if firing is before and not is_renewal:
             return
         for keys in batches(list(before)):
-            over = [key for key in keys if key not in wanted or wanted[key].labels != before[key].labels]
-            await self._post(over, before, is_resolved=True)
-        for keys in batches(list(wanted)):
-            due = [key for key in keys if is_renewal or wanted[key] != before.get(key)]
-            await self._post(due, wanted, is_resolved=False)
-        self.firing = wanted
+            ended = [key for key in keys if key not in firing or firing[key].labels != before[key].labels]
+            await self._post(ended, before, is_resolved=True)
+        for keys in batches(list(firing)):
+            due = [key for key in keys if is_renewal or firing[key] != before.get(key)]
+            await self._post(due, firing, is_resolved=False)
+        self.firing = firing
         if is_renewal:
             self._renew_us = now_us + RENEWED_US
 
     async def _post(self, keys: Sequence[str], alerts: Mapping[str, OwnAlert], *, is_resolved: bool) -> None:
-        now_ns, body = self._clock.now_ns(), []
+        now_ns = self._clock.now_ns()
+        body = []
         for key in keys:
-            starts_ns = (self._starts_ns.pop if is_resolved else self._starts_ns.setdefault)(key, now_ns)
-            body.append(
-                {
-                    "labels": dict(alerts[key].labels),
-                    "annotations": dict(alerts[key].annotations),
-                    "generatorURL": alerts[key].url,
-                    "startsAt": format_nano(Time(min(starts_ns, now_ns))),
-                    **({"endsAt": format_nano(Time(now_ns))} if is_resolved else {}),
-                }
-            )
+            starts_ns = self._starts_ns.setdefault(key, now_ns)
+            fields = {
+                "labels": dict(alerts[key].labels),
+                "annotations": dict(alerts[key].annotations),
+                "generatorURL": alerts[key].url,
+                "startsAt": format_nano(Time(min(starts_ns, now_ns))),
+            }
+            if is_resolved:
+                fields["endsAt"] = format_nano(Time(now_ns))
+                del self._starts_ns[key]
+            body.append(fields)
         if body:
             self._store.post(json.dumps(body).encode(), LEASE_NS)
         await self._clock.pause()

@@ -42,44 +42,52 @@ class Reminders:
         self._url = url
         self._ending: list[str] = []
         """The ids of the silences that end soon."""
-        self._found_for: object = None
-        self._found_between_ns = 0, 0
+        self._searched_for: object = None
+        self._valid_between_ns = 0, 0
         self._counted_for: object = None
-        self._made: dict[str, tuple[Silence, OwnAlert]] = {}
+        self._reminders: dict[str, tuple[Silence, OwnAlert]] = {}
         self.alerts = OwnAlerts(SILENCE_ENDS_SOON, SILENCE_LABEL, store, clock)
 
     async def check(self, before_ns: int) -> None:
         """Remind of the silences that end within ``before_ns``; of none if that is 0."""
         await self._find_ending(before_ns)
-        state = (self._found_for, self._found_between_ns, self._alerts_state()) if self._ending else ()
-        await self.alerts.set(self.alerts.firing if state == self._counted_for else await self._wanted())
+        state = (self._searched_for, self._valid_between_ns, self._alerts_state()) if self._ending else ()
+        firing = self.alerts.firing if state == self._counted_for else await self._due_alerts()
+        await self.alerts.set(firing)
         self._counted_for = state
 
     async def _find_ending(self, before_ns: int) -> None:
-        silences, now_ns = self._silences, self._clock.now_ns()
-        state, (since_ns, until_ns) = (before_ns, silences.version), self._found_between_ns
+        silences = self._silences
+        now_ns = self._clock.now_ns()
+        state = (before_ns, silences.version)
+        since_ns, until_ns = self._valid_between_ns
         if not before_ns:
-            self._ending, self._found_for = [], None
-        elif state != self._found_for or not since_ns <= now_ns < until_ns:
+            self._ending = []
+            self._searched_for = None
+        elif state != self._searched_for or not since_ns <= now_ns < until_ns:
             ending, until_ns = await in_steps(silences.ending_within(before_ns, now_ns), self._clock.pause)
             # An acknowledgement pages again at its deadline, and a window is meant to end.
             kinds = silences.kinds
             self._ending = [
-                one for one in ending if not (one in kinds.acknowledgements or one in kinds.windows)
+                silence_id
+                for silence_id in ending
+                if not (silence_id in kinds.acknowledgements or silence_id in kinds.windows)
             ]
-            self._found_for, self._found_between_ns = state, (now_ns, until_ns)
+            self._searched_for = state
+            self._valid_between_ns = (now_ns, until_ns)
 
-    async def _wanted(self) -> dict[str, OwnAlert]:
+    async def _due_alerts(self) -> dict[str, OwnAlert]:
         counts = await self._count() if self._ending else {}
-        made = {}
-        for some in batches([one for one in self._ending if one in counts]):
-            for silence in filter(None, map(self._silences.get, some)):
-                known = self._made.get(silence.id)
-                is_current = known is not None and known[0] is silence
-                made[silence.id] = known if known and is_current else (silence, self._alert(silence))
+        reminders = {}
+        for batch in batches([silence_id for silence_id in self._ending if silence_id in counts]):
+            for silence in filter(None, map(self._silences.get, batch)):
+                reminder = self._reminders.get(silence.id)
+                if reminder is None or reminder[0] is not silence:
+                    reminder = silence, self._alert(silence)
+                reminders[silence.id] = reminder
             await self._clock.pause()
-        self._made = made
-        return {silence_id: alert for silence_id, (_, alert) in made.items()}
+        self._reminders = reminders
+        return {silence_id: alert for silence_id, (_, alert) in reminders.items()}
 
     def _alert(self, silence: Silence) -> OwnAlert:
         author, comment = _cut(silence.created_by), _cut(silence.comment)
@@ -88,18 +96,24 @@ class Reminders:
             labels["created_by"] = author
         link = f"{self._url}/#/silences/{quote(silence.id, errors='replace')}"
         matchers = " or ".join(
-            "{" + ",".join(written(MatchType(one.type), one.name, _cut(one.pattern)) for one in some) + "}"
-            for some in silence.matcher_sets
+            "{"
+            + ",".join(written(MatchType(spec.type), spec.name, _cut(spec.pattern)) for spec in specs)
+            + "}"
+            for specs in silence.matcher_sets
         )
         ends = format_nano(Time(silence.ends_at_ns // NS * NS))
+        with_comment = f" ({comment})" if comment else ""
+        by_author = f" by {author}" if author else ""
         annotations = {
-            "description": f"The silence of {_cut(matchers)}{f' ({comment})' if comment else ''} still covers firing "
+            "description": f"The silence of {_cut(matchers)}{with_comment} still covers firing "
             f"alerts, which will be notified when it ends. To extend it: {link}",
-            "summary": f"A silence{f' by {author}' if author else ''} ends at {ends}",
+            "summary": f"A silence{by_author} ends at {ends}",
         }
         return OwnAlert(make_labels(labels), annotations, link)
 
 
 def _cut(text: str) -> str:
     """Cut a text, and replace what is no UTF-8, as a peer may have sent anything."""
-    return (text if len(text) <= _CHARS_MAX else f"{text[:_CHARS_MAX]}...").encode(errors="replace").decode()
+    if len(text) > _CHARS_MAX:
+        text = f"{text[:_CHARS_MAX]}..."
+    return text.encode(errors="replace").decode()

@@ -26,8 +26,10 @@ class RepeatWait:
 
     def go_on(self) -> int:
         """Begin or continue to wait, and return for how many microseconds nodes have done so."""
-        now_us, logged_us = self._clock.monotonic_us(), (self._logged.read_ns() or 0) // 1000
-        waited_us = max(logged_us, 0 if self._began_us is None else now_us - self._began_us)
+        now_us = self._clock.monotonic_us()
+        logged_us = (self._logged.read_ns() or 0) // 1000
+        own_wait_us = 0 if self._began_us is None else now_us - self._began_us
+        waited_us = max(logged_us, own_wait_us)
         self._began_us = now_us - waited_us
         if waited_us >= logged_us + _LAG_US:
             self._logged.write(waited_us * 1000)

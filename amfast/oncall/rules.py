@@ -41,7 +41,7 @@ def check(rules: SilenceRules, silence: Silence, old: Silence | None, now_ns: in
         return  # An acknowledgement mutes only the alerts that it names, whatever its matchers are.
     names = rules.must_name_one_of
     if names and not all(
-        any(one.name in names and _names(one) for one in specs) for specs in silence.matcher_sets
+        any(spec.name in names and _names_a_value(spec) for spec in specs) for specs in silence.matcher_sets
     ):
         raise SilenceRefused(
             f"a silence must name a value of {' or '.join(names)} here, with = or with an expression that does not "
@@ -65,7 +65,8 @@ def _mutes_no_more(silence: Silence, old: Silence) -> bool:
 
 def _check_windows(max_duration_ns: int, silence: Silence, now_ns: int) -> None:
     """Count the windows of a series that follow each other without a gap as one silence. Raises SilenceRefused."""
-    starts_ns, ends_ns = max(silence.starts_at_ns, now_ns), silence.ends_at_ns
+    starts_ns = max(silence.starts_at_ns, now_ns)
+    ends_ns = silence.ends_at_ns
     horizon_ns = ends_ns + max_duration_ns + _LOOKED_AHEAD_NS
     for window in takewhile(lambda window: window.starts_at_ns < horizon_ns, following(silence)):
         if window.starts_at_ns > ends_ns + _NO_GAP_NS:
@@ -79,7 +80,7 @@ def _check_windows(max_duration_ns: int, silence: Silence, now_ns: int) -> None:
             )
 
 
-def _names(spec: MatcherSpec) -> bool:
+def _names_a_value(spec: MatcherSpec) -> bool:
     if spec.type == MatchType.REGEXP:
         return not any(map(Pattern(spec.pattern).matches, _ANY_VALUES))
     return spec.type == MatchType.EQUAL and bool(spec.pattern)

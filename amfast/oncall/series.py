@@ -25,9 +25,9 @@ from amfast.mute.silences import Silences
 from amfast.oncall.windows import (
     StoredSeries,
     WindowChain,
+    chain_and_day,
     following,
     is_scheduled,
-    place_of,
     series_of,
     was_expired,
     window_id,
@@ -64,7 +64,8 @@ class Series:
 
     def check(self) -> Generator[None, None, None]:
         """Bring all series up to date, in steps. That is no work unless a window has changed or begun."""
-        changes, now_ns = self._silences.kinds.window_changes, self._clock.now_ns()
+        changes = self._silences.kinds.window_changes
+        now_ns = self._clock.now_ns()
         if changes == self._checked_changes and now_ns < self._next_start_ns:
             return
         for batch in batches(list(self._seen.items())):
@@ -72,14 +73,15 @@ class Series:
                 self._restore_annotations(silence_id, last_seen)
             yield
         next_start_ns = NEVER_NS
-        for some_series in batches((yield from self.stored())):
-            for series in some_series:
+        for series_batch in batches((yield from self.stored())):
+            for series in series_batch:
                 self.advance(series)
                 starts = (window.starts_at_ns for window in series.windows() if window.starts_at_ns > now_ns)
                 next_start_ns = min(next_start_ns, min(starts, default=NEVER_NS))
             yield
         self._unreadable.intersection_update(self._seen)
-        self._checked_changes, self._next_start_ns = changes, next_start_ns
+        self._checked_changes = changes
+        self._next_start_ns = next_start_ns
 
     def planned(self, count: int) -> Generator[None, None, list[Planned]]:
         """List each series that still mutes, with up to ``count`` of its next times, in steps."""
@@ -96,7 +98,7 @@ class Series:
         for window_ids in batches(list(self._silences.kinds.windows)):
             for window in filter(None, map(self._silences.find, window_ids)):
                 if REPEAT in window.annotations:
-                    chain_id, day = place_of(window)
+                    chain_id, day = chain_and_day(window)
                     by_chain[chain_id][day] = window
                     self._seen[window.id] = window.annotations
             yield
@@ -145,7 +147,8 @@ class Series:
                 self._annotate(window, {UNTIL: (later.day - timedelta(days=1)).isoformat()})
 
     def _continue(self, chain: WindowChain) -> None:
-        silences, now_ns = self._silences, self._clock.now_ns()
+        silences = self._silences
+        now_ns = self._clock.now_ns()
         for position, window in enumerate(chain.windows):
             if was_expired(window):
                 for later in chain.windows[position + 1 :]:
@@ -184,19 +187,19 @@ class Series:
 
     def _make_again(self, outdated: Silence, edited: Silence) -> Silence:
         """Turn a window into the successor of the edited one before it. It keeps its id, so the copies merge."""
-        chain_id, own_day = place_of(outdated)
+        chain_id, own_day = chain_and_day(outdated)
         later = next((window for window in following(edited) if window.day.isoformat() >= own_day), None)
         if later is None:
             self._silences.expire(outdated.id, is_automatic=True)
             return self._silences.find(outdated.id) or outdated
-        place = {SERIES: chain_id, WINDOW: own_day, DAY: later.day.isoformat()}
+        chain_annotations = {SERIES: chain_id, WINDOW: own_day, DAY: later.day.isoformat()}
         successor = replace(
             edited,
             id=outdated.id,
             starts_at_ns=later.starts_at_ns,
             ends_at_ns=later.ends_at_ns,
             updated_at_ns=edited.updated_at_ns + 1,
-            annotations=make_labels({**edited.annotations, **place}),
+            annotations=make_labels({**edited.annotations, **chain_annotations}),
         )
         self._silences.add(successor, successor.updated_at_ns)
         return successor

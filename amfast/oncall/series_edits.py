@@ -33,6 +33,7 @@ from amfast.mute.silences import Silences
 from amfast.oncall.series import Series
 from amfast.oncall.windows import (
     StoredSeries,
+    chain_and_day,
     day_of,
     following,
     has_first_times,
@@ -42,7 +43,6 @@ from amfast.oncall.windows import (
     is_scheduled,
     last_day_covered,
     mute_alike,
-    place_of,
     window_id,
 )
 from amfast.runtime.clock import Clock
@@ -108,12 +108,12 @@ class SeriesEdits:
         try:
             self.check_scope(posted.origin, grants)
         except (OutOfScopeError, SilenceNotFound):
-            kept = {
+            annotations = {
                 name: text
                 for name, text in posted.annotations.items()
                 if name not in (ORIGIN, SERIES, WINDOW)
             }
-            return replace(posted, annotations=make_labels(kept))
+            return replace(posted, annotations=make_labels(annotations))
         return posted
 
     def check_reach(self, posted: Silence, grants: Grants) -> None:
@@ -194,7 +194,7 @@ class SeriesEdits:
         elif is_window:
             silence_id = self._edit(self._advanced(old.id), old, _as_edit_of(old, posted), user)
         else:
-            silence_id = self._silences.set(_placed(_dated(posted), {ORIGIN: old.id}), user)
+            silence_id = self._silences.set(_in_chain(_dated(posted), {ORIGIN: old.id}), user)
         if silence_id in self._silences.kinds.windows:
             self._advanced(silence_id)
         return silence_id
@@ -223,7 +223,9 @@ class SeriesEdits:
     def _edit(self, series: StoredSeries, old: Silence, posted: Silence, user: str) -> str:
         """Change a window that has not ended. It stays in its series, whatever annotations were posted."""
         now_ns = self._clock.now_ns()
-        place = {name: old.annotations[name] for name in (SERIES, WINDOW) if name in old.annotations}
+        chain_annotations = {
+            name: old.annotations[name] for name in (SERIES, WINDOW) if name in old.annotations
+        }
         schedule = {name: old.annotations[name] for name in (REPEAT, UNTIL) if name in old.annotations}
         edited = replace(
             posted,
@@ -246,13 +248,13 @@ class SeriesEdits:
             return old.id
         if old.state(now_ns) == "pending" and edited.annotations[REPEAT] != old.annotations[REPEAT]:
             # In its old chain the window would keep its day, and the new schedule would lose all days before that.
-            silence_id = self._silences.set(_placed(replace(edited, id=""), {ORIGIN: series.id}), user)
+            silence_id = self._silences.set(_in_chain(replace(edited, id=""), {ORIGIN: series.id}), user)
             self._silences.expire(old.id, user)
             return silence_id
         if edited.annotations[REPEAT] != old.annotations[REPEAT]:
             # Otherwise the successor could be a window of the new schedule that runs beside this one.
             edited = _on_day(edited, last_day_covered(edited, now_ns))
-        silence_id = self._silences.set(_placed(edited, {**place, ORIGIN: series.id}), user)
+        silence_id = self._silences.set(_in_chain(edited, {**chain_annotations, ORIGIN: series.id}), user)
         if silence_id != old.id and old.state(now_ns) == "active" and pending:
             self._replace_successor(silence_id, pending[0], user)
         return silence_id
@@ -263,16 +265,17 @@ class SeriesEdits:
         for successor in self._having(first_id, "pending"):
             if successor.id != first_id:
                 with suppress(SilenceRefused):
-                    kept = replace(former, matcher_sets=successor.matcher_sets)
-                    self._edit(self._advanced(first_id), successor, kept, user)
+                    carried_over = replace(former, matcher_sets=successor.matcher_sets)
+                    self._edit(self._advanced(first_id), successor, carried_over, user)
 
     def _bring(self, posted: Silence, user: str) -> str:
         """Store a silence that is new, imported, or the copy of a window that has ended."""
-        now_ns, known = self._clock.now_ns(), self._silences.find(posted.id)
-        if known is None and posted.id and not _UUID.fullmatch(posted.id):
+        now_ns = self._clock.now_ns()
+        existing = self._silences.find(posted.id)
+        if existing is None and posted.id and not _UUID.fullmatch(posted.id):
             raise SilenceNotFound(posted.id)
         stored = completed(self._series.stored())
-        origin = (known or posted).origin
+        origin = (existing or posted).origin
         going_on = [series for series in stored if series.coming(now_ns)]
         series = next((series for series in going_on if _is_of(series, posted, origin, now_ns)), None)
         if series is not None and _supersedes_next(series, posted, now_ns):
@@ -281,15 +284,24 @@ class SeriesEdits:
         is_there = series is not None and posted.ends_at_ns in [
             window.ends_at_ns for window in series.coming(now_ns)
         ]
-        if known is not None and not (is_scheduled(posted) or is_there):
+        if existing is not None and not (is_scheduled(posted) or is_there):
             return self._run_again(series, origin, posted, user)
-        twin = next((other for other in going_on if mute_alike(other.coming(now_ns)[-1], posted)), None)
+        twin = next(
+            (
+                other_series
+                for other_series in going_on
+                if mute_alike(other_series.coming(now_ns)[-1], posted)
+            ),
+            None,
+        )
         if series is None and twin is not None:
             return self._add_again(twin, posted, user)
-        # An imported window keeps its id, and so its place in its chain, unless that chain has ended here.
-        chain_id = place_of(posted)[0]
-        has_ended = any(chain.id == chain_id and chain.is_over for other in stored for chain in other.chains)
-        keeps_id = bool(posted.id) and known is None and not has_ended
+        # An imported window keeps its id, and so its position in its chain, unless that chain has ended here.
+        chain_id = chain_and_day(posted)[0]
+        has_ended = any(
+            chain.id == chain_id and chain.is_over for other_series in stored for chain in other_series.chains
+        )
+        keeps_id = bool(posted.id) and existing is None and not has_ended
         if series is not None:
             has_chain = any(chain.id == chain_id for chain in series.chains)
             return self._join(series, posted, user, keeps_id=keeps_id and has_chain)
@@ -299,14 +311,14 @@ class SeriesEdits:
 
     def _begin(self, stored: list[StoredSeries], origin: str, posted: Silence, user: str) -> str:
         """Store the first window of a chain. Its series has the id ``origin``, unless another one goes on under it."""
-        now_ns, new_id = self._clock.now_ns(), self._silences.new_id()
-        if not _UUID.fullmatch(origin) or any(
-            other.id == origin and other.coming(now_ns) for other in stored
-        ):
+        now_ns = self._clock.now_ns()
+        new_id = self._silences.new_id()
+        is_taken = any(other_series.id == origin and other_series.coming(now_ns) for other_series in stored)
+        if is_taken or not _UUID.fullmatch(origin):
             if ended_id := _ending_twin_id(stored, posted, now_ns):
                 return self._go_on_after(ended_id, posted, user)
             origin = new_id
-        return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: origin}), user, new_id=new_id)
+        return self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: origin}), user, new_id=new_id)
 
     def _run_again(self, series: StoredSeries | None, origin: str, posted: Silence, user: str) -> str:
         """Store other times for a window that has ended. ``series`` is its series if that goes on.
@@ -320,7 +332,7 @@ class SeriesEdits:
             return self._put_in_front(series, _with_last_day_of(series.coming(now_ns)[-1], posted), user)
         if next(following(posted), None) is not None:
             return self._set_single(posted, user)  # As a window it would bring back a series that was ended.
-        return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: origin}), user)
+        return self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: origin}), user)
 
     def _add_again(self, series: StoredSeries, posted: Silence, user: str) -> str:
         """Prolong the series that mutes the same. What was finished, skipped or moved stays so.
@@ -330,8 +342,8 @@ class SeriesEdits:
         for window in series.coming(self._clock.now_ns()):
             wished = window
             if window.created_by == posted.created_by:
-                own = {name: text for name, text in posted.annotations.items() if name not in OF_SERIES}
-                wished = replace(window, comment=posted.comment, annotations={**window.annotations, **own})
+                custom = {name: text for name, text in posted.annotations.items() if name not in OF_SERIES}
+                wished = replace(window, comment=posted.comment, annotations={**window.annotations, **custom})
             if not mute_alike(window, posted):
                 continue
             if schedule_of(posted.annotations).until > schedule_of(window.annotations).until:
@@ -348,7 +360,7 @@ class SeriesEdits:
                 return series_id
             timed = replace(posted, starts_at_ns=later.starts_at_ns, ends_at_ns=later.ends_at_ns)
             posted = _on_day(timed, later.day.isoformat())
-        self._silences.set(_placed(replace(posted, id=""), {ORIGIN: series_id}), user)
+        self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: series_id}), user)
         return series_id
 
     def _join(self, series: StoredSeries, posted: Silence, user: str, *, keeps_id: bool) -> str:
@@ -364,7 +376,7 @@ class SeriesEdits:
                 return self._edit(series, window, replace(posted, starts_at_ns=window.starts_at_ns), user)
         if posted.starts_at_ns > now_ns and is_scheduled(posted):
             if series.current is not None and series.current.has_run_out:
-                return self._silences.set(_placed(replace(posted, id=""), {ORIGIN: series.id}), user)
+                return self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: series.id}), user)
             latest = coming[-1]
             if (
                 posted.id
@@ -377,11 +389,9 @@ class SeriesEdits:
             return latest.id  # Otherwise the series makes this window at its time, unless it was skipped.
         if keeps_id:
             return self._silences.set(replace(posted, id=""), user, new_id=posted.id)
-        return (
-            self._put_in_front(series, posted, user)
-            if is_scheduled(posted)
-            else self._set_single(posted, user)
-        )
+        if is_scheduled(posted):
+            return self._put_in_front(series, posted, user)
+        return self._set_single(posted, user)
 
     def _put_in_front(self, series: StoredSeries, posted: Silence, user: str) -> str:
         """Store a running window of a series that has only later ones, or an ordinary silence if it does not fit."""
@@ -392,7 +402,7 @@ class SeriesEdits:
         )
         if is_alike and next_window.starts_at_ns >= posted.ends_at_ns:
             # The running window comes after its successor, and nothing can be put in front of a chain.
-            first_id = self._silences.set(_placed(replace(posted, id=""), {ORIGIN: series.id}), user)
+            first_id = self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: series.id}), user)
             self._replace_successor(first_id, next_window, user)
             return first_id
         return self._set_single(posted, user)
@@ -413,8 +423,8 @@ class SeriesEdits:
     def _having(self, any_id: str, state: str) -> list[Silence]:
         now_ns = self._clock.now_ns()
         windows = [window for window in self._advanced(any_id).windows() if window.state(now_ns) == state]
-        still_so = [window for window in windows if self._silences.get(window.id) == window]
-        return sorted(still_so, key=lambda window: window.starts_at_ns)
+        unchanged = [window for window in windows if self._silences.get(window.id) == window]
+        return sorted(unchanged, key=lambda window: window.starts_at_ns)
 
 
 def _has_id(series: StoredSeries, any_id: str) -> bool:
@@ -443,7 +453,9 @@ def _ending_twin_id(stored: list[StoredSeries], posted: Silence, now_ns: int) ->
     As a second series the posted one could be finished or ended, and that window would mute on unseen.
     """
     for series in stored:
-        for window in series.windows() if series.current is None else ():
+        if series.current is not None:
+            continue
+        for window in series.windows():
             if window.state(now_ns) == "active" and mute_alike(window, posted):
                 return series.id
     return ""
@@ -460,7 +472,7 @@ def _supersedes_next(series: StoredSeries, posted: Silence, now_ns: int) -> bool
     if (posted.starts_at_ns, posted.ends_at_ns) == (latest.starts_at_ns, latest.ends_at_ns):
         return mute_alike(latest, posted)
     # Another schedule and other matchers begin a chain, which is always younger than the first of the series.
-    if place_of(latest)[0] == series.id != place_of(posted)[0] and not mute_alike(latest, posted):
+    if chain_and_day(latest)[0] == series.id != chain_and_day(posted)[0] and not mute_alike(latest, posted):
         return True
     # The import of a running window makes the node guess the next one, which nobody has touched since.
     return any(window.starts_at_ns == window.updated_at_ns == latest.updated_at_ns - 1 for window in earlier)
@@ -478,7 +490,7 @@ def _on_day(window: Silence, day: str) -> Silence:
 
 
 def _with_last_day_of(latest: Silence, ended: Silence) -> Silence:
-    """A window that has ended has missed any later change of its series' last day."""
+    """Give an ended window the last day of its series, which may have changed since."""
     last_day = {name: text for name, text in latest.annotations.items() if name == UNTIL}
     return replace(ended, annotations=make_labels({**ended.annotations, **last_day}))
 
@@ -497,10 +509,12 @@ def _as_edit_of(old: Silence, posted: Silence) -> Silence:
     # The undo of a skip posts the window as it was. If that was moved, only its annotation tells its day.
     day = posted.annotations.get(DAY, "")
     is_taken_back = posted.starts_at_ns < old.starts_at_ns and "" < day < day_of(old)
-    return _dated(_on_day(edited, day if is_taken_back else day_of(old)))
+    if not is_taken_back:
+        day = day_of(old)
+    return _dated(_on_day(edited, day))
 
 
-def _placed(posted: Silence, place: Labels) -> Silence:
+def _in_chain(posted: Silence, chain_annotations: Labels) -> Silence:
     """The silence with the node's own annotations instead of those that the client has sent."""
     annotations = {name: text for name, text in posted.annotations.items() if name not in (SERIES, WINDOW)}
-    return replace(posted, annotations=make_labels({**annotations, **place}))
+    return replace(posted, annotations=make_labels({**annotations, **chain_annotations}))

@@ -38,7 +38,7 @@ def window_id(chain_id: str, day: str) -> str:
 _cached_window_id: Final = lru_cache(16_384)(window_id)
 
 
-def place_of(silence: Silence) -> tuple[str, str]:
+def chain_and_day(silence: Silence) -> tuple[str, str]:
     """The chain of a window, and its day, which is empty for the first. A copy begins a chain of its own."""
     chain_id, day = silence.annotations.get(SERIES, ""), silence.annotations.get(WINDOW, "")
     could_be_ours = 0 < len(chain_id) <= len(silence.id) and len(day) <= len(silence.id)
@@ -76,11 +76,13 @@ def _ending_with(silence: Silence) -> Window | None:
         window = next(schedule_of(silence.annotations).windows(silence.ends_at_ns - 1), None)
     except ScheduleError:
         return None
-    return window if window is not None and window.ends_at_ns == silence.ends_at_ns else None
+    if window is None or window.ends_at_ns != silence.ends_at_ns:
+        return None
+    return window
 
 
 def _noted_day(silence: Silence) -> str:
-    return max(place_of(silence)[1], silence.annotations.get(DAY, ""))
+    return max(chain_and_day(silence)[1], silence.annotations.get(DAY, ""))
 
 
 def day_of(silence: Silence) -> str:
@@ -88,7 +90,8 @@ def day_of(silence: Silence) -> str:
 
     A window with the very times of its schedule is the window of that day, so a skip can be undone.
     """
-    window, noted_day = _ending_with(silence), _noted_day(silence)
+    window = _ending_with(silence)
+    noted_day = _noted_day(silence)
     if window is not None and (window.starts_at_ns == silence.starts_at_ns or not noted_day):
         return window.day.isoformat()
     return noted_day
@@ -117,7 +120,8 @@ def is_moved_past_next(window: Silence, edited: Silence) -> bool:
     """
     if edited.annotations[REPEAT] != window.annotations[REPEAT]:
         return False
-    scheduled, next_window = _ending_with(edited), next(following(window), None)
+    scheduled = _ending_with(edited)
+    next_window = next(following(window), None)
     if scheduled is not None and scheduled.starts_at_ns == edited.starts_at_ns:
         return False
     return next_window is not None and next_window.starts_at_ns < edited.starts_at_ns
@@ -126,14 +130,16 @@ def is_moved_past_next(window: Silence, edited: Silence) -> bool:
 def is_plain_successor(later: Silence, window: Silence) -> bool:
     """Whether the nodes would make the later window from this one, so that nothing is lost if they make it again."""
     scheduled = next(following(window), None)
-    has_its_times = scheduled is not None and scheduled[1:] == (later.starts_at_ns, later.ends_at_ns)
-    return has_its_times and mute_alike(later, window) and _passed_on(later) == _passed_on(window)
+    has_scheduled_times = scheduled is not None and scheduled[1:] == (later.starts_at_ns, later.ends_at_ns)
+    return has_scheduled_times and mute_alike(later, window) and _passed_on(later) == _passed_on(window)
 
 
 def _passed_on(window: Silence) -> tuple[str, str, dict[str, str]]:
     """What a window gives its successor beside the matchers and the repetition."""
-    own = {name: text for name, text in window.annotations.items() if name == UNTIL or name not in OF_SERIES}
-    return window.created_by, window.comment, own
+    annotations = {
+        name: text for name, text in window.annotations.items() if name == UNTIL or name not in OF_SERIES
+    }
+    return window.created_by, window.comment, annotations
 
 
 def _windows_after(silence: Silence, after_ns: int) -> Iterator[Window]:
@@ -202,9 +208,11 @@ class StoredSeries:
         """The running and the pending windows, the earliest first. A series that has ended has none."""
         if self.current is None:
             return []
-        others = (window for chain in self.chains if chain is not self.current for window in chain.windows)
+        of_other_chains = (
+            window for chain in self.chains if chain is not self.current for window in chain.windows
+        )
         windows = [window for window in self.current.windows if window.state(now_ns) != "expired"]
-        windows += [window for window in others if window.state(now_ns) == "active"]
+        windows += [window for window in of_other_chains if window.state(now_ns) == "active"]
         return sorted(windows, key=lambda window: window.starts_at_ns)
 
     def first_free(self, pending: Silence, rescheduled: Silence, now_ns: int) -> Window | None:
@@ -237,7 +245,8 @@ def series_of(origin: str, chains: Iterable[WindowChain]) -> list[StoredSeries]:
     def rank(chain: WindowChain) -> tuple[bool, bool, int, str]:
         return chain.has_run_out, chain.id != origin, chain.windows[0].starts_at_ns, chain.id
 
-    series, copies = StoredSeries(origin), []
+    series = StoredSeries(origin)
+    copies = []
     for chain in sorted(chains, key=rank):
         if not chain.is_over:
             series.current = series.current or chain
