@@ -104,7 +104,8 @@ class Link:
         self._wait_s = WAIT_MIN_S
         self._pulled_us = 0
         self._failures = 0
-        self._mismatches, self._mismatches_max = 0, CHECKS_BEFORE_SCAN[0]
+        self._mismatches = 0
+        self._mismatches_max = CHECKS_BEFORE_SCAN[0]
         self._has_work = asyncio.Event()
         self._has_news = asyncio.Event()
 
@@ -177,7 +178,7 @@ class Link:
         try:
             while self._renewals or self._must_pull or self._is_announced:
                 if self._renewals:
-                    await self._renew_some()
+                    await self._send_renewals()
                 if self._must_pull:
                     await self._pull()
                 elif self._is_announced and not self._renewals:
@@ -191,9 +192,10 @@ class Link:
 
     def _note_failure(self, error: Exception) -> None:
         """Count and log a failure. Questions about ends go stale meanwhile, so a scan replaces them."""
-        self.error = (
-            str(error) if isinstance(error, RequestError) else f"its answer is invalid: {error}"[:200]
-        )
+        if isinstance(error, RequestError):
+            self.error = str(error)
+        else:
+            self.error = f"its answer is invalid: {error}"[:200]
         self._context.counts.failures += 1
         self._failures += 1
         if self._failures == _FAILURES_BEFORE_WARNING:
@@ -207,7 +209,8 @@ class Link:
     def _note_recovery(self) -> None:
         if self._failures >= _FAILURES_BEFORE_WARNING:
             self._context.log.info("Getting alerts from a peer again", extra={"attrs": {"peer": self.name}})
-        self.error, self._failures = "", 0
+        self.error = ""
+        self._failures = 0
 
     def _scan_instead(self) -> None:
         self._renewals.clear()
@@ -221,44 +224,48 @@ class Link:
         if clock.monotonic_us() - self._pulled_us > _QUIET_US:
             self._wait_s = WAIT_MIN_S
         await clock.sleep(self._wait_s)
-        taken = copies.taken
+        taken_before = copies.taken
         await self._pull()
-        self._wait_s = WAIT_MIN_S if copies.taken > taken else min(2 * self._wait_s, WAIT_MAX_S)
+        self._wait_s = WAIT_MIN_S if copies.taken > taken_before else min(2 * self._wait_s, WAIT_MAX_S)
         self._pulled_us = clock.monotonic_us()
 
     async def _pull(self) -> None:
-        """Get one page of records. The position moves on only when the page is stored."""
-        context, is_check = self._context, self._is_check
+        """Get one batch of records. The position moves on only when the batch is stored."""
+        context = self._context
+        is_check = self._is_check
         if self._must_scan and self._position.scanned == NO_SCAN:  # A scan that goes on is finished first.
-            self._position, self._must_scan = ReadPosition(), False
+            self._position = ReadPosition()
+            self._must_scan = False
         self._must_pull = self._is_announced = self._is_check = False
         asked_us = context.clock.monotonic_us()
-        page, records = read(PullHead, await self._ask(pack((PULL, *self._position))))
+        head, records = read(PullHead, await self._ask(pack((PULL, *self._position))))
         await self._merge(records, asked_us)
-        context.counts.scans += page.epoch != self._position.epoch
-        self._scans += page.epoch != self._position.epoch
-        self._position = ReadPosition(page.epoch, page.logged, page.scanned)
-        if page.scanned == NO_SCAN and not self.has_learned:
-            await context.on_learned(page.running_s)
+        context.counts.scans += head.epoch != self._position.epoch
+        self._scans += head.epoch != self._position.epoch
+        self._position = ReadPosition(head.epoch, head.logged, head.scanned)
+        if head.scanned == NO_SCAN and not self.has_learned:
+            await context.on_learned(head.running_s)
             self.has_learned = True
             context.on_progress()
-        if is_check and not page.has_more:
-            self._compare_digests(page.digest)
-        self._must_pull |= bool(page.has_more) or self._must_scan
+        if is_check and not head.has_more:
+            self._compare_digests(head.digest)
+        self._must_pull |= bool(head.has_more) or self._must_scan
 
     def _compare_digests(self, digest: int) -> None:
-        least, most = CHECKS_BEFORE_SCAN
+        checks_min, checks_max = CHECKS_BEFORE_SCAN
         if digest == self._context.reports.digest:
-            self._mismatches, self._mismatches_max = 0, least
+            self._mismatches = 0
+            self._mismatches_max = checks_min
             self._differences.clear()
             return
         self._differences.append((digest ^ self._context.reports.digest, self._scans))
         self._mismatches += 1
         if self._mismatches >= self._mismatches_max:
-            self._mismatches, self._mismatches_max = 0, min(2 * self._mismatches_max, most)
+            self._mismatches = 0
+            self._mismatches_max = min(2 * self._mismatches_max, checks_max)
             self._must_scan = True
 
-    async def _renew_some(self) -> None:
+    async def _send_renewals(self) -> None:
         """Send as many of the waiting questions as one message takes."""
         records = self._renewals.popleft()
         while self._renewals and len(records) + len(self._renewals[0]) <= RECORDS_MAX * _RECORD_BYTES_MIN:
@@ -276,20 +283,21 @@ class Link:
         keys = await self._store(records, asked_us)
         while keys:
             asked_us = self._context.clock.monotonic_us()
-            left, records = read(Leftover, await self._ask(pack((FETCH,), keys)))
-            if not 0 <= left.size < len(keys):
+            leftover, records = read(Leftover, await self._ask(pack((FETCH,), keys)))
+            if not 0 <= leftover.size < len(keys):
                 raise MessageError("it has none of the alerts that were asked for")
             await self._store(records, asked_us)
-            keys = keys[len(keys) - left.size :]
+            keys = keys[len(keys) - leftover.size :]
 
     async def _store(self, records: bytes, asked_us: int) -> bytes:
         if not records:
             return b""
-        context, taken = self._context, self._context.copies.taken
+        context = self._context
+        taken_before = self._context.copies.taken
         now_us, now_ns = context.clock.monotonic_us(), context.clock.now_ns()
         with context.store.admitted_under(self._limit):
             keys = context.copies.merge(records, asked_us, now_us, now_ns)
-        if context.copies.taken > taken:
+        if context.copies.taken > taken_before:
             # The rest of the request that the member has received may be in the next answers.
             context.store.arrivals.begin(self, OTHERS_S)
         await context.store.catch_up()

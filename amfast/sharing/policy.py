@@ -41,30 +41,38 @@ class Policy:
     @property
     def field(self) -> str:
         """The value of :data:`FIELD` and of ``INSTALLATION`` for this node."""
-        return " ".join([_VERSION, _ANY if self._is_forced else _SAME, *self.configurations])
+        mode = _ANY if self._is_forced else _SAME
+        return " ".join([_VERSION, mode, *self.configurations])
 
     def recall(self, configurations: Sequence[str], now_us: int) -> None:
         """Take over the configurations of the last process, so that a restart with a new one interrupts nothing."""
         self._replaced_us = dict.fromkeys(configurations, now_us)
 
-    def update(self, in_force: str, others: Iterable[Mapping[str, str]], now_us: int) -> None:
-        """Note the configuration in force, and forget earlier ones. ``others`` are the fields of the other members."""
+    def update(self, in_force: str, members: Iterable[Mapping[str, str]], now_us: int) -> None:
+        """Note the configuration in force, and forget earlier ones. ``members`` has the fields of the other members."""
         if self._in_force and in_force != self._in_force:
             self._replaced_us[self._in_force] = now_us
         self._in_force = in_force
-        lists = [configurations_in(fields) for fields in others]
-        used, mine = {theirs[0] for theirs in lists if theirs}, set(self.configurations)
-        for (
-            theirs
-        ) in lists:  # A node with a new folder learns from a reloaded member what the others still have.
-            if not mine.isdisjoint(theirs):
-                self._replaced_us |= {one: now_us for one in theirs if one in used and _HASH.fullmatch(one)}
-        kept = [
-            (now_us if one in used else since_us, one)
-            for one, since_us in self._replaced_us.items()
-            if one != in_force and (one in used or now_us - since_us < EARLIER_US)
-        ]
-        self._replaced_us = {one: since_us for since_us, one in sorted(kept)[1 - CONFIGURATIONS_MAX :]}
+        by_member = [configurations_in(fields) for fields in members]
+        in_use = {digests[0] for digests in by_member if digests}
+        own_digests = set(self.configurations)
+        # A node with a new folder learns from a reloaded member what the others still have.
+        for digests in by_member:
+            if not own_digests.isdisjoint(digests):
+                self._replaced_us |= {
+                    digest: now_us for digest in digests if digest in in_use and _HASH.fullmatch(digest)
+                }
+        earlier = []
+        for digest, since_us in self._replaced_us.items():
+            if digest == in_force:
+                continue
+            if digest in in_use:
+                earlier.append((now_us, digest))
+            elif now_us - since_us < EARLIER_US:
+                earlier.append((since_us, digest))
+        self._replaced_us = {
+            digest: since_us for since_us, digest in sorted(earlier)[1 - CONFIGURATIONS_MAX :]
+        }
 
     def objection(self, fields: Mapping[str, str]) -> str:
         """Return why alerts are not shared with the member that announces ``fields``, or an empty text if they are."""

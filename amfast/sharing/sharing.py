@@ -38,6 +38,7 @@ LIMIT_FIELD: Final = "limit"
 """A member announces its limit per alertname in this field."""
 
 _US: Final = 1_000_000
+_ANY_DOWNTIME_S: Final = 1 << 32
 _FRAME_ENTRIES: Final = 8192
 _STARTING_US: Final = 300_000_000
 _LOOK_S: Final = 0.05
@@ -124,7 +125,8 @@ class Sharing:
     def begin(self, settle_left_s: float) -> None:
         """Begin to exchange alerts, once the saved ones are restored and routing is in place."""
         self._note_recent_resolutions()
-        self._reports.on_news, self._reports.on_due = self._note_news, self._is_due.set
+        self._reports.on_news = self._note_news
+        self._reports.on_due = self._is_due.set
         self._is_following = True
         self._begun.set()
         for member in self._peer.roster.others():
@@ -180,9 +182,14 @@ class Sharing:
 
     # Learning at the start
 
-    def settled(self) -> Callable[[], Awaitable[None]] | None:
-        """Return a function that waits until the cluster has settled and its alerts are stored; None if they are."""
-        return None if self._ready.is_set() else self._ready.wait
+    @property
+    def is_settled(self) -> bool:
+        """Whether the cluster has settled and the alerts of its members are stored."""
+        return self._ready.is_set()
+
+    async def wait_settled(self) -> None:
+        """Return when :attr:`is_settled` is true."""
+        await self._ready.wait()
 
     async def _review_when_settled(self) -> None:
         await self._peer.wait_settled()
@@ -216,7 +223,9 @@ class Sharing:
         The start has moved those ends by the time that this node was down. A member that has run for that time, or for
         a whole lease, has just given this node every repeat. So an alert that is still restored has had none.
         """
-        lent_max_s = 1 << 32 if running_s * NS >= LEASE_NS else max(running_s, 0) + 1
+        has_run_whole_lease = running_s * NS >= LEASE_NS
+        # Only ends that were moved by no more than this are put back. ``running_s`` is rounded down.
+        lent_max_s = _ANY_DOWNTIME_S if has_run_whole_lease else max(running_s, 0) + 1
         start = -1
         while start:
             now_us, now_ns = self._clock.monotonic_us(), self._clock.now_ns()
@@ -228,12 +237,11 @@ class Sharing:
 
     def peers(self) -> dict[str, str]:
         """Return for each other member why this node gets no alerts from it now, or an empty text if it does."""
-        return {
-            member.name: self._running[member.name].link.error
-            if member.name in self._running
-            else self._objection(member)
-            for member in self._peer.roster.others()
-        }
+        reasons = {}
+        for member in self._peer.roster.others():
+            running = self._running.get(member.name)
+            reasons[member.name] = self._objection(member) if running is None else running.link.error
+        return reasons
 
     def differing(self) -> list[str]:
         """Return the members whose firing alerts stay different from this node's."""
@@ -256,7 +264,9 @@ class Sharing:
         member = self._peer.roster.get(name)
         running = self._running.get(name)
         self._log_change(name, member)
-        started = None if member is None or self._objection(member) else member.fields.get(STARTED, "")
+        started = None
+        if member is not None and not self._objection(member):
+            started = member.fields.get(STARTED, "")
         if running is not None and running.started != started:
             running.following.cancel()
             running.announcing.cancel()
@@ -325,10 +335,10 @@ class Sharing:
             return self._source.fetch(body)
         if head[:1] != [PULL]:
             raise MessageError("its kind is unknown")
-        page, records = self._source.pull(head_of(ReadPosition, head[1:]))
-        if not page.has_more:
+        answer_head, records = self._source.pull(head_of(ReadPosition, head[1:]))
+        if not answer_head.has_more:
             link.will_pull = self._reports.has_news = False
-        return pack(page, records)
+        return pack(answer_head, records)
 
     def _note_news(self) -> None:
         for running in self._running.values():
@@ -343,7 +353,8 @@ class Sharing:
 
     async def _sweep_when_due(self) -> None:
         """Ask all members about the alerts whose last quarter has begun."""
-        clock, reports = self._clock, self._reports
+        clock = self._clock
+        reports = self._reports
         while True:
             self._is_due.clear()
             if (wait_s := (reports.due_us - clock.monotonic_us()) / _US) > 0:
@@ -356,13 +367,16 @@ class Sharing:
                 start, records = reports.sweep(
                     max(start, 0), RECORDS_MAX, clock.monotonic_us(), clock.now_ns()
                 )
-                for link in self._links() if records else ():
-                    link.renew(records)
+                if records:
+                    for link in self._links():
+                        link.renew(records)
                 await clock.pause()
             await clock.sleep(SWEEP_SPACING_S)
 
     def metrics(self) -> Iterator[Family]:
-        counts, copies, name = self._counts, self._copies, "amfast_shared_alerts"
+        counts = self._counts
+        copies = self._copies
+        name = "amfast_shared_alerts"
         yield Family(
             f"{name}_peer",
             "gauge",

@@ -27,11 +27,15 @@ class PullSource:
 
     def pull(self, position: ReadPosition) -> tuple[PullHead, bytes]:
         """Return the next changes. A member that is new, or has fallen behind the log, is given all alerts first."""
-        reports, now_us, now_ns = self._reports, self._clock.monotonic_us(), self._clock.now_ns()
+        reports = self._reports
+        now_us = self._clock.monotonic_us()
+        now_ns = self._clock.now_ns()
         epoch, logged, scanned = position
         is_scanning = 0 <= scanned < _ENTRIES_MAX
         if epoch != self._epoch or not (is_scanning or reports.is_in_log(logged)):
-            logged, scanned, is_scanning = reports.logged, 0, True
+            logged = reports.logged
+            scanned = 0
+            is_scanning = True
         if is_scanning:
             following, records = reports.scan(scanned, RECORDS_MAX, now_us, now_ns)
         else:
@@ -39,9 +43,8 @@ class PullSource:
             logged, records = reports.changes(logged, RECORDS_MAX, now_us, now_ns)
         has_more = bool(following) or logged != reports.logged
         running_s = (now_us - self._began_us) // 1_000_000
-        return PullHead(
-            self._epoch, logged, following or NO_SCAN, has_more, reports.digest, running_s
-        ), records
+        head = PullHead(self._epoch, logged, following or NO_SCAN, has_more, reports.digest, running_s)
+        return head, records
 
     def renew(self, records: bytes) -> bytes:
         """Return the answer about alerts that end soon at the asker."""
@@ -49,7 +52,7 @@ class PullSource:
 
     def fetch(self, keys: bytes) -> bytes:
         """Return the answer with the first of the alerts that the asker wants in full."""
-        left, records = self._copies.texts(
+        leftover_bytes, records = self._copies.texts(
             keys, PAGE_BYTES, TEXT_BYTES_MAX, self._clock.monotonic_us(), self._clock.now_ns()
         )
-        return pack(Leftover(left), records)
+        return pack(Leftover(leftover_bytes), records)
