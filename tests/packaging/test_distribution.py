@@ -121,11 +121,12 @@ def test_the_wheel_holds_what_runs_and_nothing_that_was_compiled_from(checkout, 
 def test_the_version_grows_with_every_commit_though_there_is_no_tag(checkout, tmp_path):
     tree = tmp_path / "clone"
     run("git", "clone", "--quiet", checkout, tree, folder=tmp_path)
-    versions = [Version("0.1.0")]
+    versions = [Version("0.3.0")]
     for _ in range(3):
         commit(tree)
         versions.append(Version(run(sys.executable, "-m", "setuptools_scm", folder=tree).strip()))
     assert versions == sorted(set(versions))
+    assert f"\n## {versions[-1].base_version} " in (tree / "CHANGELOG.md").read_text()
 
 
 def test_the_wheel_runs_in_an_empty_environment_and_folder(wheel, checkout, tmp_path):
