@@ -93,9 +93,18 @@ def test_what_is_nested_too_deeply_is_refused():
         printf.text([deep])
 
 
-@pytest.mark.parametrize("format_", ["%[" * 200_000, "%[1]d" * 50_000, "%" * 400_001, "%9999999999d" * 9])
-def test_a_long_format_takes_linear_time(format_):
-    printf.sprintf(format_, [1])
+@pytest.mark.parametrize(
+    ("piece", "times", "printed"),
+    [
+        ("%[", 200_001, "%[" * 100_000 + "%!(NOVERB)"),
+        ("%[1]d", 50_000, "1" * 50_000),
+        ("%", 400_001, "%" * 200_000 + "%!(NOVERB)%!(EXTRA int=1)"),
+        ("%9999999999d", 9, "%!(NOVERB)%!(EXTRA int=1)"),
+    ],
+    ids=["open brackets", "indexes", "percent signs", "widths"],
+)
+def test_a_very_long_format_is_printed_as_go_does(piece, times, printed):
+    assert printf.sprintf(piece * times, [1]) == printed
 
 
 @given(st.text(alphabet="%+-# 0123456789.*[]vTtbcdoOqxXUeEfFgGspwz", max_size=20), st.integers(), st.floats())

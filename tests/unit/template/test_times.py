@@ -187,19 +187,23 @@ def test_a_long_layout_takes_linear_time(layout):
 
 
 @pytest.mark.parametrize(
-    ("layout", "value"),
+    ("layout", "value", "clock"),
     [
-        ("2 " * 50_000, "1 " * 50_000),
-        ("15" * 50_000, "11" * 50_000),
-        ("x" * 100_000, "x" * 100_000 + "y"),
-        (" x" * 50_000, "  x" * 50_000),
-        ("MST" * 50_000, "GMT" * 50_000),
-        ("." + "0" * 4000, "." + "1" * 4000),
+        ("2 " * 50_000, "1 " * 50_000, "00:00:00 UTC"),
+        ("15" * 50_000, "11" * 50_000, "11:00:00 UTC"),
+        (" x" * 50_000, "  x" * 50_000, "00:00:00 UTC"),
+        ("MST" * 50_000, "GMT" * 50_000, "00:00:00 GMT"),
+        ("." + "0" * 4000, "." + "1" * 4000, "00:00:00.111 UTC"),
     ],
+    ids=["days", "hours", "spaces", "zones", "fraction"],
 )
-def test_a_long_value_is_read_in_linear_time(layout, value):
-    with contextlib.suppress(FunctionError):
-        parse(layout, value)
+def test_a_very_long_value_is_read(layout, value, clock):
+    assert parse(layout, value).format("2006-01-02 15:04:05.999 MST") == f"0000-01-01 {clock}"
+
+
+def test_extra_text_is_found_behind_a_very_long_value():
+    with pytest.raises(FunctionError, match='extra text: "y"'):
+        parse("x" * 100_000, "x" * 100_000 + "y")
 
 
 PIECES = st.lists(
