@@ -13,8 +13,16 @@ from hypothesis import HealthCheck, settings
 
 from tests.support.loop_errors import no_loop_hides_an_error
 from tests.support.seclusion import pytest_configure, pytest_report_header, pytest_runtest_teardown
+from tests.support.skips import pytest_make_collect_report, pytest_runtest_makereport
 
-__all__ = ["no_loop_hides_an_error", "pytest_configure", "pytest_report_header", "pytest_runtest_teardown"]
+__all__ = [
+    "no_loop_hides_an_error",
+    "pytest_configure",
+    "pytest_make_collect_report",
+    "pytest_report_header",
+    "pytest_runtest_makereport",
+    "pytest_runtest_teardown",
+]
 
 settings.register_profile("patient", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("patient")

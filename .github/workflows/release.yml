@@ -1,4 +1,4 @@
-# Builds all packages of a tag such as v0.2.0, and attaches them with their checksums to a draft of a release.
+# Tests a tag such as v0.4.0, builds its packages, and attaches them with their checksums to a draft of a release.
 name: release
 on:
   push:
@@ -10,6 +10,20 @@ defaults:
     shell: bash
 
 jobs:
+  tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    # The tests compare with Debian's programs, and make network namespaces and small disks.
+    container: {image: 'debian:12', options: --privileged --init}
+    steps:
+    - run: apt-get update && apt-get install --yes ca-certificates git
+    - uses: actions/checkout@v5
+      with: {fetch-depth: 0, persist-credentials: false}
+    - uses: actions/setup-go@v6
+      with: {go-version: '1.26', cache: false}
+    - uses: mamba-org/setup-micromamba@v2
+    - run: git config --global --add safe.directory "$PWD" && .ci/run
+
   sources:
     runs-on: ubuntu-24.04
     steps:
@@ -70,7 +84,7 @@ jobs:
       with: {name: release, path: dist/, if-no-files-found: error}
 
   draft:
-    needs: packages
+    needs: [tests, packages]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -28,18 +28,29 @@ def real_program(name: str, debian_package: str) -> str:
     return path
 
 
-def alertmanager_command(kind: str) -> list[str]:
-    """How to start a node of a kind: `amfast`, `go`, or `old`, which is the amfast without sharing in AMFAST_OLD.
+def last_release() -> Path:
+    """The folder that ``scripts/install-last-release`` has filled; skips the test if none is named."""
+    return Path(os.environ.get("AMFAST_LAST_RELEASE") or pytest.skip("needs AMFAST_LAST_RELEASE"))
 
-    AMFAST_E2E and AMFAST_E2E_GO may name other programs for the first two.
+
+def released_command(module: str) -> list[str]:
+    """How to run a program of the last release, which must not find this tree's modules."""
+    return [str(last_release() / "bin" / "python"), "-I", "-m", module]
+
+
+def alertmanager_command(kind: str) -> list[str]:
+    """How to start a node of a kind: `amfast`, `go`, or `old`, which is the last release of amfast.
+
+    AMFAST_E2E and AMFAST_ALERTMANAGER may name other programs for the first two.
     """
     if kind == "old":
-        return [os.environ.get("AMFAST_OLD") or pytest.skip("needs an older release in AMFAST_OLD")]
+        return released_command("amfast")
     if kind == "amfast":
         packed = os.environ.get("AMFAST_E2E")
         return [packed] if packed else [sys.executable, "-m", "amfast"]
     return [
-        os.environ.get("AMFAST_E2E_GO") or real_program("prometheus-alertmanager", "prometheus-alertmanager")
+        os.environ.get("AMFAST_ALERTMANAGER")
+        or real_program("prometheus-alertmanager", "prometheus-alertmanager")
     ]
 
 

@@ -62,7 +62,7 @@ http_server_config:
 def test_a_stateful_set_of_three_becomes_ready_and_notifies(
     kinds: Sequence[str], scheme: str, programs: Programs, sink: Sink
 ) -> None:
-    if "go" in kinds and "AMFAST_E2E_GO" not in os.environ:
+    if "go" in kinds and "AMFAST_ALERTMANAGER" not in os.environ:
         pytest.skip("Debian's Alertmanager 0.25 has no --cluster.label")
     places = [on_loopback() for _ in kinds]
     cert, key = Authority(programs.folder).sign("tls")

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import bcrypt
-import pytest
 
 from .api import alert, call, in_seconds
 from .cluster import Cluster
@@ -39,12 +38,11 @@ def slow_but_for_loud(sink: Sink) -> str:
     return config_text(sink.url(), group_wait_s=3600, group_interval_s=3600).replace("receivers:", routes)
 
 
-@pytest.mark.parametrize("kind", ["go", "old"])
 def test_a_member_that_cannot_share_gets_no_new_message_logs_nothing_and_keeps_its_promises(
-    kind: str, programs: Programs, sink: Sink
+    programs: Programs, sink: Sink
 ) -> None:
     config = slow_but_for_loud(sink)
-    other = Node(programs, "other", kind, config)
+    other = Node(programs, "other", "go", config)
     other.start()
     cluster = Cluster(programs, ["amfast"] * 2, config)
     other.wait_members(1)

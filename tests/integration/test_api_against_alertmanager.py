@@ -1,6 +1,6 @@
 """The same requests to a real Alertmanager and to our server must bring the same answers.
 
-Debian's 0.25 is the partner unless ``AMFAST_ALERTMANAGER`` names another binary; where 0.25 is known to differ from
+The partners are Debian's 0.25 and the binary that ``AMFAST_ALERTMANAGER`` names; where 0.25 is known to differ from
 0.34 the difference is taken out of both answers or the row is left out.
 """
 
@@ -16,7 +16,7 @@ import pytest
 
 from amfast.web.access.origins import AllowedOrigins
 from amfast.web.site_options import SiteOptions
-from tests.support.started import Started, program, started
+from tests.support.started import PARTNERS, Started, program, started
 from tests.support.web import BUILD, Answer, RealClock, ServerThread, StandIns, ask, make_site
 
 CONFIG = """
@@ -500,14 +500,14 @@ QUERIES = [
 ]
 
 
-@pytest.fixture(scope="module")
-def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Started]:
-    with started(program(), tmp_path_factory.mktemp("alertmanager"), CONFIG) as one:
+@pytest.fixture(scope="module", params=PARTNERS)
+def real(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Started]:
+    with started(program(request.param), tmp_path_factory.mktemp("alertmanager"), CONFIG) as one:
         yield one
 
 
 @pytest.fixture(scope="module")
-def ours() -> Iterator[int]:
+def ours(real: Started) -> Iterator[int]:  # noqa: ARG001 - each partner gets a fresh node
     clock = RealClock()
     options = SiteOptions(
         BUILD, origins=AllowedOrigins(["*"])
@@ -534,11 +534,10 @@ _OLD_TEXTS = (
     (',"mutedBy":[]', ""),
     ('"labels":{"name":"d"},', ""),
     ('"labels":{"name":"unused"},', ""),
-    (',"routeLabels":{}', ""),
 )
 
 
-def comparable(answer: Answer, *, is_old: bool) -> tuple[int, dict[str, str | None], str]:
+def comparable(answer: Answer, real: Started) -> tuple[int, dict[str, str | None], str]:
     """Status, the headers that matter, and the body, without what differs from run to run."""
     text = _TIME.sub("TIME", answer.text)
     text = _UUID.sub('"silenceID":"ID"', text)
@@ -550,9 +549,11 @@ def comparable(answer: Answer, *, is_old: bool) -> tuple[int, dict[str, str | No
         text = text.replace(allow, ",".join(sorted(allow.split(","))))
         headers["Allow"] = ",".join(sorted(allow.split(",")))
     status = answer.status
-    if is_old:
-        headers["Cache-Control"] = None
+    if real.version < (0, 34):
         status = 301 if status == 307 and answer.header("Location") else status
+        text = text.replace(',"routeLabels":{}', "")
+    if real.is_old:
+        headers["Cache-Control"] = None
         for new, old in _OLD_TEXTS:
             text = text.replace(new, old)
     return status, headers, text
@@ -569,9 +570,7 @@ def test_the_same_requests_bring_the_same_answers(rows: list[Row], real: Started
         if row.new and real.is_old:
             continue
         theirs, mine = (
-            comparable(
-                ask(port, row.method, row.target, row.body, row.headers, row.content_type), is_old=real.is_old
-            )
+            comparable(ask(port, row.method, row.target, row.body, row.headers, row.content_type), real)
             for port in (real.port, ours)
         )
         if theirs != mine:
@@ -600,8 +599,10 @@ def test_a_listed_alert_looks_the_same(real: Started, ours: int) -> None:
                 break
             time.sleep(0.1)
         answers.append(groups)
+        if real.version < (0, 34):
+            answers = [text.replace(',"routeLabels":{}', "") for text in answers]
         if real.is_old:
-            answers = [text.replace(',"mutedBy":[]', "").replace(',"routeLabels":{}', "") for text in answers]
+            answers = [text.replace(',"mutedBy":[]', "") for text in answers]
             answers = [text.replace("\\b", "\\u0008").replace("\\f", "\\u000c") for text in answers]
         listed.append([re.sub(r'"updatedAt":"[^"]*"', "", text) for text in answers])
     assert listed[0] == listed[1]

@@ -1,6 +1,6 @@
 """Posted bodies, whole and spoilt: a real Alertmanager gives each the same status and the same words.
 
-Debian's 0.25 is the partner unless ``AMFAST_ALERTMANAGER`` names another binary. Two texts are not compared: which of
+The partners are Debian's 0.25 and the binary that ``AMFAST_ALERTMANAGER`` names. Two texts are not compared: which of
 the many forms of a time was tried last, and what becomes of a list element that is null, at which the other program
 ends the connection.
 """
@@ -26,11 +26,11 @@ from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import RequestRefused
 from amfast.web.message import RequestTarget, WebRequest
 from tests.support.posts import Poster, spoilt
-from tests.support.started import Started, program, started
+from tests.support.started import PARTNERS, Started, program, started
 from tests.support.web import ask, exchange, parse_answer, request_bytes
 
 CONFIG = "{route: {receiver: d}, receivers: [{name: d}]}"
-SEED = random.randrange(1 << 32)
+SEED = 1
 BODIES = 400
 JSON_ONLY = (
     *("[" * depth + "]" * depth for depth in (9_999, 10_000, 10_001)),
@@ -53,9 +53,9 @@ JSON_ONLY = (
 )  # fmt: skip
 
 
-@pytest.fixture
-def partner(tmp_path: Path) -> Iterator[Started]:
-    with started(program(), tmp_path, CONFIG) as one:
+@pytest.fixture(params=PARTNERS)
+def partner(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Started]:
+    with started(program(request.param), tmp_path, CONFIG) as one:
         yield one
 
 
@@ -96,17 +96,20 @@ def differences(partner: Started, bodies: list[bytes]) -> Iterator[str]:
         if other is None:
             if mine[0] != 400 or "cannot unmarshal null" not in mine[1]:
                 yield f"{body!r}\n  theirs ended the connection\n  ours   {mine}"
-        elif _comparable(*mine, is_old=partner.is_old) != _comparable(*other, is_old=partner.is_old):
+        elif _comparable(*mine, partner) != _comparable(*other, partner):
             yield f"{body[:2000]!r}\n  theirs {other}\n  ours   {mine}"
 
 
-def _comparable(status: int, text: str, *, is_old: bool) -> tuple[int, str]:
+def _comparable(status: int, text: str, partner: Started) -> tuple[int, str]:
+    if partner.go_version >= (1, 27):
+        # Go's reader of JSON has other words from this version on.
+        text = text.partition("failed, because")[0]
     text = re.sub(
         r"failed, because (parsing time |alert \d+: (starts|ends)At: ).*", "failed, because of a time", text
     )
     # Of several bad names theirs is any.
     text = re.sub(r'invalid name \\"(\\\\.|[^\\])*?\\"', "invalid name", text)
-    return status, text.replace("\\n", "; ") if is_old else text
+    return status, text.replace("\\n", "; ") if partner.is_old else text
 
 
 def random_bodies(seed: int, count: int, *, is_old: bool) -> list[bytes]:

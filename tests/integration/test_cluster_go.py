@@ -3,6 +3,7 @@
 import asyncio
 import json
 import logging
+import os
 import random
 import re
 import shutil
@@ -23,7 +24,7 @@ from tests.e2e.ports import free_port
 from tests.integration.test_cluster_sockets import until, uvloop_loop
 from tests.support.waiting import PATIENCE_S
 
-PROGRAM = shutil.which("prometheus-alertmanager")
+PROGRAM = os.environ.get("AMFAST_ALERTMANAGER") or shutil.which("prometheus-alertmanager")
 pytestmark = pytest.mark.skipif(
     PROGRAM is None, reason="needs prometheus-alertmanager (Debian package prometheus-alertmanager)"
 )

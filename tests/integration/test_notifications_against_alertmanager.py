@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -19,13 +18,13 @@ import pytest
 from tests.support.scenario_model import Attempt, predicted
 from tests.support.scenario_player import Record, play_on_amfast, play_on_go
 from tests.support.scenarios import Scenario, scenarios
-from tests.support.started import program
+from tests.support.started import program, versions_of
 
 SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "32").split()]
 SCENARIOS = 64
 ROUNDS = 32
-NEWER_FIELDS = re.compile(r'"notification_reason":"[a-z ]+",|"routeLabels":\{\},')
-"""Alertmanager 0.25 does not write these."""
+NEWER_FIELDS = {(0, 33): r'"notification_reason":"[a-z ]+",', (0, 34): r'"routeLabels":\{\},'}
+"""Fields that an older Alertmanager may not write, by the first version that was seen to have them."""
 
 
 class Difference(NamedTuple):
@@ -34,9 +33,10 @@ class Difference(NamedTuple):
     report: str
 
 
-def as_of_0_25(record: Record) -> Record:
+def as_of(version: tuple[int, ...], record: Record) -> Record:
+    newer = re.compile("|".join(field for first, field in NEWER_FIELDS.items() if version < first))
     return {
-        name: [[one._replace(body=NEWER_FIELDS.sub("", one.body)) for one in attempts] for attempts in rounds]
+        name: [[one._replace(body=newer.sub("", one.body)) for one in attempts] for attempts in rounds]
         for name, rounds in record.items()
     }
 
@@ -78,8 +78,8 @@ def differences(played: list[Scenario], folder: Path, *, is_old: bool) -> list[D
         ours = play_on_amfast(folder / "amfast", played, our_model, is_old=is_old)
         go = playing.result()
     assert sum(len(attempts) for rounds in go.values() for attempts in rounds) > SCENARIOS * ROUNDS / 4
-    if is_old:
-        ours, go_model, our_model = map(as_of_0_25, (ours, go_model, our_model))
+    version, _ = versions_of(program())
+    ours, go_model, our_model = (as_of(version, record) for record in (ours, go_model, our_model))
     return [found for one in played if (found := first_difference(one, go, ours, go_model, our_model))]
 
 
@@ -87,8 +87,7 @@ def differences(played: list[Scenario], folder: Path, *, is_old: bool) -> list[D
 def test_a_warm_node_notifies_as_alertmanager_does_but_for_the_documented_differences(
     seed: int, tmp_path: Path
 ) -> None:
-    version = subprocess.run([program(), "--version"], capture_output=True, text=True, check=True)
-    is_old = "version 0.25" in version.stdout + version.stderr
+    is_old = versions_of(program())[0] == (0, 25)
     played = scenarios(seed, SCENARIOS, ROUNDS, is_old=is_old)
     found = differences(played, tmp_path / "first", is_old=is_old)
     if found and all(one.can_split for one in found):

@@ -1,29 +1,35 @@
 """A node takes over the folder of another version of amfast: what a release has written, and what it makes of ours.
 
-AMFAST_OLD may name the command of a release, such as ``old/bin/amfast``, that takes over from this version.
+``python -m tests.integration.test_upgrade VERSION`` keeps the folders that this version writes.
 """
 
 from __future__ import annotations
 
 import json
-import os
 import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from tests.e2e.api import in_seconds
 from tests.e2e.ports import free_port
+from tests.e2e.programs import released_command
+from tests.e2e.settings import config_text
+from tests.e2e.sink import Sink
+from tests.support.waiting import wait_until
 from tests.support.web import ask
 
 RELEASED = Path(__file__).parents[1] / "vectors" / "released"
 CONFIG = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
+RETENTION_S = 120 * 3600
 THIS = (sys.executable, "-m", "amfast")
 SILENCE = {
     "matchers": [{"name": "stadt", "value": "Zürich|東京", "isRegex": True, "isEqual": False}],
@@ -37,10 +43,12 @@ LATER = {"labels": {"alertname": "Later"}}
 
 
 @contextmanager
-def node(command: Sequence[str], data: Path, end: signal.Signals = signal.SIGTERM) -> Iterator[int]:
+def node(
+    command: Sequence[str], data: Path, end: signal.Signals = signal.SIGTERM, text: str = CONFIG
+) -> Iterator[int]:
     """A node on its own that keeps its data there; gives its port."""
     config = data.parent / "alertmanager.yml"
-    config.write_text(CONFIG)
+    config.write_text(text)
     port = free_port()
     flags = (f"--config.file={config}", f"--storage.path={data}", f"--web.listen-address=127.0.0.1:{port}")
     with (data.parent / "log").open("ab") as log:
@@ -96,7 +104,14 @@ def test_what_a_release_has_written_is_all_there(release: str, end: str, tmp_pat
     expected = json.loads((RELEASED / release / f"{end}.json").read_text())
     entries = expected.pop("history", [])
     with node([*THIS, "--history.retention=876000h"], tmp_path / "data") as port:
-        assert contents(port) == expected
+        kept = contents(port)
+        assert kept["alerts"] == expected["alerts"]
+        # The day comes when a silence of a release has ended so long ago that every node removes it.
+        assert kept["silences"] == {
+            silence_id: silence
+            for silence_id, silence in expected["silences"].items()
+            if silence_id in kept["silences"] or silence["endsAt"] > in_seconds(-RETENTION_S)
+        }
         if entries:
             assert ask(port, "POST", "/api/v2/alerts", json.dumps([LATER]).encode()).status == 200
             found = history(port)
@@ -106,18 +121,42 @@ def test_what_a_release_has_written_is_all_there(release: str, end: str, tmp_pat
 
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL])
 def test_a_release_takes_over_what_we_have_written(end: signal.Signals, tmp_path: Path) -> None:
-    old = os.environ.get("AMFAST_OLD")
-    if old is None:
-        pytest.skip("needs an older release in AMFAST_OLD")
+    old = released_command("amfast")
     with node(THIS, tmp_path / "data", end) as port:
         assert ask(port, "POST", "/api/v2/silences", json.dumps(SILENCE).encode()).status == 200
         assert ask(port, "POST", "/api/v2/alerts", json.dumps([ALERT]).encode()).status == 200
         before = contents(port)
         time.sleep(1.5)  # what is killed loses the alerts of the last second
     assert len(before["silences"]) == len(before["alerts"]) == 1
-    with node([old], tmp_path / "data") as port:
+    with node(old, tmp_path / "data") as port:
         after = contents(port)
     assert after["silences"] == before["silences"]
     assert after["alerts"] == (before["alerts"] if end is signal.SIGTERM else {})
     with node(THIS, tmp_path / "data") as port:
         assert contents(port) == after
+
+
+def keep_folder(target: Path, end: signal.Signals) -> None:
+    """Write a data folder with something of every kind, and beside it what the node has answered."""
+    series = SILENCE | {
+        "startsAt": "2098-01-07T01:00:00Z",
+        "endsAt": "2098-01-07T03:00:00Z",
+        "annotations": {"amfast_repeat": "tue 02:00-04:00 Europe/Berlin", "amfast_until": "2099-01-01"},
+    }
+    with tempfile.TemporaryDirectory() as folder, closing(Sink()) as sink:
+        with node(THIS, Path(folder, "data"), end, config_text(sink.url())) as port:
+            alerts = [ALERT | {"startsAt": in_seconds(0)}, ALERT | {"labels": {"alertname": "Muted"}}]
+            for path, body in (("silences", SILENCE), ("silences", series), ("alerts", alerts)):
+                assert ask(port, "POST", f"/api/v2/{path}", json.dumps(body).encode()).status == 200
+            wait_until(lambda: any(event == "notified" for _, event, _ in history(port)), "no notification")
+            tool = [sys.executable, "-m", "amfast.tool", f"--alertmanager.url=http://127.0.0.1:{port}"]
+            subprocess.run([*tool, "ack", "Once", "--author=ops", "--at-most=365d"], check=True)
+            time.sleep(15)  # The next flush records the mute, and all of it is written.
+            answers = contents(port) | {"history": history(port)}
+        shutil.copytree(Path(folder, "data"), target)
+    target.with_suffix(".json").write_text(json.dumps(answers, ensure_ascii=False) + "\n")
+
+
+if __name__ == "__main__":
+    keep_folder(RELEASED / sys.argv[1] / "clean", signal.SIGTERM)
+    keep_folder(RELEASED / sys.argv[1] / "killed", signal.SIGKILL)

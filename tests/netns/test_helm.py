@@ -128,7 +128,7 @@ def test_a_silence_survives_the_way_to_amfast_and_back_without_volumes(pods: Pod
     )
     for arg in pods.recorded["go"]["args"]:
         if (flag := arg.partition("=")[0]) not in usage.stdout + usage.stderr:
-            pytest.skip(f"needs an Alertmanager with {flag}, which AMFAST_E2E_GO may name")
+            pytest.skip(f"needs an Alertmanager with {flag}, which AMFAST_ALERTMANAGER may name")
     pods.start_all("go")
     made = json.loads(pods.ask(0, "POST", "/api/v2/silences", SILENCE).body)
     path = f"/api/v2/silence/{made['silenceID']}"

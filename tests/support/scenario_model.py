@@ -54,6 +54,10 @@ class _Entry:
     """Alerts that were notified as firing and were muted afterwards."""
     recovered: frozenset = frozenset()
     """Alerts that any entry has had as resolved, and none as firing since."""
+    unannounced: frozenset = frozenset()
+    """New alerts whose message the webhook refuses."""
+    refused: frozenset = frozenset()
+    """Those of them that have ended meanwhile. amfast leaves their resolutions out of later messages."""
 
 
 def predicted(scenario: Scenario, *, is_amfast: bool, collects: bool) -> list[list[Attempt]]:
@@ -97,13 +101,19 @@ class _Node:
         state, notifications, has_failed = self._state, [], False
         muted = frozenset(one for one in alerts if route.is_muted or state.is_muted(dict(one)))
         over = frozenset(one for one in alerts if state.alerts[one].is_resolved)
-        firing, resolved = frozenset(alerts - over - muted), over - muted
+        firing = frozenset(alerts - over - muted)
         pending: set[frozenset] = set()
         for path, webhook in zip(route.paths(), route.webhooks, strict=True):
             entry = self._log[path, _group_key(route, group)]
             if self._is_amfast and webhook.send_resolved:
                 # An alert that was notified and ends while it is muted stays until its resolution is notified.
                 entry.pending = (entry.pending & alerts) | (entry.firing & muted)
+            resolved = over - muted
+            if self._is_amfast:
+                if ended := entry.unannounced & resolved:
+                    entry.refused = ended | (entry.refused & resolved)
+                resolved -= entry.refused - entry.firing - entry.pending
+                entry.unannounced = firing - entry.firing if path == state.outage else frozenset()
             # Without send_resolved, a muted resolution clears the entry too, so that the alert can page again.
             is_cleared = self._is_amfast and not webhook.send_resolved and over & entry.firing
             counted = over if is_cleared else resolved

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -19,13 +20,30 @@ from tests.support.web import ask
 
 class Started(NamedTuple):
     port: int
-    is_old: bool
-    """Whether the program is Debian's 0.25."""
+    version: tuple[int, ...]
+    go_version: tuple[int, ...]
+
+    @property
+    def is_old(self) -> bool:
+        """Whether the program is Debian 12's."""
+        return self.version == (0, 25)
 
 
-def program() -> str:
+def versions_of(program: str) -> list[tuple[int, ...]]:
+    """The first two numbers of the version of an Alertmanager, and of the Go that has built it."""
+    shown = subprocess.run([program, "--version"], capture_output=True, text=True, check=True)
+    numbers = re.findall(r"(?:, version | go)(\d+)\.(\d+)", shown.stdout + shown.stderr)
+    return [tuple(map(int, pair)) for pair in numbers]
+
+
+PARTNERS = ("installed", "named") if "AMFAST_ALERTMANAGER" in os.environ else ("installed",)
+"""The arguments of :func:`program`, for a quick test that runs beside each Alertmanager."""
+
+
+def program(partner: str = "named") -> str:
     """The path of Debian's Alertmanager, or of AMFAST_ALERTMANAGER. The test is skipped if there is none."""
-    found = os.environ.get("AMFAST_ALERTMANAGER") or shutil.which("prometheus-alertmanager")
+    named = os.environ.get("AMFAST_ALERTMANAGER") if partner == "named" else None
+    found = named or shutil.which("prometheus-alertmanager")
     if found is None:
         pytest.skip("needs prometheus-alertmanager (Debian package of the same name) or AMFAST_ALERTMANAGER")
     return found
@@ -35,7 +53,6 @@ def program() -> str:
 def started(program: str, folder: Path, config: str) -> Iterator[Started]:
     """Run an Alertmanager without a cluster until the ``with`` ends."""
     (folder / "am.yml").write_text(config)
-    version = subprocess.run([program, "--version"], capture_output=True, text=True, check=True)
     port = free_port()
     command = [
         program,
@@ -48,7 +65,7 @@ def started(program: str, folder: Path, config: str) -> Iterator[Started]:
         process = subprocess.Popen(command, stdout=log, stderr=log)
     try:
         _wait_until_healthy(port, process, folder)
-        yield Started(port, "version 0.25" in version.stdout + version.stderr)
+        yield Started(port, *versions_of(program))
     finally:
         process.terminate()
         process.wait(PATIENCE_S)

@@ -1,0 +1,30 @@
+"""With AMFAST_STRICT_SKIPS, which ``.ci/run`` sets, a skip fails unless its reason is listed here."""
+
+import os
+
+import pytest
+
+ALLOWED = (
+    "needs a newer Prometheus than",  # Neither Debian 12 nor conda-forge has one.
+    "needs sockets of virtual machines",
+    "needs a Go toolchain",  # It only renews recorded answers, which are tested without it.
+)
+
+
+def _judged(report):
+    if report.skipped and os.environ.get("AMFAST_STRICT_SKIPS") and not hasattr(report, "wasxfail"):
+        reason = report.longrepr[2].removeprefix("Skipped: ")
+        if not reason.startswith(ALLOWED):
+            report.outcome = "failed"
+            report.longrepr = f"skipped for a reason that tests/support/skips.py does not list: {reason}"
+    return report
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_runtest_makereport():
+    return _judged((yield))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report():
+    return _judged((yield))
