@@ -46,6 +46,10 @@ class IntegrationBlock(Block):
         return UNPACED
 
 
+Integration = IntegrationBlock
+"""The manual of 0.3.0 has this name, so kinds that people have written may import it."""
+
+
 @dataclass(frozen=True, slots=True)
 class HttpIntegration(IntegrationBlock):
     """The configuration of an integration that delivers over HTTP."""

@@ -9,6 +9,7 @@ from types import ModuleType
 
 import pytest
 
+from amfast.config.receivers import common
 from amfast.receivers import prompt_sender, sender
 
 PAGE = Path(__file__).parents[3] / "docs" / "development" / "adding-a-receiver.md"
@@ -26,3 +27,7 @@ def test_the_example_of_the_manual_passes_its_own_test(monkeypatch: pytest.Monke
 
 def test_the_import_of_messenger_that_the_manual_once_showed_still_works() -> None:
     assert prompt_sender.Messenger is sender.Messenger
+
+
+def test_the_base_class_keeps_the_name_that_releases_have_documented():
+    assert issubclass(common.HttpIntegration, common.Integration)
