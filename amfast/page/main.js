@@ -1,5 +1,9 @@
 /**
- * Shows the view that the address names, and keeps it up to date.
+ * The web UI begins here. This module shows the view that the address names, and keeps it up to date.
+ *
+ * Each view is a module with a function `open`, which fills an element and returns a `View`; `MODULES` lists them.
+ * `frame/live.js` says when to refresh, `common/api.js` has the requests, and `common/dom.js` makes the elements.
+ * Answers may arrive out of order. So a module counts its requests in `turn`, and drops all but the latest answer.
  */
 
 import { readAddress } from "./common/address.js";
@@ -17,12 +21,12 @@ import * as user from "./common/user.js";
 /**
  * @typedef {object} View
  * @property {string} title
- * @property {(what: string) => unknown} [refresh] called when the node says that something has changed
+ * @property {(topic: string) => unknown} [refresh] called when the node says that something has changed
  * @property {(event: KeyboardEvent) => void} [press] called for keys that no field takes
  * @property {() => void} [showTimes] called when the user has changed the time zone; without it, the view opens again
  * @property {() => void} [showRules] called when the user may do more or less; without it, the view opens again
  */
-/** @typedef {{ open: (place: HTMLElement, address: Address) => Promise<View> }} Module */
+/** @typedef {{ open: (container: HTMLElement, address: Address) => Promise<View> }} Module */
 
 /** A view's module is loaded when it is first needed. @type {Record<string, () => Promise<Module>>} */
 const MODULES = {
@@ -53,9 +57,9 @@ const userOrTimeout = Promise.race([user.firstAnswer, new Promise((resolve) => s
 /** The rules for which the view was made. */
 let shownRules = "";
 
-const place = /** @type {HTMLElement} */ (document.getElementById("view"));
+const container = /** @type {HTMLElement} */ (document.getElementById("view"));
 /** @type {View | undefined} */
-let shown;
+let shownView;
 let turn = 0;
 /** This ends when the latest view has opened, or has failed to. @type {Promise<void>} */
 let opening;
@@ -71,25 +75,26 @@ function route() {
 async function openView() {
   const address = readAddress(location.hash);
   const current = ++turn;
-  if (shown) {
+  if (shownView) {
     scrolled.set(hash, scrollY);
   }
   hash = location.hash;
   const load = MODULES[address.view];
   mark(NAVIGATION[address.view] ?? address.view);
   const content = h("div", { class: `view ${address.view}` });
-  place.ariaBusy = "true";
+  container.ariaBusy = "true";
   try {
-    shown = undefined;
+    shownView = undefined;
     // The list and a group need no time before their own answer has brought it.
-    const time = ["alerts", "group"].includes(address.view) || Promise.race([clockSet, user.firstAnswer]);
-    const [module] = await Promise.all([load && loaded(load), userOrTimeout, time]);
+    const clockReady = ["alerts", "group"].includes(address.view) || Promise.race([clockSet, user.firstAnswer]);
+    const [module] = await Promise.all([load && loaded(load), userOrTimeout, clockReady]);
     const rules = user.rulesAsText();
     const opened = module ? await module.open(content, address) : missing(content);
     if (current !== turn) {
       return; // the user has opened another view meanwhile
     }
-    [shown, shownRules] = [opened, rules];
+    shownView = opened;
+    shownRules = rules;
   } catch (error) {
     if (!(error instanceof api.Failed) || error.status >= 500) {
       noteFailure(error);
@@ -100,22 +105,22 @@ async function openView() {
     content.append(h("button", { onclick: route }, "Try again"));
   }
   if (current === turn) {
-    const isNew = place.firstElementChild?.className !== content.className;
-    place.replaceChildren(content);
-    place.ariaBusy = "false";
-    frame.showTitle(shown?.title ?? "Alerts");
+    const isNew = container.firstElementChild?.className !== content.className;
+    container.replaceChildren(content);
+    container.ariaBusy = "false";
+    frame.showTitle(shownView?.title ?? "Alerts");
     if (current > 1) {
       // Not for the first view: both are right already, and scrolling would make the browser compute the layout twice.
       scrollTo(0, scrolled.get(hash) ?? 0);
       if (isNew) {
-        place.focus({ preventScroll: true });
+        container.focus({ preventScroll: true });
       }
     }
   }
 }
 
 /**
- * The module of a view. If that fails although the node answers, the node was upgraded since the page was loaded, and
+ * The module of a view. If that fails although the node answers, the node was upgraded since the web UI was loaded, and
  * its files do not fit those that are here. Then everything is loaded again.
  *
  * @param {() => Promise<Module>} load
@@ -157,7 +162,11 @@ function press(event) {
     }
   } else if (event.key === "Escape" && readAddress(location.hash).view !== "alerts") {
     releaseKey();
-    history.length > 1 ? history.back() : location.assign("#/alerts");
+    if (history.length > 1) {
+      history.back();
+    } else {
+      location.assign("#/alerts");
+    }
   } else {
     pressInView(event);
   }
@@ -176,15 +185,17 @@ let heldKey;
  * @param {KeyboardEvent} event
  */
 function pressInView(event) {
-  const isShortcut = (heldKey ? "j" : "ajks").includes(event.key) && event.timeStamp - typedMs >= WORD_MS;
+  const shortcutKeys = heldKey ? "j" : "ajks";
+  const isShortcut = shortcutKeys.includes(event.key) && event.timeStamp - typedMs >= WORD_MS;
   if (/^\p{L}$/u.test(event.key) && !isShortcut) {
-    [typedMs, heldKey] = [event.timeStamp, undefined];
+    typedMs = event.timeStamp;
+    heldKey = undefined;
   } else if (event.key === "a") {
     heldKey = event;
     setTimeout(releaseKey, WORD_MS);
   } else {
     releaseKey();
-    shown?.press?.(event);
+    shownView?.press?.(event);
   }
 }
 
@@ -192,7 +203,7 @@ function releaseKey() {
   const event = heldKey;
   heldKey = undefined;
   if (event) {
-    shown?.press?.(event);
+    shownView?.press?.(event);
   }
 }
 
@@ -215,14 +226,22 @@ function showZone() {
 }
 function changeZone() {
   showZone();
-  shown?.showTimes ? shown.showTimes() : route();
+  if (shownView?.showTimes) {
+    shownView.showTimes();
+  } else {
+    route();
+  }
 }
 zone.addEventListener("click", () => {
   remember("zone", recall("zone") === "UTC" ? "" : "UTC");
   changeZone();
 });
 // All tabs share the zone. A time that is typed here must be read in the zone that is shown here.
-addEventListener("storage", ({ key }) => key === "zone" && changeZone());
+addEventListener("storage", ({ key }) => {
+  if (key === "zone") {
+    changeZone();
+  }
+});
 
 history.scrollRestoration = "manual";
 addEventListener("hashchange", ({ oldURL }) => {
@@ -235,17 +254,21 @@ user.follow(async () => {
   await opening;
   if (shownRules !== user.rulesAsText()) {
     shownRules = user.rulesAsText();
-    shown?.showRules ? shown.showRules() : route();
+    if (shownView?.showRules) {
+      shownView.showRules();
+    } else {
+      route();
+    }
   }
 });
-watch(async (what) => {
+watch(async (topic) => {
   await opening; // What a view gets while it opens may be older than the change.
-  const view = shown;
-  if (!view && what === "all") {
+  const view = shownView;
+  if (!view && topic === "all") {
     await route(); // Nobody is there to press "Try again" on a screen on the wall.
   }
-  await view?.refresh?.(what);
-  if (view && view === shown) {
+  await view?.refresh?.(topic);
+  if (view && view === shownView) {
     frame.showTitle(view.title);
   }
 });

@@ -22,7 +22,7 @@ import { usualLabels } from "./row_labels.js";
  * @typedef {object} Answer
  * @property {string} question the address, with the words that were typed
  * @property {number} count of the rows that were asked for
- * @property {Summary} found
+ * @property {Summary} summary
  * @property {Meaning} [meaning]
  * @property {boolean} [areHeartbeats]
  * @property {import("./columns.js").Column[]} [columns]
@@ -34,24 +34,28 @@ const MOST = 1000;
 const FIRING = ["active", "acknowledged"];
 
 /** The last answer, to show it at once after Back, or after Enter in the search field. @type {Answer | undefined} */
-let last;
+let lastAnswer;
 /** The link of the row that was left last, which gets the focus again. */
-let left = "";
-/** An acknowledged row moves down, and `j` goes on with this link, which stood below it. @type {string | null | undefined} */
+let lastRowHref = "";
+/**
+ * An acknowledged row moves down, and `j` goes on with this link, which stood below it.
+ *
+ * @type {string | null | undefined}
+ */
 let belowAcknowledged;
 
 // The document preloads the usual list. Unless that is shown now, the browser would give the old answer hours later.
-const first = readAddress(location.hash);
-if (first.view !== "alerts" || first.unread || alertsAddress(first) !== "#/alerts") {
+const initialAddress = readAddress(location.hash);
+if (initialAddress.view !== "alerts" || initialAddress.unread || alertsAddress(initialAddress) !== "#/alerts") {
   api.summary({}).catch(() => {});
 }
 
 /**
- * @param {HTMLElement} place
- * @param {Address} asked
+ * @param {HTMLElement} container
+ * @param {Address} requestedAddress
  */
-export async function open(place, asked) {
-  const address = await withHeartbeats(await withoutFingerprint(withOwnTeams(asked)));
+export async function open(container, requestedAddress) {
+  const address = await withHeartbeats(await withoutFingerprint(withOwnTeams(requestedAddress)));
   const [columns, wall, teams, terms] = await Promise.all([
     address.by ? import("./columns.js") : undefined,
     address.wall ? import("./wall.js") : undefined,
@@ -60,51 +64,51 @@ export async function open(place, asked) {
     // This saves a phone the round in which it would learn that the teams need this module.
     address.scopes?.length ? import("./urgency.js") : undefined,
   ]);
-  const summary = teams?.summary.bind(null, address.scopes ?? []) ?? user.summaryWithAllowed;
+  const askSummary = teams?.summary.bind(null, address.scopes ?? []) ?? user.summaryWithAllowed;
   const totals = h("p", { class: "totals" });
   const choices = menus(address);
   const problem = h("p", { class: "problem", role: "alert", hidden: true });
-  const remarks = remarksOn(() => last && paint(last));
+  const remarks = remarksOn(() => lastAnswer && paint(lastAnswer));
   const list = columns ? h("div", { class: "columns" }) : h("ul", { class: "groups" });
   const rest = wall && !columns ? h("p", { class: "rest" }) : undefined;
   const more = h("button", { class: "more", hidden: true, onclick: showMore }, "Show more");
   const showRows = growing(list, (/** @type {import("./group_row.js").Row} */ { group }) => group.id, row);
-  const fit = wall?.fitting(place);
+  const fit = wall?.fitting(container);
   const refreshSoon = together(refresh);
   /** Words in the search field that are not in the address yet. @type {string[]} */
   let typed = [];
   let turn = 0;
-  const known = last?.question === alertsAddress(address) ? last : undefined;
-  let count = known?.count ?? PAGE;
+  const cachedAnswer = lastAnswer?.question === alertsAddress(address) ? lastAnswer : undefined;
+  let count = cachedAnswer?.count ?? PAGE;
 
-  place.classList.toggle("wall", address.wall);
+  container.classList.toggle("wall", address.wall);
   const leave = wall && h("a", { class: "chip", href: alertsAddress({ ...address, wall: false }) }, "Leave the wall");
-  place.append(
+  container.append(
     h("h1", { class: "unseen" }, "Alerts"),
     h(
       "div",
       { class: "bar" },
       totals,
-      search(address, look),
+      search(address, searchWhileTyping),
       leave ?? [choices.toggle, choices.element],
       remarks.context,
     ),
   );
-  place.append(...unreadNote(address), problem, remarks.element, list, rest ?? more);
+  container.append(...unreadNote(address), problem, remarks.element, list, rest ?? more);
   if (address.unread && address.matchers.length === 0) {
     return { title: "Alerts" };
   }
   for (const type of ["click", "focusin"]) {
     list.addEventListener(type, ({ target }) => {
-      left = /** @type {Element} */ (target).closest(".row")?.querySelector(".open")?.getAttribute("href") ?? "";
+      lastRowHref = /** @type {Element} */ (target).closest(".row")?.querySelector(".open")?.getAttribute("href") ?? "";
     });
   }
-  if (known) {
-    paint(known, MOST); // all rows at once, so that the page can scroll to where it was
+  if (cachedAnswer) {
+    paint(cachedAnswer, MOST); // all rows at once, so that the page can scroll to where it was
     refresh().catch(complain);
     afterFrame(() =>
       linksIn(list)
-        .find((link) => link.getAttribute("href") === left)
+        .find((link) => link.getAttribute("href") === lastRowHref)
         ?.focus(),
     );
   } else {
@@ -112,17 +116,17 @@ export async function open(place, asked) {
   }
   return {
     title: "Alerts",
-    /** @param {string} what */
-    async refresh(what) {
-      if (what === "minute" && last) {
-        paint(last); // Durations go on even if the node does not answer.
+    /** @param {string} topic */
+    async refresh(topic) {
+      if (topic === "minute" && lastAnswer) {
+        paint(lastAnswer); // Durations go on even if the node does not answer.
       }
       // No event reports time intervals, nor an attempt that gets no answer. So each minute asks too.
-      if (what !== "cluster") {
-        await refreshSoon(what !== "all");
+      if (topic !== "cluster") {
+        await refreshSoon(topic !== "all");
       }
     },
-    press: (/** @type {KeyboardEvent} */ event) => press(event, place, address),
+    press: (/** @type {KeyboardEvent} */ event) => press(event, container, address),
   };
 
   function withTyped() {
@@ -131,54 +135,64 @@ export async function open(place, asked) {
 
   async function refresh(isLive = false) {
     const current = ++turn;
-    const now = withTyped();
-    const meaning = terms && (await terms.meaningOf(now.terms));
-    const wanted = question(now, meaning);
+    const typedAddress = withTyped();
+    const meaning = terms && (await terms.meaningOf(typedAddress.terms));
+    const selection = question(typedAddress, meaning);
     /** @type {Answer | undefined} */
     let answer;
     try {
-      answer = { question: alertsAddress(now), count, meaning, ...(await ask(wanted, isLive)) };
-      const { alerts, heartbeats } = answer.found.total;
-      if (heartbeats && sumOf(alerts) === 0 && !wall && (wanted.receiver || now.matchers.some(isPositive))) {
-        // The filter is of heartbeats alone, as the link in the notification of one is.
-        answer = { ...answer, areHeartbeats: true, ...(await ask({ ...wanted, shown: { heartbeats: true } }, isLive)) };
+      answer = { question: alertsAddress(typedAddress), count, meaning, ...(await ask(selection, isLive)) };
+      const { alerts, heartbeats } = answer.summary.total;
+      const hasOnlyHeartbeats = heartbeats && sumOf(alerts) === 0;
+      if (hasOnlyHeartbeats && !wall && (selection.receiver || typedAddress.matchers.some(isPositive))) {
+        // The filter selects only heartbeats, as the link in a heartbeat's notification does.
+        answer = {
+          ...answer,
+          areHeartbeats: true,
+          ...(await ask({ ...selection, shown: { heartbeats: true } }, isLive)),
+        };
       }
       if (current === turn) {
-        last = answer;
+        lastAnswer = answer;
         problem.hidden = true;
-        paint(last, wall && MOST);
+        paint(lastAnswer, wall && MOST);
       }
     } finally {
-      afterFrame(() => current === turn && finish(wanted, answer?.found));
+      afterFrame(() => {
+        if (current === turn) {
+          finish(selection, answer?.summary);
+        }
+      });
     }
   }
 
   /**
-   * @param {import("../common/api.js").Wanted} wanted
+   * @param {import("../common/api.js").AlertSelection} selection
    * @param {boolean} isLive
    */
-  async function ask(wanted, isLive) {
+  async function ask(selection, isLive) {
     // An active alert would stand for its row, and hide the silenced ones that were asked for. The totals keep it.
-    const isHeldBack = wanted.states?.length && !wanted.states.some((state) => ["active", "muted"].includes(state));
-    const ofRows = isHeldBack ? { ...wanted, shown: { ...wanted.shown, active: false } } : wanted;
-    const [found, ofTotals, byValue] = await Promise.all([
-      summary(ofRows, { limit: count, isLive }),
-      isHeldBack ? summary(wanted, { limit: 1, isLive }) : undefined,
-      columns?.ask(address, ofRows, isLive, summary),
+    const isHeldBack =
+      selection.states?.length && !selection.states.some((state) => ["active", "muted"].includes(state));
+    const ofRows = isHeldBack ? { ...selection, shown: { ...selection.shown, active: false } } : selection;
+    const [summary, ofTotals, byValue] = await Promise.all([
+      askSummary(ofRows, { limit: count, isLive }),
+      isHeldBack ? askSummary(selection, { limit: 1, isLive }) : undefined,
+      columns?.ask(address, ofRows, isLive, askSummary),
     ]);
-    return { found: { ...(ofTotals ?? found), groups: found.groups, next: found.next }, columns: byValue };
+    return { summary: { ...(ofTotals ?? summary), groups: summary.groups, next: summary.next }, columns: byValue };
   }
 
   /**
    * Do what the first rows must not wait for.
    *
-   * @param {import("../common/api.js").Wanted} wanted
-   * @param {Summary} [found]
+   * @param {import("../common/api.js").AlertSelection} selection
+   * @param {Summary} [summary]
    */
-  function finish(wanted, found) {
-    choices.learn(found?.groups ?? []);
+  function finish(selection, summary) {
+    choices.learn(summary?.groups ?? []);
     Promise.all([import("../frame/tab.js"), import("../common/acknowledging.js")]).then(
-      ([tab]) => tab.follow({ ...wanted, matchers: [...address.matchers, ...(found?.scope ?? [])] }, found),
+      ([tab]) => tab.follow({ ...selection, matchers: [...address.matchers, ...(summary?.scope ?? [])] }, summary),
       () => {}, // The header says that the node does not answer.
     );
     import("./moving_rows.js").then(
@@ -197,35 +211,36 @@ export async function open(place, asked) {
    * @param {Answer} answer
    * @param {number} [added] how many rows there may be more than before
    */
-  function paint({ found, meaning, areHeartbeats, columns: some = [] }, added) {
-    const now = withTyped();
-    const listed = meaning?.isUnprocessed && !found.total.unprocessed ? [] : statesFor(now, meaning);
-    const groups = found.groups.filter(({ alerts }) => listed.some((state) => alerts[state]));
+  function paint({ summary, meaning, areHeartbeats, columns: answeredColumns = [] }, added) {
+    const typedAddress = withTyped();
+    const selectsNothing = meaning?.isUnprocessed && !summary.total.unprocessed;
+    const listedStates = selectsNothing ? [] : statesFor(typedAddress, meaning);
+    const groups = summary.groups.filter(({ alerts }) => listedStates.some((state) => alerts[state]));
     show(
       totals,
-      totalsOf(found, now),
+      totalsOf(summary, typedAddress),
       ({ href }) => href,
       ({ href, kind, text, title }) => h("a", { href, class: `total ${kind}`, title: title || false }, text),
     );
     const usual = usualLabels(groups);
     if (columns) {
-      columns.paint(list, listed.length > 0 ? some : [], now, usual);
+      columns.paint(list, listedStates.length > 0 ? answeredColumns : [], typedAddress, usual);
     } else {
-      showRows(rowsOf(groups, now, now, usual), added);
+      showRows(rowsOf(groups, typedAddress, typedAddress, usual), added);
     }
-    const hasMore = !columns && found.next !== null && groups.length === found.groups.length;
+    const hasMore = !columns && summary.next !== null && groups.length === summary.groups.length;
     more.hidden = !hasMore || count === MOST;
     remarks.update({
-      summary: found,
-      address: now,
-      states: listed,
+      summary,
+      address: typedAddress,
+      states: listedStates,
       groups,
       usual,
       meaning,
       areHeartbeats,
       isCut: hasMore && count === MOST,
     });
-    rest?.setAttribute("data-left", String(found.total.groups - found.groups.length));
+    rest?.setAttribute("data-left", String(summary.total.groups - summary.groups.length));
     if (fit) {
       afterFrame(fit);
     }
@@ -242,8 +257,9 @@ export async function open(place, asked) {
    *
    * @param {string} text
    */
-  function look(text) {
-    const { words } = readListSearch(text); // a matcher counts when it is complete, and that only Enter says
+  function searchWhileTyping(text) {
+    // A matcher counts only after Enter, as it may be incomplete until then.
+    const { words } = readListSearch(text);
     if (words.join() !== typed.join()) {
       typed = words;
       refresh().catch(complain);
@@ -264,13 +280,14 @@ export async function open(place, asked) {
  */
 function statesFor(address, meaning) {
   const isSearch = address.matchers.length + address.words.length > 0;
-  return meaning?.states ?? statesOf(address) ?? (isSearch ? [...STATES] : FIRING);
+  const defaultStates = isSearch ? [...STATES] : FIRING;
+  return meaning?.states ?? statesOf(address) ?? defaultStates;
 }
 
 /**
  * @param {Address} address
  * @param {Meaning} [meaning] of its terms
- * @returns {import("../common/api.js").Wanted}
+ * @returns {import("../common/api.js").AlertSelection}
  */
 function question(address, meaning) {
   const { matchers, words, receiver, shown, by, wall } = address;
@@ -280,7 +297,7 @@ function question(address, meaning) {
     words,
     receiver: meaning?.receiver || receiver,
     ...((address.heartbeats || isByName || words.length > 0) && { shown: { heartbeats: true } }),
-    // The usual list needs no states, as the groups that it leaves out come last. So most pages share one answer.
+    // The usual list needs no states, as the groups that it leaves out come last. So most tabs share one answer.
     ...((shown || meaning?.states || by || wall) && { states: statesFor(address, meaning) }),
   };
 }
@@ -290,40 +307,43 @@ function isPositive({ op }) {
   return op.startsWith("=");
 }
 
-/** @param {Element} place */
-function linksIn(place) {
-  return [.../** @type {NodeListOf<HTMLElement>} */ (place.querySelectorAll(".open"))];
+/** @param {Element} container */
+function linksIn(container) {
+  return [.../** @type {NodeListOf<HTMLElement>} */ (container.querySelectorAll(".open"))];
 }
 
 /**
  * @param {KeyboardEvent} event
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {Address} address
  */
-function press(event, place, address) {
+function press(event, container, address) {
   if (document.activeElement?.matches("select")) {
     return; // Letters choose among its options.
   }
-  const links = linksIn(place);
+  const links = linksIn(container);
   const focused = document.activeElement?.closest(".row");
-  const at = links.findIndex((link) => focused?.contains(link));
+  const focusedIndex = links.findIndex((link) => focused?.contains(link));
   const follower = links.findIndex((link) => link.getAttribute("href") === belowAcknowledged);
-  const to = { j: follower >= 0 ? follower : at + 1, k: Math.max(at - 1, 0) }[event.key];
-  belowAcknowledged = event.key === "a" && focused ? links[at + 1]?.getAttribute("href") : undefined;
-  const aimed =
-    event.key === "s" ? (focused ?? place.querySelector(".row:hover") ?? place.querySelector(".row")) : focused;
-  if (to !== undefined) {
-    links[Math.min(to, links.length - 1)]?.focus();
-  } else if (["a", "s"].includes(event.key) && aimed && !aimed.hasAttribute("data-silence")) {
+  const nextIndex = { j: follower >= 0 ? follower : focusedIndex + 1, k: Math.max(focusedIndex - 1, 0) }[event.key];
+  const acknowledgesRow = event.key === "a" && focused;
+  belowAcknowledged = acknowledgesRow ? links[focusedIndex + 1]?.getAttribute("href") : undefined;
+  let targetRow = focused;
+  if (event.key === "s") {
+    targetRow ??= container.querySelector(".row:hover") ?? container.querySelector(".row");
+  }
+  if (nextIndex !== undefined) {
+    links[Math.min(nextIndex, links.length - 1)]?.focus();
+  } else if (["a", "s"].includes(event.key) && targetRow && !targetRow.hasAttribute("data-silence")) {
     user.noticeLimits();
   } else if (event.key === "s") {
-    aimed?.querySelector("a")?.focus();
-    location.hash = aimed?.getAttribute("data-silence") ?? location.hash;
+    targetRow?.querySelector("a")?.focus();
+    location.hash = targetRow?.getAttribute("data-silence") ?? location.hash;
   } else if (event.key === "a") {
     /** @type {HTMLElement | null | undefined} */ (focused?.querySelector(".acknowledge"))?.click();
   } else if (event.key === "/") {
     event.preventDefault();
-    place.querySelector("input")?.focus();
+    container.querySelector("input")?.focus();
   } else if (event.key === "Escape" && address.wall) {
     location.hash = alertsAddress({ ...address, wall: false });
   }
@@ -336,8 +356,10 @@ function press(event, place, address) {
  * @returns {Promise<Address>}
  */
 async function withoutFingerprint(address) {
-  const wanted = address.matchers.find(({ name }) => name === "fingerprint")?.value;
-  const alert = wanted && (await api.alerts({ words: [wanted] })).find(({ fingerprint }) => fingerprint === wanted);
+  const linkedFingerprint = address.matchers.find(({ name }) => name === "fingerprint")?.value;
+  const alert =
+    linkedFingerprint &&
+    (await api.alerts({ words: [linkedFingerprint] })).find(({ fingerprint }) => fingerprint === linkedFingerprint);
   return alert ? { ...address, shown: undefined, matchers: matchersFor(alert.labels) } : address;
 }
 
@@ -353,13 +375,17 @@ function withOwnTeams(address) {
 }
 
 /**
- * Replace the wish for heartbeats by a matcher for them.
+ * Turn the parameter `heartbeats` of an address into a matcher that selects them.
  *
  * @param {Address} address
  * @returns {Promise<Address>}
  */
 async function withHeartbeats(address) {
-  const [matcher] = address.heartbeats ? await (await import("./heartbeats.js")).matchersOfHeartbeats(address) : [];
+  if (!address.heartbeats) {
+    return address;
+  }
+  const { matchersOfHeartbeats } = await import("./heartbeats.js");
+  const [matcher] = await matchersOfHeartbeats(address);
   if (!matcher || user.hasScope(address.matchers, [matcher])) {
     return address;
   }

@@ -14,7 +14,7 @@ import { byUrgency } from "./urgency.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
-/** @typedef {{ title: string, matcher: Matcher, found: import("../common/api.js").Summary }} Column */
+/** @typedef {{ title: string, matcher: Matcher, summary: import("../common/api.js").Summary }} Column */
 
 /** Each column takes a request, so only the values of the most alerts get their own. */
 const VALUES = 11;
@@ -22,16 +22,17 @@ const ROWS = 20;
 
 /**
  * @param {Address} address
- * @param {import("../common/api.js").Wanted} wanted
+ * @param {import("../common/api.js").AlertSelection} selection
  * @param {boolean} isLive
- * @param {typeof import("../common/user.js").summaryWithAllowed} summary asks for the rows of the listed teams
+ * @param {typeof import("../common/user.js").summaryWithAllowed} askSummary asks for the rows of the listed teams
  * @returns {Promise<Column[]>}
  */
-export async function ask({ by: name, scopes }, wanted, isLive, summary) {
-  const { matchers = [], words, states = [] } = wanted;
+export async function ask({ by: name, scopes }, selection, isLive, askSummary) {
+  const { matchers = [], words, states = [] } = selection;
   const shown = { silenced: states.includes("silenced"), inhibited: states.includes("inhibited"), acknowledged: true };
+  const scopesToAsk = scopes?.length ? scopes : [[]];
   const ofTeams = await Promise.all(
-    (scopes?.length ? scopes : [[]]).map((scope) =>
+    scopesToAsk.map((scope) =>
       api.labels({ matchers: [...matchers, ...scope], words, name, shown, limit: VALUES + 1 }),
     ),
   );
@@ -46,44 +47,46 @@ export async function ask({ by: name, scopes }, wanted, isLive, summary) {
       values.length > 0 ? { name, op: "!~", value: values.map(literal).join("|") } : { name, op: "=~", value: ".*" },
   });
   const answers = await Promise.all(
-    columns.map(({ matcher }) => summary({ ...wanted, matchers: [...matchers, matcher] }, { limit: ROWS, isLive })),
+    columns.map(({ matcher }) =>
+      askSummary({ ...selection, matchers: [...matchers, matcher] }, { limit: ROWS, isLive }),
+    ),
   );
   return columns
-    .map((one, at) => ({ ...one, found: answers[at] }))
-    .filter(({ found }) => found.groups.length > 0)
-    .sort((first, second) => byUrgency(first.found.groups[0], second.found.groups[0]));
+    .map((column, index) => ({ ...column, summary: answers[index] }))
+    .filter(({ summary }) => summary.groups.length > 0)
+    .sort((first, second) => byUrgency(first.summary.groups[0], second.summary.groups[0]));
 }
 
 /**
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {Column[]} columns
  * @param {Address} address
  * @param {import("../common/api.js").Texts} usual the labels that are named above the columns
  */
-export function paint(place, columns, address, usual) {
+export function paint(container, columns, address, usual) {
   const make = () =>
     h("section", {}, h("h2"), h("p", { class: "totals" }), h("ul", { class: "groups" }), h("a", { class: "rest" }));
   show(
-    place,
+    container,
     columns.map(({ title }) => title),
     (title) => title,
     make,
   );
-  for (const [at, { title, matcher, found }] of columns.entries()) {
-    const [heading, totals, list, rest] = place.children[at].children;
-    const alone = { ...address, by: "", matchers: [...address.matchers, matcher] };
+  for (const [index, { title, matcher, summary }] of columns.entries()) {
+    const [heading, totals, list, rest] = container.children[index].children;
+    const columnAddress = { ...address, by: "", matchers: [...address.matchers, matcher] };
     heading.textContent = title;
     show(
       totals,
-      totalsOf(found, alone),
+      totalsOf(summary, columnAddress),
       ({ href }) => href,
       ({ href, kind, text }) => h("a", { href, class: `total ${kind}` }, text),
     );
-    show(list, rowsOf(found.groups, address, alone, usual), ({ group }) => group.id, row);
-    const left = found.total.groups - found.groups.length;
-    rest.setAttribute("href", alertsAddress({ ...alone, wall: false }));
-    rest.setAttribute("data-left", String(left));
-    rest.textContent = `${withCommas(left)} more`;
-    rest.toggleAttribute("hidden", left === 0);
+    show(list, rowsOf(summary.groups, address, columnAddress, usual), ({ group }) => group.id, row);
+    const omittedCount = summary.total.groups - summary.groups.length;
+    rest.setAttribute("href", alertsAddress({ ...columnAddress, wall: false }));
+    rest.setAttribute("data-left", String(omittedCount));
+    rest.textContent = `${withCommas(omittedCount)} more`;
+    rest.toggleAttribute("hidden", omittedCount === 0);
   }
 }

@@ -19,26 +19,26 @@ const RESENT_MS = 180_000;
  * @returns {Promise<Child[]>}
  */
 export async function doubts(isFiltered) {
-  const outside = isFiltered ? sumOf((await api.summary({}, { limit: 1 })).total.alerts) : 0;
-  if (outside > 0) {
-    return [`The filter hides ${alertCount(outside)}. `, h("a", { href: allAlerts() }, "Remove the filter")];
+  const hiddenCount = isFiltered ? sumOf((await api.summary({}, { limit: 1 })).total.alerts) : 0;
+  if (hiddenCount > 0) {
+    return [`The filter hides ${alertCount(hiddenCount)}. `, h("a", { href: allAlerts() }, "Remove the filter")];
   }
   const [status, past] = await Promise.all([
     api.status(),
     api.history({ event: ["fired", "ended"], limit: 1, alerts: 1 }).catch(() => undefined), // It may be switched off.
   ]);
-  const runsMs = nowMs() - Date.parse(status.uptime);
-  const last = past?.entries[0];
-  if (runsMs < RESENT_MS) {
+  const uptimeMs = nowMs() - Date.parse(status.uptime);
+  const lastEntry = past?.entries[0];
+  if (uptimeMs < RESENT_MS) {
     return [
       `A node started at ${formatTime(new Date(status.uptime))}, so Prometheus may not have sent it all alerts yet.`,
     ];
   }
-  if (last?.event === "fired") {
-    return [`An alert fired at ${formatTime(new Date(last.at))} that is not listed, and no end is recorded.`];
+  if (lastEntry?.event === "fired") {
+    return [`An alert fired at ${formatTime(new Date(lastEntry.at))} that is not listed, and no end is recorded.`];
   }
-  if (last) {
-    return [`The last alert ended at ${formatTime(new Date(last.at))}.`];
+  if (lastEntry) {
+    return [`The last alert ended at ${formatTime(new Date(lastEntry.at))}.`];
   }
   return past ? ["The history has no alert at all. Check that Prometheus sends its alerts here."] : [];
 }

@@ -25,11 +25,13 @@ import { at, deliveries, detail, failures } from "./story.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/api.js").Group} Group */
-/** @typedef {import("../common/api.js").Wanted} Wanted */
+/** @typedef {import("../common/api.js").AlertSelection} AlertSelection */
 /** @typedef {ReturnType<typeof rowsOf>[number]} Row */
 
-/** About this many characters of labels fit on a card. A wide row has one for so many pixels beyond its fixed parts. */
-const [ROOM_ON_CARD, PIXELS, FIXED_PIXELS] = [46, 17, 350];
+/** About this many characters of labels fit on a card. */
+const ROOM_ON_CARD = 46;
+/** A wide row has room for one character for each PIXELS of the window's width beyond FIXED_PIXELS. */
+const [PIXELS, FIXED_PIXELS] = [17, 350];
 const DOUBLE_TAP_MS = 800;
 const FINGER_PIXELS = 24;
 const PHONE = matchMedia("(max-width: 40rem)");
@@ -39,31 +41,33 @@ const PHONE = matchMedia("(max-width: 40rem)");
  *
  * @param {import("./teams.js").Part[]} groups
  * @param {Partial<Address>} [address] of the list, to which a click on a label adds a matcher
- * @param {Wanted} [wanted] what has selected the alerts that the rows count
+ * @param {AlertSelection} [selection] what has selected the alerts that the rows count
  * @param {import("../common/api.js").Texts} [usual] the labels that the list names once for all rows
  */
-export function rowsOf(groups, address = {}, wanted = address, usual = {}) {
+export function rowsOf(groups, address = {}, selection = address, usual = {}) {
   const isWide = !PHONE.matches && !address.wall;
-  const room = isWide && !address.by ? Math.max((innerWidth - FIXED_PIXELS) / PIXELS, ROOM_ON_CARD) : ROOM_ON_CARD;
+  const spansWindow = isWide && !address.by;
+  const room = spansWindow ? Math.max((innerWidth - FIXED_PIXELS) / PIXELS, ROOM_ON_CARD) : ROOM_ON_CARD;
   const labels = labelsOfRows(groups, { usual, column: address.by, room });
-  return groups.map((group, place) => {
-    const given = [...(wanted.matchers ?? []), ...(group.scope ?? [])];
-    const ofPart = matchersOfPart(group).filter((matcher) => !user.hasScope(given, [matcher]));
+  return groups.map((group, index) => {
+    const listMatchers = [...(selection.matchers ?? []), ...(group.scope ?? [])];
+    const ofPart = matchersOfPart(group).filter((matcher) => !user.hasScope(listMatchers, [matcher]));
     // A matcher for a label of the group itself selects all of its alerts.
-    const matchers = [...given, ...ofPart].filter(({ name }) => !(name in group.labels));
+    const matchers = [...listMatchers, ...ofPart].filter(({ name }) => !(name in group.labels));
     return {
       group,
       address,
-      wanted: { matchers, words: wanted.words, without: group.without },
+      selection: { matchers, words: selection.words, without: group.without },
       since: ago(nowMs() - Date.parse(group.startsAt)),
-      labels: labels[place],
+      labels: labels[index],
       hasHours: isWide,
     };
   });
 }
 
 /**
- * Links and silences know no routes, so the labels of a part of a group have to keep other rows out of them.
+ * A link or a silence cannot select by route. For a row that is only a part of its group, these matchers keep out the
+ * alerts of the other rows.
  *
  * @param {Group} group
  */
@@ -73,12 +77,13 @@ function matchersOfPart({ without, routedBy, commonLabels, varying, alerts }) {
 }
 
 /** @param {Row} facts */
-export function row({ group, address, wanted, since, labels, hasHours }) {
+export function row({ group, address, selection, since, labels, hasHours }) {
   const name = nameOf(group.commonLabels, group.oldest.labels);
   const summary = summaryOf({ ...group.oldest.annotations, ...group.commonAnnotations });
   const { active, acknowledged } = group.alerts;
-  const mood = active > 0 ? "" : acknowledged ? " taken" : " quiet";
-  const href = groupAddress(group.id, wanted);
+  const inactiveClass = acknowledged ? " taken" : " quiet";
+  const stateClass = active > 0 ? "" : inactiveClass;
+  const href = groupAddress(group.id, selection);
   const allowed = user.allowedBySummary(group);
   return h(
     "li",
@@ -86,8 +91,8 @@ export function row({ group, address, wanted, since, labels, hasHours }) {
     h(
       "div",
       {
-        class: `row ${kindOf(group.severity)}${mood}`,
-        "data-silence": allowed.silence && groupSilenceAddress(group, wanted),
+        class: `row ${kindOf(group.severity)}${stateClass}`,
+        "data-silence": allowed.silence && groupSilenceAddress(group, selection),
       },
       badge(group.severity),
       h("a", { class: "open", href, title: `${name}\n${summary}`.trim() }, h("strong", {}, breakable(name))),
@@ -96,8 +101,8 @@ export function row({ group, address, wanted, since, labels, hasHours }) {
       hasHours && h("a", { class: "hours", href, tabindex: -1, "aria-hidden": "true", "data-group": group.id }),
       h("span", { class: "count" }, counts(group)),
       h("time", { datetime: group.startsAt }, since),
-      active > 0 && allowed.acknowledge && acknowledgeButton(group, wanted, "Acknowledge"),
-      notes(group, wanted, allowed),
+      active > 0 && allowed.acknowledge && acknowledgeButton(group, selection, "Acknowledge"),
+      notes(group, selection, allowed),
     ),
   );
 }
@@ -110,7 +115,7 @@ function where(labels, address) {
   /** @type {import("../common/labels.js").Filtered} */
   const filtered = (matcher) => alertsAddress({ ...address, matchers: [...(address.matchers ?? []), matcher] });
   const elements = labels.flatMap(({ name, values, isPartial }) => [
-    ...values.map((value, place) => label(name, value, filtered, place === 0)),
+    ...values.map((value, index) => label(name, value, filtered, index === 0)),
     values.length === 0 && h("span", { class: "partial" }, `no ${name}`),
     isPartial && h("span", { class: "partial" }, "+ more"),
   ]);
@@ -119,10 +124,10 @@ function where(labels, address) {
 
 /** @param {Group} group */
 function counts({ alerts }) {
-  return STATES.filter((state) => alerts[state]).flatMap((state, place) => {
+  return STATES.filter((state) => alerts[state]).flatMap((state, index) => {
     const count = alerts[state] ?? 0;
     const text = state === "active" ? alertCount(count) : `${withCommas(count)} ${state}`;
-    return [place > 0 && " ", h("span", { title: MEANINGS[state] }, text)];
+    return [index > 0 && " ", h("span", { title: MEANINGS[state] }, text)];
   });
 }
 
@@ -130,16 +135,16 @@ function counts({ alerts }) {
  * The story of a row: what has failed, who is on it, who was notified, and what comes next.
  *
  * @param {Group} group
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  * @param {import("../common/user.js").Allowed} allowed
  */
-export function notes(group, wanted, allowed) {
+export function notes(group, selection, allowed) {
   const { alerts, acknowledgement } = group;
-  const held = alerts.active === 0 && !acknowledgement && STATES.find((state) => alerts[state]);
+  const mutedState = alerts.active === 0 && !acknowledgement && STATES.find((state) => alerts[state]);
   const parts = [
     ...failures(group),
-    whoIsOnIt(group, wanted, allowed),
-    held && h("span", {}, h("b", { class: "state" }, held), `: ${MEANINGS[held]}`),
+    whoIsOnIt(group, selection, allowed),
+    mutedState && h("span", {}, h("b", { class: "state" }, mutedState), `: ${MEANINGS[mutedState]}`),
     ...deliveries(group),
   ].filter(Boolean);
   return (
@@ -154,18 +159,19 @@ export function notes(group, wanted, allowed) {
 
 /**
  * @param {Group} group
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  * @param {import("../common/user.js").Allowed} allowed
  */
-function whoIsOnIt(group, wanted, allowed) {
+function whoIsOnIt(group, selection, allowed) {
   const { alerts, acknowledgement, receivers } = group;
   if (!acknowledgement) {
     return undefined;
   }
   const { createdBy, authors = [createdBy], lastComment, since, endsAt } = acknowledgement;
   const isShared = authors.length > 1;
-  const back = isShared ? `Take back ${allowed.isAll ? "all" : "yours"}` : "Take back";
-  const next = alerts.active === 0 && receivers.find(({ minAge, notifiedAt }) => minAge && !notifiedAt);
+  const whose = allowed.isAll ? "all" : "yours";
+  const takeBackText = isShared ? `Take back ${whose}` : "Take back";
+  const nextEscalation = alerts.active === 0 && receivers.find(({ minAge, notifiedAt }) => minAge && !notifiedAt);
   const title = "Add a comment or change the deadline";
   return h(
     "span",
@@ -175,22 +181,27 @@ function whoIsOnIt(group, wanted, allowed) {
     !isShared && detail(` since ${at(since)}`),
     lastComment && [isShared ? `. ${lastComment.by}: ` : ": ", h("q", { title: lastComment.text }, lastComment.text)],
     `. ${isShared ? "The first ends" : "Ends"} at ${at(endsAt)}`,
-    next && h("span", { class: "afterwards" }, `, and escalates to ${next.name} within ${next.minAge} of that`),
+    nextEscalation &&
+      h(
+        "span",
+        { class: "afterwards" },
+        `, and escalates to ${nextEscalation.name} within ${nextEscalation.minAge} of that`,
+      ),
     allowed.takeBack && [
       " ",
-      h("button", { class: "amend", title, onclick: acting("amend", group, wanted) }, "Comment…"),
-      h("button", { class: "back", onclick: acting("takeBack", group, wanted) }, back),
+      h("button", { class: "amend", title, onclick: acting("amend", group, selection) }, "Comment…"),
+      h("button", { class: "back", onclick: acting("takeBack", group, selection) }, takeBackText),
     ],
   );
 }
 
 /**
  * @param {Group} group
- * @param {Wanted} wanted of its alerts
+ * @param {AlertSelection} selection of its alerts
  * @param {string} text
  */
-export function acknowledgeButton(group, wanted, text) {
-  return h("button", { class: "acknowledge", onclick: acting("acknowledge", group, wanted) }, text);
+export function acknowledgeButton(group, selection, text) {
+  return h("button", { class: "acknowledge", onclick: acting("acknowledge", group, selection) }, text);
 }
 
 /**
@@ -198,9 +209,9 @@ export function acknowledgeButton(group, wanted, text) {
  *
  * @param {"acknowledge" | "amend" | "takeBack"} name
  * @param {Group} group
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  */
-function acting(name, group, wanted) {
+function acting(name, group, selection) {
   return async (/** @type {Event} */ event) => {
     const button = /** @type {HTMLElement} */ (event.currentTarget);
     if (name !== "amend") {
@@ -208,7 +219,7 @@ function acting(name, group, wanted) {
     }
     const module = await import("../common/acknowledging.js").catch(() => undefined);
     if (module) {
-      module.act(button, () => module[name](group, wanted));
+      module.act(button, () => module[name](group, selection));
     } else {
       button.textContent = "Failed: reload the page";
     }

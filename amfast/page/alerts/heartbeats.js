@@ -11,7 +11,7 @@ const ROWS = 1000;
 /**
  * A matcher for their names. It is for their severities where the rows do not tell all names.
  *
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  */
 export async function matchersOfHeartbeats({ matchers = [], receiver }) {
   const [all, incidents] = await withAndWithout({ matchers, receiver }, 1);
@@ -26,13 +26,16 @@ export async function matchersOfHeartbeats({ matchers = [], receiver }) {
   const names = alike.groups
     .filter(({ id, alerts }) => sumOf(alerts) > (sizes.get(id) ?? 0))
     .map(({ commonLabels }) => commonLabels.alertname);
-  return names.length > 0 && names.every(Boolean) && !alike.next ? matchersFor({ alertname: names }) : bySeverity;
+  const areAllNamed = names.length > 0 && names.every(Boolean) && !alike.next;
+  return areAllNamed ? matchersFor({ alertname: names }) : bySeverity;
 }
 
 /**
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  * @param {number} limit
  */
-function withAndWithout(wanted, limit) {
-  return Promise.all([true, false].map((heartbeats) => api.summary({ ...wanted, shown: { heartbeats } }, { limit })));
+function withAndWithout(selection, limit) {
+  return Promise.all(
+    [true, false].map((heartbeats) => api.summary({ ...selection, shown: { heartbeats } }, { limit })),
+  );
 }

@@ -34,7 +34,7 @@ function subjectOf(term) {
 }
 
 /**
- * An address with what was typed. A term replaces an earlier choice of the state or the receiver, but exclusions add up.
+ * An address with what was typed. A term replaces an earlier choice of state or receiver, but exclusions add up.
  *
  * @param {Address} address
  * @param {Pick<Address, "matchers" | "words" | "terms">} typed
@@ -64,17 +64,17 @@ export function statesOf({ shown }) {
 /**
  * The numbers of alerts by severity, and by what holds them back. Each is a link to these alerts.
  *
- * @param {import("../common/api.js").Summary} found
+ * @param {import("../common/api.js").Summary} summary
  * @param {Address} address
  */
 export function totalsOf({ total }, address) {
-  const others = address.matchers.filter(({ name }) => name !== "severity");
+  const otherMatchers = address.matchers.filter(({ name }) => name !== "severity");
   const severities = total.severities
     .filter(({ alerts }) => alerts.active > 0)
     .map(({ severity, alerts }) => ({
       href: alertsAddress({
         ...inStates(address),
-        matchers: [...others, { name: "severity", op: "=", value: severity }],
+        matchers: [...otherMatchers, { name: "severity", op: "=", value: severity }],
       }),
       kind: kindOf(severity),
       text: `${withCommas(alerts.active)} ${afterNumber(severity)}`,
@@ -93,9 +93,9 @@ export function totalsOf({ total }, address) {
  * The search field for matchers and words, with those that are chosen already.
  *
  * @param {Address} address
- * @param {(text: string) => void} look called with what is typed
+ * @param {(text: string) => void} onTyping called with what is typed
  */
-export function search(address, look) {
+export function search(address, onTyping) {
   const field = h("input", {
     type: "search",
     name: "filter",
@@ -106,17 +106,17 @@ export function search(address, look) {
     spellcheck: "false",
   });
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let waiting;
+  let timer;
   field.addEventListener("input", () => {
-    clearTimeout(waiting);
-    waiting = setTimeout(() => look(field.value), PAUSE_MS);
+    clearTimeout(timer);
+    timer = setTimeout(() => onTyping(field.value), PAUSE_MS);
   });
   const { matchers, words, terms, receiver, scopes } = address;
   const problem = h("p", { class: "problem", role: "alert" });
   field.addEventListener("input", () => problem.remove());
   /** @param {Matcher[]} chosen among the suggestions */
   const add = async (...chosen) => {
-    clearTimeout(waiting);
+    clearTimeout(timer);
     const typed = readListSearch(field.value);
     problem.textContent = typed.terms.length > 0 ? await problemsOf(typed.terms) : "";
     if (problem.textContent) {
@@ -135,10 +135,11 @@ export function search(address, look) {
   const aimSilence = () => {
     const more = readListSearch(field.value);
     const labels = [...matchers, ...more.matchers];
-    const [team = [], another] = scopes ?? [];
-    const ofTeam = another ? [] : team.filter((matcher) => !user.hasScope(labels, [matcher]));
-    // The form has people choose among their own teams. Of others, it has to say that the silence is not limited to them.
-    const teams = another && !user.areTeams(scopes) ? [user.writeScopes(scopes)] : [];
+    const [team = [], secondTeam] = scopes ?? [];
+    const ofTeam = secondTeam ? [] : team.filter((matcher) => !user.hasScope(labels, [matcher]));
+    // The form has people choose among their own teams. For other teams it has to say that they do not limit it.
+    const listsForeignTeams = secondTeam && !user.areTeams(scopes);
+    const teams = listsForeignTeams ? [user.writeScopes(scopes)] : [];
     const unused = [...words, ...more.words, ...terms, ...more.terms, ...teams];
     silence.href = newSilenceAddress([...labels, ...ofTeam], { words: unused, receiver });
   };
@@ -183,10 +184,13 @@ function chips(address) {
   return [
     ...matchers.map((matcher) => {
       const text = writeMatcher(matcher);
-      return chip(text, `Without ${text}`, { matchers: matchers.filter((one) => one !== matcher), heartbeats: false });
+      return chip(text, `Without ${text}`, {
+        matchers: matchers.filter((otherMatcher) => otherMatcher !== matcher),
+        heartbeats: false,
+      });
     }),
-    ...words.map((word) => chip(word, `Without ${word}`, { words: words.filter((one) => one !== word) })),
-    ...terms.map((term) => chip(term, `Without ${term}`, { terms: terms.filter((other) => other !== term) })),
+    ...words.map((word) => chip(word, `Without ${word}`, { words: words.filter((otherWord) => otherWord !== word) })),
+    ...terms.map((term) => chip(term, `Without ${term}`, { terms: terms.filter((otherTerm) => otherTerm !== term) })),
     receiver && chip(`receiver ${receiver}`, "For all receivers", { receiver: "" }),
     isNarrow && chip(`only ${states.join(", ") || "no state"}`, "In the usual states", { shown: undefined }),
   ];
@@ -210,7 +214,7 @@ export function menus(address) {
   );
   state.offer([
     ["active", "Not acknowledged"],
-    ...STATES.slice(1).map((one) => [one, one[0].toUpperCase() + one.slice(1)]),
+    ...STATES.slice(1).map((name) => [name, name[0].toUpperCase() + name.slice(1)]),
     [STATES.join(), "All states"],
   ]);
   const receiver = menu("Receiver", "All receivers", termsOn("@receiver") || address.receiver, (value) => ({
@@ -248,7 +252,7 @@ export function menus(address) {
   const learn = (groups) =>
     offer(
       groups.flatMap((group) => [group.receiver, ...group.receivers].map(({ name }) => name)),
-      [...new Set(groups.flatMap((one) => Object.keys({ ...one.commonLabels, ...one.oldest.labels })))],
+      [...new Set(groups.flatMap((group) => Object.keys({ ...group.commonLabels, ...group.oldest.labels })))],
     );
   offer([], []);
   // A phone folds the menus away, as it needs the room for rows.
@@ -267,13 +271,14 @@ export function menus(address) {
   function menu(name, usual, value, change) {
     const onchange = () => location.assign(alertsAddress({ ...address, ...change(select.value) }));
     const select = h("select", { "aria-label": name, onchange }, h("option", { value: "" }, usual));
-    const known = new Set([""]);
+    const offeredValues = new Set([""]);
     /** @param {string[][]} options each a value and its text */
     const offer = (options) => {
-      for (const [one, text] of [...options, [value, name === "Columns" ? `By ${value}` : value]]) {
-        if (!known.has(one)) {
-          known.add(one);
-          select.append(h("option", { value: one, selected: one === value }, text));
+      const chosenText = name === "Columns" ? `By ${value}` : value;
+      for (const [optionValue, text] of [...options, [value, chosenText]]) {
+        if (!offeredValues.has(optionValue)) {
+          offeredValues.add(optionValue);
+          select.append(h("option", { value: optionValue, selected: optionValue === value }, text));
         }
       }
     };

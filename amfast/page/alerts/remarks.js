@@ -4,7 +4,7 @@
 
 import { alertsAddress, STATES } from "../common/address.js";
 import { h, show } from "../common/dom.js";
-import { alertCount, kindOf, MEANINGS, PLACES, sumOf, withCommas } from "../common/labels.js";
+import { alertCount, kindOf, MEANINGS, LOCATION_LABELS, sumOf, withCommas } from "../common/labels.js";
 import { writeMatcher } from "../common/matchers.js";
 import * as user from "../common/user.js";
 import { inStates } from "./list_filters.js";
@@ -29,11 +29,15 @@ import { hiddenLabels } from "./row_labels.js";
 export function remarksOn(repaint) {
   const context = h("span");
   const labels = h("button", { hidden: true });
-  const none = h("p", { class: "none", hidden: true });
+  const emptyNote = h("p", { class: "none", hidden: true });
   const lines = h("div", { class: "remarks" });
   const doubt = h("p", { class: "doubt" });
   let turn = 0;
-  return { context: h("p", { class: "context" }, context, labels), element: h("div", {}, none, lines, doubt), update };
+  return {
+    context: h("p", { class: "context" }, context, labels),
+    element: h("div", {}, emptyNote, lines, doubt),
+    update,
+  };
 
   /** @param {Listing} listing */
   function update(listing) {
@@ -44,8 +48,8 @@ export function remarksOn(repaint) {
     labels.hidden = groups.length === 0;
     labels.textContent = hidden > 0 ? `Labels (${hidden} hidden)` : "Labels";
     labels.onclick = async () => (await import("./label_choice.js")).chooseLabels(groups, repaint);
-    none.hidden = groups.length > 0;
-    none.replaceChildren(...(none.hidden ? [] : whyEmpty(listing)));
+    emptyNote.hidden = groups.length > 0;
+    emptyNote.replaceChildren(...(emptyNote.hidden ? [] : whyEmpty(listing)));
     const current = ++turn;
     if (sumOf((summary.ofAll ?? summary.total).alerts) > 0) {
       doubt.replaceChildren();
@@ -54,18 +58,22 @@ export function remarksOn(repaint) {
     import("./empty_list.js")
       .then(({ doubts }) => doubts(isFiltered(address)))
       .catch(() => [])
-      .then((words) => current === turn && doubt.replaceChildren(h("span", {}, words)));
+      .then((words) => {
+        if (current === turn) {
+          doubt.replaceChildren(h("span", {}, words));
+        }
+      });
   }
 }
 
 /**
- * @param {Element} place
+ * @param {Element} container
  * @param {"p" | "span"} name of the element for a remark that is no link
  * @param {Remark[]} remarks
  */
-function showRemarks(place, name, remarks) {
+function showRemarks(container, name, remarks) {
   show(
-    place,
+    container,
     remarks,
     ({ text }) => text,
     ({ kind, text, href }) => h(href ? "a" : name, { class: kind, href, role: kind === "problem" && "alert" }, text),
@@ -89,22 +97,22 @@ export function allAlerts() {
 function onTeams({ summary: { total, ofAll }, address, states }) {
   if (!ofAll) {
     const href = alertsAddress({ ...address, scopes: user.teams() });
-    return user.teams().length > 0
-      ? [
-          { kind: "whose", text: "All teams" },
-          { kind: "own", text: "Only yours", href },
-        ]
-      : [];
+    if (user.teams().length === 0) {
+      return [];
+    }
+    return [
+      { kind: "whose", text: "All teams" },
+      { kind: "own", text: "Only yours", href },
+    ];
   }
   const listed = (/** @type {Total} */ { alerts }) => states.reduce((sum, state) => sum + (alerts[state] ?? 0), 0);
   const critical = (/** @type {Total} */ { severities }) =>
-    severities.reduce(
-      (sum, entry) =>
-        sum + (kindOf(entry.severity) === "critical" && states.includes("active") ? entry.alerts.active : 0),
-      0,
-    );
-  const [others, urgent] = [listed, critical].map((count) => Math.max(count(ofAll) - count(total), 0));
-  const text = `${withCommas(others)} ${others === 1 ? "other" : "others"}${urgent ? `, ${withCommas(urgent)} critical` : ""}`;
+    severities
+      .filter((entry) => kindOf(entry.severity) === "critical" && states.includes("active"))
+      .reduce((sum, entry) => sum + entry.alerts.active, 0);
+  const [otherCount, criticalCount] = [listed, critical].map((count) => Math.max(count(ofAll) - count(total), 0));
+  const criticalNote = criticalCount ? `, ${withCommas(criticalCount)} critical` : "";
+  const text = `${withCommas(otherCount)} ${otherCount === 1 ? "other" : "others"}${criticalNote}`;
   return [
     {
       kind: "whose",
@@ -118,9 +126,10 @@ function onTeams({ summary: { total, ofAll }, address, states }) {
 function onHeartbeats({ summary, address: { matchers, receiver } }) {
   const { heartbeats = 0 } = summary.ofAll ?? summary.total;
   const text = `${withCommas(heartbeats)} ${heartbeats === 1 ? "heartbeat" : "heartbeats"}`;
-  return heartbeats > 0
-    ? [{ kind: "heartbeats", text, href: alertsAddress({ matchers, receiver, heartbeats: true }) }]
-    : [];
+  if (heartbeats > 0) {
+    return [{ kind: "heartbeats", text, href: alertsAddress({ matchers, receiver, heartbeats: true }) }];
+  }
+  return [];
 }
 
 /** @param {Listing} listing */
@@ -128,7 +137,7 @@ function onLabels({ usual, groups, address, summary }) {
   const chosen = [...address.matchers, ...(summary.scope ?? [])].flatMap(({ name, op }) => (op === "=" ? name : []));
   const names = Object.keys(usual).filter((name) => ![...chosen, ...hiddenLabels()].includes(name));
   // A phone cuts the line short, and a host that all rows have is worth knowing.
-  names.sort((first, second) => Number(PLACES.includes(second)) - Number(PLACES.includes(first)));
+  names.sort((first, second) => Number(LOCATION_LABELS.includes(second)) - Number(LOCATION_LABELS.includes(first)));
   const isAll = groups.every(({ commonLabels }) => names.every((name) => commonLabels[name] === usual[name]));
   const text = `${isAll ? "Shared:" : "Mostly"} ${names.map((name) => `${name}=${usual[name]}`).join(", ")}`;
   return names.length > 0 ? [{ kind: "usual", text }] : [];
@@ -169,10 +178,11 @@ function whyEmpty({ summary: { total, ofAll }, address, states }) {
 
 /** @param {Address} address */
 export function unreadNote({ unread, matchers }) {
-  const read =
+  if (!unread) {
+    return [];
+  }
+  const consequence =
     matchers.length > 0 ? `These alerts have ${matchers.map(writeMatcher).join(", ")}.` : "So nothing is shown.";
-  const words = [`This part of the link cannot be read: ${unread}`, h("br"), read, " "];
-  return unread
-    ? [h("p", { class: "problem", role: "alert" }, words, h("a", { href: allAlerts() }, "Show all alerts"))]
-    : [];
+  const words = [`This part of the link cannot be read: ${unread}`, h("br"), consequence, " "];
+  return [h("p", { class: "problem", role: "alert" }, words, h("a", { href: allAlerts() }, "Show all alerts"))];
 }

@@ -11,42 +11,44 @@ import { formatTime } from "../common/times.js";
 /** The node counts for at most this many groups at a time. */
 const GROUPS = 250;
 /** Rows are added over several frames, and the history records once a second. */
-const SETTLE_MS = 1_200;
-/** Counting a large history keeps the nodes busy, so the page waits this many times as long before it asks again. */
+const DELAY_MS = 1_200;
+/** Counting a large history keeps the nodes busy, so the web UI waits this many times as long before it asks again. */
 const PATIENCE = 200;
 const [SOONEST_MS, LATEST_MS] = [5_000, 600_000];
 const SWITCHED_OFF = 404;
 
 /** @type {api.HistoryCounts | undefined} */
 let counts;
-/** The answer from which each place was drawn. @type {WeakMap<Element, api.HistoryCounts>} */
+/** The answer from which each cell was drawn. @type {WeakMap<Element, api.HistoryCounts>} */
 const drawn = new WeakMap();
 /** @type {Element} */
 let list;
-let [isAsking, isOff, nextMs] = [false, false, 0];
+let isAsking = false;
+let isOff = false;
+let nextMs = 0;
 const observer = new MutationObserver(fill);
 
 /**
  * Call this whenever a list has got an answer.
  *
- * @param {Element} shown
+ * @param {Element} shownList
  */
-export function follow(shown) {
-  if (!shown.isConnected) {
+export function follow(shownList) {
+  if (!shownList.isConnected) {
     return;
   }
-  list = shown;
+  list = shownList;
   observer.disconnect();
   observer.observe(list, { childList: true, subtree: true });
   fill();
   if (!isAsking && !isOff) {
     isAsking = true;
-    setTimeout(ask, Math.max(nextMs - nowMs(), SETTLE_MS));
+    setTimeout(ask, Math.max(nextMs - nowMs(), DELAY_MS));
   }
 }
 
 async function ask() {
-  const group = [...new Set(places().map(idOf))].slice(0, GROUPS);
+  const group = [...new Set(cells().map(idOf))].slice(0, GROUPS);
   isAsking = false;
   if (!list.isConnected || document.hidden || group.length === 0) {
     return;
@@ -63,23 +65,23 @@ async function ask() {
   fill();
 }
 
-function places() {
+function cells() {
   return [...list.querySelectorAll(".hours")];
 }
 
-/** @param {Element} place */
-function idOf(place) {
-  return place.getAttribute("data-group") ?? "";
+/** @param {Element} cell */
+function idOf(cell) {
+  return cell.getAttribute("data-group") ?? "";
 }
 
 function fill() {
-  for (const place of places()) {
-    const hours = counts?.groups[idOf(place)];
+  for (const cell of cells()) {
+    const hours = counts?.groups[idOf(cell)];
     if (!counts || !hours) {
-      place.replaceChildren();
-    } else if (drawn.get(place) !== counts) {
-      drawn.set(place, counts);
-      place.replaceChildren(bars(hours, counts));
+      cell.replaceChildren();
+    } else if (drawn.get(cell) !== counts) {
+      drawn.set(cell, counts);
+      cell.replaceChildren(bars(hours, counts));
     }
   }
 }
@@ -90,7 +92,7 @@ function fill() {
  */
 function bars(hours, { since, knownSince, cluster, coverage }) {
   const unrecorded = unrecordedMs(coverage);
-  const began = alertCount(hours.reduce((sum, one) => sum + one, 0));
+  const began = alertCount(hours.reduce((sum, count) => sum + count, 0));
   const when = knownSince > since ? `since ${formatTime(new Date(knownSince))}` : "in the last day";
   const least = cluster?.unasked.some(({ retired }) => !retired) ? "At least " : "";
   const title = `${least}${began} began to fire ${when}.${gapsInWords(unrecorded)} A bar is an hour.`;

@@ -2,14 +2,14 @@
  * Chooses the labels of a row. Those that tell it from the other rows come first, and as many follow as have room.
  */
 
-import { PLACES, sumOf, summaryOf } from "../common/labels.js";
+import { LOCATION_LABELS, sumOf, summaryOf } from "../common/labels.js";
 import { recall, remember } from "../common/memory.js";
 
 /** @typedef {import("../common/api.js").Group} Group */
 /** @typedef {import("../common/api.js").Texts} Texts */
 /** @typedef {{ name: string, values: string[], isPartial: boolean }} RowLabel */
 
-/** A row shows these in places of their own. */
+/** A row shows these in elements of their own. */
 export const IN_HEADING = ["alertname", "severity"];
 const HIDDEN = "hiddenLabels";
 /** One tap acknowledges a whole row, so it has to show if its alerts differ in one of these. */
@@ -90,7 +90,7 @@ export function labelsOfRows(groups, { usual, column, room }) {
       ...names.filter((name) => (name in separating || OWNERS.includes(name)) && variety(name) > 1),
       ...mixedLabels(group, usual).filter((name) => !leftOut.includes(name)),
       ...(varying && !leftOut.includes(varying.name) ? [varying.name] : []),
-      ...PLACES.filter((name) => names.includes(name)).slice(0, 1),
+      ...LOCATION_LABELS.filter((name) => names.includes(name)).slice(0, 1),
       ...names.filter((name) => name in usual),
       ...names.filter((name) => name in labels),
       ...names.filter((name) => !hasSummary || ofAll.get(name)?.get(commonLabels[name]) !== groups.length),
@@ -133,20 +133,22 @@ function fitting(group, names, room, usual) {
   const valuesOf = (/** @type {string} */ name) => (name === varying?.name ? varying.values : [ofOldest[name]]);
   const widthOf = (/** @type {string} */ name) =>
     name.length + valuesOf(name)[0].length + MARGINS + (mixed.includes(name) ? MORE : 0);
-  const isWhere = (/** @type {string} */ name) => name in labels || name === varying?.name || PLACES.includes(name);
-  const certain = names.filter(
-    (name, place) => place === 0 || (place === 1 && isWhere(name)) || name in usual || mixed.includes(name),
+  const isWhere = (/** @type {string} */ name) =>
+    name in labels || name === varying?.name || LOCATION_LABELS.includes(name);
+  const alwaysShown = names.filter(
+    (name, index) => index === 0 || (index === 1 && isWhere(name)) || name in usual || mixed.includes(name),
   );
-  let left = room - (varying && sumOf(alerts) > 2 ? MORE : 0) - certain.reduce((sum, name) => sum + widthOf(name), 0);
+  const roomForMore = varying && sumOf(alerts) > 2 ? MORE : 0;
+  let roomLeft = room - roomForMore - alwaysShown.reduce((sum, name) => sum + widthOf(name), 0);
   const fits = (/** @type {number} */ width) => {
-    left -= width;
-    return left >= 0;
+    roomLeft -= width;
+    return roomLeft >= 0;
   };
   return names.flatMap((name) => {
-    if (!certain.includes(name) && !fits(widthOf(name))) {
+    if (!alwaysShown.includes(name) && !fits(widthOf(name))) {
       return [];
     }
-    const values = valuesOf(name).filter((value, place) => place === 0 || fits(value.length + MARGINS));
+    const values = valuesOf(name).filter((value, index) => index === 0 || fits(value.length + MARGINS));
     return {
       name,
       values,

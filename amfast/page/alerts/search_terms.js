@@ -53,15 +53,15 @@ export async function meaningOf(texts) {
  *
  * @param {Term[]} terms
  * @param {string} name
- * @param {string[]} all
+ * @param {string[]} candidates
  */
-function selected(terms, name, all) {
+function selected(terms, name, candidates) {
   const named = terms.filter((term) => term.name === name);
-  const asked = named.flatMap(({ isNegative, values }) => (isNegative ? [] : values));
+  const included = named.flatMap(({ isNegative, values }) => (isNegative ? [] : values));
   const excluded = named.flatMap(({ isNegative, values }) => (isNegative ? values : []));
   const isSelected = (/** @type {string} */ value) =>
-    (asked.length === 0 || asked.includes(value)) && !excluded.includes(value);
-  return named.length > 0 ? all.filter(isSelected) : undefined;
+    (included.length === 0 || included.includes(value)) && !excluded.includes(value);
+  return named.length > 0 ? candidates.filter(isSelected) : undefined;
 }
 
 /**
@@ -76,20 +76,20 @@ function readTerm(text, receivers) {
     return `The search does not know ${text}. It knows @state=… and @receiver=…. To find a text with @, put it in quotes.`;
   }
   const { op, value } = matcher;
-  const known = name === STATE ? STATE_NAMES : receivers;
-  const meant = String((name === STATE && SYNONYMS[value.toLowerCase()]) || value);
+  const candidates = name === STATE ? STATE_NAMES : receivers;
+  const searchedName = String((name === STATE && SYNONYMS[value.toLowerCase()]) || value);
   let pattern;
   try {
-    pattern = new RegExp(op.endsWith("~") ? meant.replace(/^\(\?i\)/, "") : `^${literal(meant)}$`, "i");
+    pattern = new RegExp(op.endsWith("~") ? searchedName.replace(/^\(\?i\)/, "") : `^${literal(searchedName)}$`, "i");
   } catch {
     return `The regular expression of ${text} cannot be read.`;
   }
-  const values = known
+  const values = candidates
     .filter((candidate) => pattern.test(candidate))
     .flatMap((match) => (name === STATE && match === "suppressed" ? SUPPRESSED : match));
   if (values.length === 0) {
-    const more = known.length > RECEIVERS_NAMED ? " and more" : "";
-    return `${text} names no ${name.slice(1)}. There are ${known.slice(0, RECEIVERS_NAMED).join(", ")}${more}.`;
+    const more = candidates.length > RECEIVERS_NAMED ? " and more" : "";
+    return `${text} names no ${name.slice(1)}. There are ${candidates.slice(0, RECEIVERS_NAMED).join(", ")}${more}.`;
   }
   return { name, isNegative: op.startsWith("!"), values };
 }
@@ -102,13 +102,19 @@ function readTerm(text, receivers) {
 export async function suggestions({ name, op, value }) {
   const lowered = name.toLowerCase();
   if (!op) {
-    return [STATE, RECEIVER].filter((known) => known.startsWith(lowered)).map((known) => `${known}=`);
+    return [STATE, RECEIVER].filter((candidate) => candidate.startsWith(lowered)).map((candidate) => `${candidate}=`);
   }
-  const values = lowered === STATE ? STATE_NAMES : lowered === RECEIVER ? await receiverNames() : [];
+  /** @type {string[]} */
+  let values = [];
+  if (lowered === STATE) {
+    values = STATE_NAMES;
+  } else if (lowered === RECEIVER) {
+    values = await receiverNames();
+  }
   return values
-    .filter((known) => known.toLowerCase().includes(value.toLowerCase()))
-    .map((known) => (op.endsWith("~") ? literal(known) : known))
-    .map((known) => `${lowered}${op}${/^[\w./-]+$/.test(known) ? known : JSON.stringify(known)}`);
+    .filter((candidate) => candidate.toLowerCase().includes(value.toLowerCase()))
+    .map((candidate) => (op.endsWith("~") ? literal(candidate) : candidate))
+    .map((candidate) => `${lowered}${op}${/^[\w./-]+$/.test(candidate) ? candidate : JSON.stringify(candidate)}`);
 }
 
 /** @returns {Promise<string[]>} */

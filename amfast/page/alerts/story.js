@@ -92,13 +92,14 @@ function outstanding(receivers) {
   const coming = working
     .filter(({ escalatesAt }) => escalatesAt)
     .sort((first, second) => Date.parse(first.escalatesAt ?? "") - Date.parse(second.escalatesAt ?? ""));
+  const hasEscalatedBefore = coming[0]?.notifiedAt || coming[0]?.notifiedEarlier;
   return [
     ...lacking.map(({ text, names }) => h("span", {}, `${text} yet sent to ${names}`)),
     coming.length > 0 &&
       h(
         "span",
         {},
-        `Escalates${coming[0].notifiedAt || coming[0].notifiedEarlier ? " again" : ""} to ${withTimes(coming, "escalatesAt")}`,
+        `Escalates${hasEscalatedBefore ? " again" : ""} to ${withTimes(coming, "escalatesAt")}`,
         detail(" unless somebody acknowledges"),
       ),
     ...namesBy(muted, ({ mutedBy = [] }) => mutedBy.join(", ")).map(({ text, names }) =>
@@ -129,6 +130,6 @@ function namesBy(receivers, textOf) {
   const texts = receivers.map(textOf);
   return [...new Set(texts)].map((text) => ({
     text,
-    names: receivers.flatMap(({ name }, place) => (texts[place] === text ? name : [])).join(", "),
+    names: receivers.flatMap(({ name }, index) => (texts[index] === text ? name : [])).join(", "),
   }));
 }

@@ -16,30 +16,30 @@ import { bySeverity, byUrgency } from "./urgency.js";
  * The rows and numbers of these teams, with the numbers of all. Its scope is one filter for them, if there is one.
  *
  * @param {Matcher[][]} scopes
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  * @param {{ limit: number, isLive: boolean }} page
  * @returns {Promise<TeamSummary>}
  */
-export async function summary(scopes, wanted, page) {
+export async function summary(scopes, selection, page) {
   const filters = filtersFor(scopes);
-  const [all, ...answers] = await Promise.all([
-    api.summary(wanted, page),
+  const [ofAllTeams, ...answers] = await Promise.all([
+    api.summary(selection, page),
     ...filters.map((filter) =>
-      user.summaryWithAllowed({ ...wanted, matchers: [...(wanted.matchers ?? []), ...filter] }, page),
+      user.summaryWithAllowed({ ...selection, matchers: [...(selection.matchers ?? []), ...filter] }, page),
     ),
   ]);
-  const wholes = new Map(all.groups.map((group) => [group.id, group]));
-  const parts = answers.flatMap(({ groups }, place) =>
-    groups.map((group) => withScope(group, filters[place], wholes.get(group.id))),
+  const wholes = new Map(ofAllTeams.groups.map((group) => [group.id, group]));
+  const parts = answers.flatMap(({ groups }, index) =>
+    groups.map((group) => withScope(group, filters[index], wholes.get(group.id))),
   );
   if (answers.length === 1) {
-    return { ...answers[0], groups: parts, ofAll: all.total, scope: filters[0] };
+    return { ...answers[0], groups: parts, ofAll: ofAllTeams.total, scope: filters[0] };
   }
   // No filter selects just the parts that several answers have of one group, so its row is of the whole.
   const groups = await Promise.all(
     [...new Set(parts.map(({ id }) => id))].map(async (id) => {
-      const [part, another] = parts.filter((group) => group.id === id);
-      const whole = another && (wholes.get(id) ?? (await api.group(id, 1, wanted)));
+      const [part, secondPart] = parts.filter((group) => group.id === id);
+      const whole = secondPart && (wholes.get(id) ?? (await api.group(id, 1, selection)));
       return whole ? { ...whole, allowed: await user.allowedByAlerts(whole) } : part;
     }),
   );
@@ -47,7 +47,7 @@ export async function summary(scopes, wanted, page) {
   total.groups -= parts.length - groups.length;
   const next = answers.find((answer) => answer.next)?.next ?? null;
   groups.sort((first, second) => byUrgency(first, second) || Date.parse(second.startsAt) - Date.parse(first.startsAt));
-  return { groups: groups.slice(0, next ? page.limit : undefined), next, total, ofAll: all.total };
+  return { groups: groups.slice(0, next ? page.limit : undefined), next, total, ofAll: ofAllTeams.total };
 }
 
 /**
@@ -63,7 +63,8 @@ function withScope(part, filter, whole) {
     const value = part.commonLabels[matcher.name];
     return value ? matchersFor({ [matcher.name]: value }) : matcher;
   });
-  return whole && !whole.without && sumOf(whole.alerts) === sumOf(part.alerts) ? part : { ...part, scope };
+  const isWholeGroup = whole && !whole.without && sumOf(whole.alerts) === sumOf(part.alerts);
+  return isWholeGroup ? part : { ...part, scope };
 }
 
 /**
@@ -77,8 +78,8 @@ function filtersFor(scopes) {
   if (rests.every((rest) => rest.length === 1 && rest[0].name === rests[0][0].name)) {
     return [[...common, ...matchersFor({ [rests[0][0].name]: rests.map(([{ value }]) => value) })]];
   }
-  return scopes.flatMap((scope, place) =>
-    scopes.slice(0, place).reduce((filters, earlier) => filters.flatMap((filter) => without(filter, earlier)), [scope]),
+  return scopes.flatMap((scope, index) =>
+    scopes.slice(0, index).reduce((filters, earlier) => filters.flatMap((filter) => without(filter, earlier)), [scope]),
   );
 }
 
@@ -93,8 +94,12 @@ function without(filter, scope) {
   if (filter.some((matcher) => user.rulesOut(matcher, scope))) {
     return [filter];
   }
-  const open = scope.filter((matcher) => !user.hasScope(filter, [matcher]));
-  return open.map((matcher, place) => [...filter, ...open.slice(0, place), { ...matcher, op: "!=" }]);
+  const undecidedMatchers = scope.filter((matcher) => !user.hasScope(filter, [matcher]));
+  return undecidedMatchers.map((matcher, index) => [
+    ...filter,
+    ...undecidedMatchers.slice(0, index),
+    { ...matcher, op: "!=" },
+  ]);
 }
 
 /** @param {api.Summary["total"][]} totals */

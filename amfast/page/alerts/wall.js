@@ -7,14 +7,14 @@ import { withCommas } from "../common/labels.js";
 /**
  * Returns a function to call whenever the lists have changed.
  *
- * @param {HTMLElement} place with lists, each of which is followed by an element for the number of the others
+ * @param {HTMLElement} container with lists, each of which is followed by an element for the number of the others
  */
-export function fitting(place) {
-  new ResizeObserver(fit).observe(place);
+export function fitting(container) {
+  new ResizeObserver(fit).observe(container);
   return fit;
 
   function fit() {
-    for (const rest of place.querySelectorAll(".rest")) {
+    for (const rest of container.querySelectorAll(".rest")) {
       const list = /** @type {Element} */ (rest.previousElementSibling);
       const { bottom } = list.getBoundingClientRect();
       const items = [...list.children];
@@ -22,10 +22,10 @@ export function fitting(place) {
       for (const item of items) {
         item.classList.toggle("cut", cut.includes(item));
       }
-      const left = cut.length + Number(rest.getAttribute("data-left"));
-      rest.textContent = `and ${withCommas(left)} more`;
+      const omittedCount = cut.length + Number(rest.getAttribute("data-left"));
+      rest.textContent = `and ${withCommas(omittedCount)} more`;
       rest.toggleAttribute("hidden", false);
-      rest.classList.toggle("cut", left === 0);
+      rest.classList.toggle("cut", omittedCount === 0);
     }
   }
 }

@@ -13,7 +13,7 @@ import { formatTime } from "./times.js";
 import * as user from "./user.js";
 
 /** @typedef {{ id: string, commonLabels?: api.Texts }} Group */
-/** @typedef {import("./api.js").Wanted} Wanted */
+/** @typedef {import("./api.js").AlertSelection} AlertSelection */
 
 /** The form for a silence remembers its author under the same name. */
 const AUTHOR = "defaultCreator";
@@ -38,25 +38,29 @@ export async function act(button, action) {
 
 /**
  * @param {Group} group
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  */
-export async function acknowledge(group, wanted) {
+export async function acknowledge(group, selection) {
   await user.firstAnswer;
-  const known = user.author() || recall(AUTHOR);
-  const author = known || (await askName());
+  const knownAuthor = user.author() || recall(AUTHOR);
+  const author = knownAuthor || (await askName());
   if (!author) {
     return false;
   }
-  const made = await acknowledgeShown(group, known ? wanted : asAtTheTap(group, wanted), author);
-  if (made.length === 0) {
+  const acknowledgements = await acknowledgeShown(
+    group,
+    knownAuthor ? selection : asAtTheTap(group, selection),
+    author,
+  );
+  if (acknowledgements.length === 0) {
     return false;
   }
-  const count = made.reduce((sum, one) => sum + one.alerts, 0);
-  const ids = made.map(({ silenceID }) => silenceID);
+  const count = acknowledgements.reduce((sum, acknowledgement) => sum + acknowledgement.alerts, 0);
+  const ids = acknowledgements.map(({ silenceID }) => silenceID);
   const name = group.commonLabels?.alertname;
   const alerts = name ? `${alertCount(count)} of ${name}` : alertCount(count);
   notice(
-    `Acknowledged ${alerts} until ${formatTime(new Date(made[0].endsAt))}.${remarks(made[0])}`,
+    `Acknowledged ${alerts} until ${formatTime(new Date(acknowledgements[0].endsAt))}.${remarks(acknowledgements[0])}`,
     { label: "Comment or deadline…", act: () => amendByIds(ids) },
     { label: "Undo", act: () => Promise.all(ids.map(api.expire)) },
   );
@@ -67,32 +71,32 @@ export async function acknowledge(group, wanted) {
  * Another team's alert, or a worse one, may join the group while the person types their name.
  *
  * @param {Group} group
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  */
-function asAtTheTap({ commonLabels = {} }, wanted) {
-  const shown = Object.entries(commonLabels).filter(([name]) => ["alertname", "severity", "team"].includes(name));
-  return { ...wanted, matchers: [...(wanted.matchers ?? []), ...matchersFor(Object.fromEntries(shown))] };
+function asAtTheTap({ commonLabels = {} }, selection) {
+  const shownLabels = Object.entries(commonLabels).filter(([name]) => ["alertname", "severity", "team"].includes(name));
+  return { ...selection, matchers: [...(selection.matchers ?? []), ...matchersFor(Object.fromEntries(shownLabels))] };
 }
 
 /**
  * The node refuses heartbeats. Leave out those that a row hides, and ask the person about any others.
  *
  * @param {Group} group
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  * @param {string} author
  * @returns {Promise<api.Acknowledged[]>}
  */
-function acknowledgeShown({ id, commonLabels: { alertname } = {} }, wanted, author) {
-  return api.acknowledge(id, wanted, author, false).catch((error) => {
+function acknowledgeShown({ id, commonLabels: { alertname } = {} }, selection, author) {
+  return api.acknowledge(id, selection, author, false).catch((error) => {
     if (!(error instanceof api.Failed && error.status === NOT_CONFIRMED)) {
       throw error;
     }
     if (alertname && !error.message.startsWith(`${alertname} `)) {
-      const matchers = [...(wanted.matchers ?? []), ...matchersFor({ alertname })];
-      return acknowledgeShown({ id }, { ...wanted, matchers }, author);
+      const matchers = [...(selection.matchers ?? []), ...matchersFor({ alertname })];
+      return acknowledgeShown({ id }, { ...selection, matchers }, author);
     }
     const question = `${error.message.replace(/ \(confirm=.*/, "")}. Acknowledge it all the same?`;
-    return confirm(question) ? api.acknowledge(id, wanted, author, true) : [];
+    return confirm(question) ? api.acknowledge(id, selection, author, true) : [];
   });
 }
 
@@ -113,11 +117,11 @@ export async function amendByIds(ids) {
 
 /**
  * @param {Group} group
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  */
-export async function takeBack(group, wanted) {
+export async function takeBack(group, selection) {
   // Nobody is asked for a name here, as nothing may stand in the way of being notified again.
-  const ended = await api.unacknowledge(group.id, wanted, user.author() || recall(AUTHOR));
+  const ended = await api.unacknowledge(group.id, selection, user.author() || recall(AUTHOR));
   const [{ restores = [], notAllowed = 0 }] = ended;
   const authors = [...new Set(ended.map(({ createdBy }) => createdBy))].sort();
   const [noun, verb] = authors.length > 1 ? ["acknowledgements", "are"] : ["acknowledgement", "is"];

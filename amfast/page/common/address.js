@@ -25,10 +25,10 @@ import { matchersFor, readListSearch, readMatchers, writeMatchers, writeWords } 
  * @property {string} comment
  * @property {string} from the id of the group that a new silence is to cover
  * @property {string} unread what could not be read of the filter, empty if all was
- * @property {string[]} unused the parameters, with their values, that a silence has no place for
+ * @property {string[]} unused the parameters, with their values, that a silence cannot express
  */
 
-/** The states of alerts, in the order in which the page names them. */
+/** The states of alerts, in the order in which the web UI names them. */
 export const STATES = /** @type {const} */ (["active", "acknowledged", "silenced", "inhibited", "muted"]);
 const PARAMETERS = new Set([
   ..."filter search receiver group customGrouping comment from".split(" "),
@@ -49,15 +49,17 @@ export function readAddress(hash) {
     .replace(/^#/, "")
     .replace(/&quot;|&#34;/g, "%22")
     .replace(/&amp;/g, "&");
-  const [path, ...query] = text.replace(/^.*\/#(?=\/)/, "").split("?"); // two templates in a row make two links: the second one counts
-  const [, view = "", id = "", more = ""] = path.replace(/\/+$/, "").split("/");
+  // Two templates in a row make two links, of which the second counts.
+  const [path, ...query] = text.replace(/^.*\/#(?=\/)/, "").split("?");
+  const [, view = "", id = "", action = ""] = path.replace(/\/+$/, "").split("/");
   const parameters = readParameters(query.join("?"));
-  const given = new Map(parameters);
+  const valuesByName = new Map(parameters);
   // The API takes a filter for each matcher, and some links are written like that.
-  const valuesOf = (/** @type {string} */ wanted) =>
-    parameters.flatMap(([name, value]) => (name === wanted ? value : []));
+  const valuesOf = (/** @type {string} */ parameterName) =>
+    parameters.flatMap(([name, value]) => (name === parameterName ? value : []));
   const filters = valuesOf("filter").map((value) => readFilter(value, ["", "alerts"].includes(view)));
-  const search = readListSearch(decoded(given.get("search") ?? ""));
+  const search = readListSearch(decoded(valuesByName.get("search") ?? ""));
+  const customGrouping = valuesByName.has("customGrouping") ? valuesByName.get("group") : "";
   /** @type {Address} */
   const address = {
     view: view || "alerts",
@@ -65,35 +67,41 @@ export function readAddress(hash) {
     matchers: filters.flatMap(({ matchers }) => matchers),
     words: search.words,
     terms: [search, ...filters].flatMap(({ terms }) => terms),
-    scopes: given.has("scope") ? readScopes(valuesOf("scope")) : undefined,
-    heartbeats: isWanted(given.get("heartbeats"), false),
-    receiver: decoded(given.get("receiver") ?? ""),
-    shown: readShown(given),
-    by: decoded(given.get("by") ?? (given.has("customGrouping") ? (given.get("group") ?? "") : "")).split(",")[0],
-    wall: isWanted(given.get("wall"), false),
-    sort: decoded(given.get("sort") ?? ""),
-    acknowledge: isWanted(given.get("acknowledge"), false),
-    moved: isWanted(given.get("moved"), false),
-    comment: decoded(given.get("comment") ?? ""),
-    from: decoded(given.get("from") ?? ""),
+    scopes: valuesByName.has("scope") ? readScopes(valuesOf("scope")) : undefined,
+    heartbeats: readBoolean(valuesByName.get("heartbeats"), false),
+    receiver: decoded(valuesByName.get("receiver") ?? ""),
+    shown: readShown(valuesByName),
+    by: decoded(valuesByName.get("by") ?? customGrouping ?? "").split(",")[0],
+    wall: readBoolean(valuesByName.get("wall"), false),
+    sort: decoded(valuesByName.get("sort") ?? ""),
+    acknowledge: readBoolean(valuesByName.get("acknowledge"), false),
+    moved: readBoolean(valuesByName.get("moved"), false),
+    comment: decoded(valuesByName.get("comment") ?? ""),
+    from: decoded(valuesByName.get("from") ?? ""),
     unread: filters.flatMap(({ unread }) => unread || []).join(", "),
     unused: parameters
       .filter(([name, value]) => (NO_MATCHERS.has(name) ? value : name && !PARAMETERS.has(name)))
       .map(([name, value]) => decoded(value ? `${name}=${value}` : name)),
   };
   if (address.view === "silences" && id) {
-    address.view = id === "new" || id === "plan" ? "new" : more === "edit" ? "edit" : "silence";
+    if (id === "new" || id === "plan") {
+      address.view = "new";
+    } else {
+      address.view = action === "edit" ? "edit" : "silence";
+    }
   }
   return address;
 }
 
-/** @param {Map<string, string>} given */
-function readShown(given) {
-  if (!STATES.some((state) => given.has(state))) {
+/** @param {Map<string, string>} valuesByName */
+function readShown(valuesByName) {
+  if (!STATES.some((state) => valuesByName.has(state))) {
     return undefined;
   }
-  const active = isWanted(given.get("active"), true);
-  return Object.fromEntries(STATES.map((state) => [state, isWanted(given.get(state), isUsual(state, active))]));
+  const active = readBoolean(valuesByName.get("active"), true);
+  return Object.fromEntries(
+    STATES.map((state) => [state, readBoolean(valuesByName.get(state), isUsual(state, active))]),
+  );
 }
 
 /**
@@ -109,18 +117,19 @@ function isUsual(state, active) {
 /** @param {string} text */
 function readParameters(text) {
   /** @type {[name: string, value: string][]} */
-  const found = [];
-  for (const piece of text ? text.split("&") : []) {
+  const parameters = [];
+  const pieces = text ? text.split("&") : [];
+  for (const piece of pieces) {
     const [name, ...value] = piece.split("=");
-    const last = found.at(-1);
+    const last = parameters.at(-1);
     // A filter keeps whatever follows it, and says if that cannot be read. Other values would swallow a parameter.
     if (last && !PARAMETERS.has(name) && (last[0] === "filter" || last[1].includes("?") || value.length === 0)) {
       last[1] += `&${piece}`; // the value had an unescaped `&`
     } else {
-      found.push([name, value.join("=")]);
+      parameters.push([name, value.join("=")]);
     }
   }
-  return found;
+  return parameters;
 }
 
 /**
@@ -177,17 +186,17 @@ function unescaped(text) {
  * @param {string | undefined} value
  * @param {boolean} otherwise
  */
-function isWanted(value, otherwise) {
+function readBoolean(value, otherwise) {
   return value === undefined ? otherwise : value.toLowerCase() !== "false";
 }
 
 /**
  * The address of the list of alerts.
  *
- * @param {Partial<Address>} wanted
+ * @param {Partial<Address>} address
  */
-export function alertsAddress(wanted) {
-  const { matchers = [], words = [], terms = [], receiver = "", shown, scopes, by = "" } = wanted;
+export function alertsAddress(address) {
+  const { matchers = [], words = [], terms = [], receiver = "", shown, scopes, by = "" } = address;
   const active = shown?.active ?? false;
   const states = STATES.filter(
     (state) => state === "active" || (shown?.[state] ?? isUsual(state, active)) !== isUsual(state, active),
@@ -198,9 +207,9 @@ export function alertsAddress(wanted) {
     search: [writeWords(words), ...terms].join(" ").trim(),
     receiver,
     scope: scopes?.length === 0 ? "all" : scopes?.map(writeMatchers),
-    heartbeats: wanted.heartbeats && "true",
+    heartbeats: address.heartbeats && "true",
     by,
-    wall: wanted.wall && "true",
+    wall: address.wall && "true",
   });
 }
 
@@ -208,7 +217,7 @@ export function alertsAddress(wanted) {
  * One group, or those of its alerts that have these labels and words.
  *
  * @param {string} id
- * @param {Partial<Address>} [wanted]
+ * @param {Partial<Address>} [selection]
  */
 export function groupAddress(id, { matchers = [], words = [], sort = "", acknowledge = false, moved = false } = {}) {
   return withParameters(`#/group/${id}`, {
@@ -221,17 +230,17 @@ export function groupAddress(id, { matchers = [], words = [], sort = "", acknowl
 }
 
 /**
- * The form for a silence of a group, or of those of its alerts that are wanted.
+ * The form for a silence of a group, or of those of its alerts that are selected.
  *
  * @param {import("./api.js").Group} group
- * @param {{ matchers?: Matcher[], words?: string[] }} [wanted]
+ * @param {{ matchers?: Matcher[], words?: string[] }} [selection]
  */
 export function groupSilenceAddress({ id, labels, commonLabels, routedBy }, { matchers = [], words = [] } = {}) {
   const { alertname } = commonLabels;
-  const own =
-    Object.keys(labels).length > 0 ? { ...labels, ...(alertname && { alertname }), ...routedBy } : commonLabels;
-  const more = matchers.filter(({ name }) => !(name in own));
-  return newSilenceAddress([...matchersFor(own), ...more], { from: id, words });
+  const hasGroupLabels = Object.keys(labels).length > 0;
+  const groupLabels = hasGroupLabels ? { ...labels, ...(alertname && { alertname }), ...routedBy } : commonLabels;
+  const furtherMatchers = matchers.filter(({ name }) => !(name in groupLabels));
+  return newSilenceAddress([...matchersFor(groupLabels), ...furtherMatchers], { from: id, words });
 }
 
 /**

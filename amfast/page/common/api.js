@@ -42,7 +42,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {Record<string, string[]>} [routedBy] its values of the labels that those routes ask for, or else its own route
  * @property {Receiver[]} receivers of its alerts, in the order of the routes, without those that have no integrations
  * @property {{ silenceID: string, comment: string, createdBy: string, since: string, endsAt: string, authors?: string[], silenceIDs?: string[], lastComment?: { by: string, text: string } }} [acknowledgement]
- * @property {import("./user.js").Allowed} [allowed] the page adds this where it has asked for the alerts of the user
+ * @property {import("./user.js").Allowed} [allowed] the web UI adds this where it has asked for the alerts of the user
  */
 /**
  * A group with its worst alerts, and how many alerts each silence mutes, or each alert that inhibits others.
@@ -117,7 +117,7 @@ import { matchersFor, writeMatcher } from "./matchers.js";
  * @property {{ silence?: string, createdBy?: string, comment?: string, acknowledgedAt?: string, labels?: Texts, timeIntervals?: string[] }} [by]
  */
 /**
- * @typedef {object} Wanted
+ * @typedef {object} AlertSelection
  * @property {Matcher[]} [matchers]
  * @property {string[]} [words]
  * @property {string} [receiver]
@@ -133,41 +133,41 @@ const UNKNOWN = new Set([404, 422]);
 const LONG = 500;
 
 /**
- * @param {Wanted} wanted
- * @param {Record<string, string | number | string[]>} [more]
+ * @param {AlertSelection} selection
+ * @param {Record<string, string | number | string[]>} [extraParameters]
  */
-export function query({ matchers = [], words = [], receiver = "", shown = {}, states = [] }, more = {}) {
-  const given = new URLSearchParams();
+export function query({ matchers = [], words = [], receiver = "", shown = {}, states = [] }, extraParameters = {}) {
+  const parameters = new URLSearchParams();
   for (const matcher of matchers) {
-    given.append("filter", writeMatcher(matcher));
+    parameters.append("filter", writeMatcher(matcher));
   }
   for (const word of words) {
-    given.append("search", word);
+    parameters.append("search", word);
   }
   if (receiver) {
-    given.set("receiver", receiver);
+    parameters.set("receiver", receiver);
   }
   for (const [state, isShown] of Object.entries(shown)) {
-    given.set(state, String(isShown));
+    parameters.set(state, String(isShown));
   }
-  for (const [name, value] of Object.entries({ state: states, ...more })) {
-    for (const one of [value].flat()) {
-      given.append(name, String(one));
+  for (const [name, values] of Object.entries({ state: states, ...extraParameters })) {
+    for (const value of [values].flat()) {
+      parameters.append(name, String(value));
     }
   }
-  return given.toString();
+  return parameters.toString();
 }
 
 /**
  * A page of the summary of groups, the worst first.
  *
- * @param {Wanted} wanted
- * @param {{ limit?: number, isLive?: boolean }} [page] isLive when the node has reported a change: all pages then get the
- *   same answer
+ * @param {AlertSelection} selection
+ * @param {{ limit?: number, isLive?: boolean }} [page] isLive when the node has reported a change: all browsers then
+ *   get the same answer
  * @returns {Promise<Summary>}
  */
-export function summary(wanted, { limit = 50, isLive = false } = {}) {
-  return incidents(query(wanted, { limit, ...(isLive && { live: "true" }) }));
+export function summary(selection, { limit = 50, isLive = false } = {}) {
+  return incidents(query(selection, { limit, ...(isLive && { live: "true" }) }));
 }
 
 /**
@@ -180,7 +180,8 @@ async function incidents(parameters) {
   for (const group of answer.groups) {
     const { id, receiver, alerts, undelivered, escalation } = group;
     const unanswered = undelivered ? "undelivered" : "unacknowledged";
-    group.stage ??= alerts.active ? unanswered : alerts.acknowledged ? "acknowledged" : "quiet";
+    const inactive = alerts.acknowledged ? "acknowledged" : "quiet";
+    group.stage ??= alerts.active ? unanswered : inactive;
     group.receivers ??= [
       { name: receiver.name, groups: [id], undelivered, minAge: escalation?.minAge, escalatesAt: escalation?.at },
     ];
@@ -189,57 +190,57 @@ async function incidents(parameters) {
 }
 
 /**
- * The worst groups, each with so many of its alerts. There may be ten times a hundred of them, or a thousand of one.
+ * The worst groups, each with some of its alerts: up to ten groups with a hundred alerts, or one with a thousand.
  *
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  * @param {{ limit: number, alerts: number, id?: string, isLive?: boolean }} page
  * @returns {Promise<{ groups: OpenGroup[], next: string | null }>}
  */
-export function openGroups(wanted, { limit, alerts, id, isLive }) {
-  const more = { ...(id && { id }), limit, alerts, ...(isLive && { live: "true" }) };
-  return incidents(query(wanted, more));
+export function openGroups(selection, { limit, alerts, id, isLive }) {
+  const extraParameters = { ...(id && { id }), limit, alerts, ...(isLive && { live: "true" }) };
+  return incidents(query(selection, extraParameters));
 }
 
 /**
- * The group with an id and its worst alerts; nothing if none of its alerts is wanted, or none is left.
+ * The group with an id and its worst alerts; nothing if none of its alerts is selected, or none is left.
  *
  * @param {string} id
  * @param {number} alerts how many, up to a thousand
- * @param {Wanted & { isLive?: boolean }} [wanted]
+ * @param {AlertSelection & { isLive?: boolean }} [selection]
  * @returns {Promise<OpenGroup | undefined>}
  */
-export async function group(id, alerts, { isLive, ...wanted } = {}) {
-  return (await openGroups(wanted, { id, limit: 1, alerts, isLive })).groups[0];
+export async function group(id, alerts, { isLive, ...selection } = {}) {
+  return (await openGroups(selection, { id, limit: 1, alerts, isLive })).groups[0];
 }
 
 /**
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  * @returns {Promise<Alert[]>}
  */
-export function alerts(wanted) {
-  return ask(`alerts?${query(wanted)}`);
+export function alerts(selection) {
+  return ask(`alerts?${query(selection)}`);
 }
 
 /**
  * The labels whose name or value contains a text, or the values of one label: those of the most alerts.
  *
- * @param {{ part?: string, name?: string, matchers?: Matcher[], words?: string[], group?: string, limit?: number, shown?: Wanted["shown"] }}
- *   wanted matchers, words and the id of a group select the alerts
+ * @param {{ part?: string, name?: string, matchers?: Matcher[], words?: string[], group?: string, limit?: number, shown?: AlertSelection["shown"] }}
+ *   selection matchers, words and the id of a group select the alerts
  * @returns {Promise<{ names: { name: string, alerts: number, values: number }[], labels: { name: string, value: string, alerts: number }[] }>}
  */
 export function labels({ part = "", name = "", matchers, words, group, limit, shown }) {
-  const more = { part, ...(name && { name }), ...(group && { id: group }), ...(limit && { limit }) };
-  return ask(`alerts/labels?${query({ matchers, words, shown }, more)}`);
+  const extraParameters = { part, ...(name && { name }), ...(group && { id: group }), ...(limit && { limit }) };
+  return ask(`alerts/labels?${query({ matchers, words, shown }, extraParameters)}`);
 }
 
 /**
- * The number of alerts that each silence matches, by its id: of all alerts, or of those wanted.
+ * The number of alerts that each silence matches, by its id: of all alerts, or of those selected.
  *
- * @param {Wanted} [wanted]
+ * @param {AlertSelection} [selection]
  * @returns {Promise<Record<string, number>>}
  */
-export function silenced(wanted = {}) {
-  return ask(`alerts/silenced?${query(wanted)}`);
+export function silenced(selection = {}) {
+  return ask(`alerts/silenced?${query(selection)}`);
 }
 
 /** @returns {Promise<Silence[]>} */
@@ -265,12 +266,12 @@ export async function silence(id) {
 /**
  * Make a silence, or change the one with its id. Gives the id that it has then.
  *
- * @param {Partial<Silence>} wanted a series needs no times
+ * @param {Partial<Silence>} silence a series needs no times
  * @returns {Promise<string>}
  */
-export async function setSilence(wanted) {
+export async function setSilence(silence) {
   const headers = { "Content-Type": "application/json" };
-  return (await ask("silences", { method: "POST", headers, body: JSON.stringify(wanted) })).silenceID;
+  return (await ask("silences", { method: "POST", headers, body: JSON.stringify(silence) })).silenceID;
 }
 
 /** @param {string} id */
@@ -337,24 +338,27 @@ export function changeWindow(action, id) {
  */
 
 /**
- * Acknowledge those of the wanted alerts of a group that nothing mutes.
+ * Acknowledge those of the selected alerts of a group that nothing mutes.
  *
  * @param {string} id
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  * @param {string} createdBy
  * @param {boolean} isConfirmed whether heartbeats are meant too
  * @returns {Promise<Acknowledged[]>}
  */
 export function acknowledge(id, { matchers, words, without = [] }, createdBy, isConfirmed) {
   const shown = { silenced: false, inhibited: false };
-  const selection = query({ matchers, words, shown }, { id, without, recovered: "true", confirm: String(isConfirmed) });
+  const parameters = query(
+    { matchers, words, shown },
+    { id, without, recovered: "true", confirm: String(isConfirmed) },
+  );
   const headers = { "Content-Type": "application/json" };
-  return ask(`acknowledgements?${selection}`, { method: "POST", headers, body: JSON.stringify({ createdBy }) });
+  return ask(`acknowledgements?${parameters}`, { method: "POST", headers, body: JSON.stringify({ createdBy }) });
 }
 
 /**
  * @param {string} id of a group
- * @param {Wanted} wanted of its alerts
+ * @param {AlertSelection} selection of its alerts
  * @param {string} by the name of who does it, which may be empty
  * @returns {Promise<{ createdBy: string, restores?: string[], notAllowed?: number }[]>} the ended silences
  */
@@ -440,30 +444,30 @@ export async function explain(labels) {
 /**
  * What has happened to a group or to some alerts, the newest first.
  *
- * @param {{ group?: string, event?: string | string[], since?: string, limit: number, alerts: number }} more
- * @param {Wanted} [wanted]
+ * @param {{ group?: string, event?: string | string[], since?: string, limit: number, alerts: number }} extraParameters
+ * @param {AlertSelection} [selection]
  * @returns {Promise<{ entries: Entry[], next: string | null, cluster?: Coverage, coverage?: { gaps: Gap[] } }>}
  */
-export function history(more, wanted = {}) {
-  return ask(`history?${query(wanted, more)}`);
+export function history(extraParameters, selection = {}) {
+  return ask(`history?${query(selection, extraParameters)}`);
 }
 
 /** @typedef {{ alertname: string, fired: number, alerts: number, notifications: number }} Noise */
 /**
  * @typedef {Record<"fired" | "notified" | "failed" | "muted", number[]>
- *   & { since: string, until: string, knownSince: string, noisiest: Noise[], groups: Record<string, number[]>, cluster?: Coverage,
- *   coverage?: { gaps: Gap[] } }} HistoryCounts
+ *   & { since: string, until: string, knownSince: string, noisiest: Noise[], groups: Record<string, number[]>,
+ * cluster?: Coverage,   coverage?: { gaps: Gap[] } }} HistoryCounts
  */
 
 /**
  * How much has happened in each step of a time, and which alerts have fired most often.
  *
  * @param {{ since: string, until?: string, steps: number, group?: string[] }} time and the groups to count alone
- * @param {Wanted} wanted
+ * @param {AlertSelection} selection
  * @returns {Promise<HistoryCounts>}
  */
-export function historyCounts(time, wanted) {
-  return ask(`history/counts?${query(wanted, time)}`);
+export function historyCounts(time, selection) {
+  return ask(`history/counts?${query(selection, time)}`);
 }
 
 /** @returns {Promise<any[]>} */

@@ -28,11 +28,13 @@ export function nowMs() {
  */
 export function setClock(headers, askedMs) {
   const nodeTime = headers.get("Amfast-Time");
-  const toldMs = Date.parse(nodeTime ?? (isFromNode ? "" : (headers.get("Date") ?? "")));
+  const dateHeader = isFromNode ? "" : headers.get("Date");
+  const serverMs = Date.parse(nodeTime ?? dateHeader ?? "");
   // The document asks for the first answers before any script does.
   const tookMs = isFromNode ? Date.now() - askedMs : performance.now();
-  if (nowMs() < toldMs || nowMs() > toldMs + tookMs + (nodeTime ? 1 : SECOND_MS)) {
-    aheadMs = toldMs - Date.now();
+  const resolutionMs = nodeTime ? 1 : SECOND_MS;
+  if (nowMs() < serverMs || nowMs() > serverMs + tookMs + resolutionMs) {
+    aheadMs = serverMs - Date.now();
   }
   isFromNode ||= nodeTime !== null;
   noteSet();

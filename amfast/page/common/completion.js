@@ -39,28 +39,28 @@ export function completing(field, { choose, among, group, terms } = {}) {
   let active = -1;
   let turn = 0;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let waiting;
+  let timer;
 
   field.setAttribute("role", "combobox");
   field.setAttribute("aria-autocomplete", "list");
   field.setAttribute("aria-controls", id);
   close();
-  field.addEventListener("input", later);
+  field.addEventListener("input", suggestSoon);
   field.addEventListener("blur", close);
   field.addEventListener("keydown", press);
   return h("span", { class: "completing" }, field, list, announcer);
 
-  function later() {
+  function suggestSoon() {
     turn++; // an answer to an earlier text would keep this one from being looked at
-    clearTimeout(waiting);
-    waiting = setTimeout(look, PAUSE_MS);
+    clearTimeout(timer);
+    timer = setTimeout(suggest, PAUSE_MS);
   }
 
-  async function look() {
+  async function suggest() {
     const current = ++turn;
-    const found = field.value.trim() === "" ? [] : await suggestions().catch(() => []);
+    const offered = field.value.trim() === "" ? [] : await suggestions().catch(() => []);
     if (current === turn && document.activeElement === field) {
-      open(found);
+      open(offered);
     }
   }
 
@@ -81,18 +81,22 @@ export function completing(field, { choose, among, group, terms } = {}) {
         },
       }));
     }
-    const found = await api.labels({ matchers: among?.(), group, ...(op ? { name, part: value } : { part: name }) });
-    const names = (op ? [] : found.names).map((one) => ({
-      text: one.name,
-      count: `${one.values} ${one.values === 1 ? "value" : "values"}`,
-      take: () => write(`${before}${one.name}=`, true),
+    const matches = await api.labels({ matchers: among?.(), group, ...(op ? { name, part: value } : { part: name }) });
+    const names = (op ? [] : matches.names).map((label) => ({
+      text: label.name,
+      count: `${label.values} ${label.values === 1 ? "value" : "values"}`,
+      take: () => write(`${before}${label.name}=`, true),
     }));
-    const labels = found.labels.map((one) => {
-      const written = /** @type {Matcher["op"]} */ (op || "=");
-      const matcher = { name: one.name, op: written, value: written.endsWith("~") ? literal(one.value) : one.value };
+    const labels = matches.labels.map((label) => {
+      const operator = /** @type {Matcher["op"]} */ (op || "=");
+      const matcher = {
+        name: label.name,
+        op: operator,
+        value: operator.endsWith("~") ? literal(label.value) : label.value,
+      };
       return {
-        text: `${one.name}${written}${one.value}`,
-        count: alertCount(one.alerts),
+        text: `${label.name}${operator}${label.value}`,
+        count: alertCount(label.alerts),
         take() {
           write(choose ? before : `${before}${writeMatcher(matcher)}, `, false);
           choose?.(matcher);
@@ -112,20 +116,20 @@ export function completing(field, { choose, among, group, terms } = {}) {
     close();
     if (goesOn) {
       field.focus();
-      look();
+      suggest();
     }
   }
 
-  /** @param {Suggestion[]} found */
-  function open(found) {
+  /** @param {Suggestion[]} offered */
+  function open(offered) {
     close();
-    shown = found;
+    shown = offered;
     list.replaceChildren(
-      ...found.map(({ text, count, take }, place) =>
+      ...offered.map(({ text, count, take }, index) =>
         h(
           "li",
           {
-            id: `${id}-${place}`,
+            id: `${id}-${index}`,
             role: "option",
             class: "suggestion",
             "aria-selected": "false",
@@ -138,28 +142,28 @@ export function completing(field, { choose, among, group, terms } = {}) {
         ),
       ),
     );
-    list.hidden = found.length === 0;
+    list.hidden = offered.length === 0;
     field.setAttribute("aria-expanded", String(!list.hidden));
-    announcer.textContent = found.length > 0 ? `${found.length} suggestions` : "";
+    announcer.textContent = offered.length > 0 ? `${offered.length} suggestions` : "";
   }
 
   function close() {
     turn++;
-    clearTimeout(waiting);
+    clearTimeout(timer);
     list.hidden = true;
     active = -1;
     field.setAttribute("aria-expanded", "false");
     field.removeAttribute("aria-activedescendant");
   }
 
-  /** @param {number} place */
-  function mark(place) {
-    active = place;
-    for (const [at, option] of [...list.children].entries()) {
-      option.setAttribute("aria-selected", String(at === place));
+  /** @param {number} index */
+  function mark(index) {
+    active = index;
+    for (const [optionIndex, option] of [...list.children].entries()) {
+      option.setAttribute("aria-selected", String(optionIndex === index));
     }
-    field.setAttribute("aria-activedescendant", `${id}-${place}`);
-    list.children[place]?.scrollIntoView({ block: "nearest" });
+    field.setAttribute("aria-activedescendant", `${id}-${index}`);
+    list.children[index]?.scrollIntoView({ block: "nearest" });
   }
 
   /** @param {KeyboardEvent} event */
@@ -169,7 +173,9 @@ export function completing(field, { choose, among, group, terms } = {}) {
     }
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) {
-      mark((active + step + shown.length + (active < 0 && step < 0 ? 1 : 0)) % shown.length);
+      // While nothing is marked, the arrow up leads to the last suggestion.
+      const start = step < 0 ? Math.max(active, 0) : active;
+      mark((start + step + shown.length) % shown.length);
     } else if (event.key === "Enter" && active >= 0) {
       shown[active].take();
     } else if (event.key === "Escape") {

@@ -9,11 +9,12 @@ import { isUtc } from "./times.js";
  *
  * @param {number} ms
  */
-export function midnight(ms, later = 0) {
+export function midnight(ms, daysLater = 0) {
   const time = new Date(ms);
-  return isUtc()
-    ? Date.UTC(time.getUTCFullYear(), time.getUTCMonth(), time.getUTCDate() + later)
-    : new Date(time.getFullYear(), time.getMonth(), time.getDate() + later).getTime();
+  if (isUtc()) {
+    return Date.UTC(time.getUTCFullYear(), time.getUTCMonth(), time.getUTCDate() + daysLater);
+  }
+  return new Date(time.getFullYear(), time.getMonth(), time.getDate() + daysLater).getTime();
 }
 
 /**

@@ -70,39 +70,39 @@ function fill(element, attributes, children) {
  */
 export function show(list, items, keyOf, make) {
   /** @type {Map<string, Element>} */
-  const before = new Map();
+  const childrenByKey = new Map();
   for (const child of list.children) {
-    before.set(child.getAttribute("data-key") ?? "", child);
+    childrenByKey.set(child.getAttribute("data-key") ?? "", child);
   }
   const children = items.map((item) => {
     const key = keyOf(item);
     const json = JSON.stringify(item);
-    const old = before.get(key);
-    if (old && old.getAttribute("data-digest") === digest(json)) {
-      return old;
+    const oldChild = childrenByKey.get(key);
+    if (oldChild && oldChild.getAttribute("data-digest") === digest(json)) {
+      return oldChild;
     }
-    const made = make(item);
-    made.setAttribute("data-key", key);
-    made.setAttribute("data-digest", digest(json));
-    if (old?.contains(document.activeElement)) {
+    const newChild = make(item);
+    newChild.setAttribute("data-key", key);
+    newChild.setAttribute("data-digest", digest(json));
+    if (oldChild?.contains(document.activeElement)) {
       // The item may have moved far down, as an acknowledged row does, and the screen must not follow it.
       queueMicrotask(() =>
-        /** @type {HTMLElement | null} */ (made.querySelector("a, button"))?.focus({ preventScroll: true }),
+        /** @type {HTMLElement | null} */ (newChild.querySelector("a, button"))?.focus({ preventScroll: true }),
       );
     }
-    return made;
+    return newChild;
   });
   // Outdated children go first, or all that follow one would be moved, and lose the focus.
-  const kept = new Set(children);
-  for (const child of [...list.children].filter((child) => !kept.has(child))) {
+  const currentChildren = new Set(children);
+  for (const child of [...list.children].filter((child) => !currentChildren.has(child))) {
     child.remove();
   }
-  let at = list.firstElementChild;
+  let cursor = list.firstElementChild;
   for (const child of children) {
-    if (child === at) {
-      at = at.nextElementSibling;
+    if (child === cursor) {
+      cursor = cursor.nextElementSibling;
     } else {
-      list.insertBefore(child, at);
+      list.insertBefore(child, cursor);
     }
   }
 }
@@ -120,18 +120,18 @@ export function show(list, items, keyOf, make) {
  */
 export function growing(list, keyOf, make, step = SCREEN) {
   /** @type {T[]} */
-  let all = [];
+  let allItems = [];
   let isGrowing = false;
   return (items, added = SCREEN) => {
-    all = items;
+    allItems = items;
     grow(added);
   };
 
   /** @param {number} added */
   function grow(added) {
     const count = list.childElementCount + added;
-    show(list, all.slice(0, count), keyOf, make);
-    if (count < all.length && !isGrowing) {
+    show(list, allItems.slice(0, count), keyOf, make);
+    if (count < allItems.length && !isGrowing) {
       isGrowing = true;
       afterFrame(() => {
         isGrowing = false;
@@ -191,7 +191,7 @@ export function webAddress(address) {
  * @returns {Child[]}
  */
 export function withLinks(text) {
-  return text.split(/(https?:\/\/[^\s<>"')\]]+)/i).map((part, place) => (place % 2 ? link(part, part) : part));
+  return text.split(/(https?:\/\/[^\s<>"')\]]+)/i).map((part, index) => (index % 2 ? link(part, part) : part));
 }
 
 /**

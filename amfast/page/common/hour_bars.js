@@ -21,8 +21,8 @@ export function unrecordedMs(coverage) {
   const gaps = (coverage?.gaps ?? [])
     .map(({ from, to }) => [Date.parse(from), Date.parse(to)])
     .filter(([fromMs, toMs]) => toMs - fromMs > LONG_GAP_MS);
-  return Array.from({ length: HOURS }, (_, at) => {
-    const hourMs = nowMs() - (HOURS - at) * HOUR_MS;
+  return Array.from({ length: HOURS }, (_, hour) => {
+    const hourMs = nowMs() - (HOURS - hour) * HOUR_MS;
     const parts = gaps.map(([fromMs, toMs]) => Math.min(toMs, hourMs + HOUR_MS) - Math.max(fromMs, hourMs));
     return parts.reduce((sum, partMs) => sum + Math.max(partMs, 0), 0);
   });
@@ -49,25 +49,25 @@ export function gapsInWords(unrecorded) {
 export function hourBars(hours, knownMs, unrecorded, title) {
   const startMs = nowMs() - HOURS * HOUR_MS;
   const firstKnown = Math.min(Math.floor((knownMs - startMs) / HOUR_MS), HOURS - 1);
-  const most = Math.max(...hours);
+  const highestCount = Math.max(...hours);
   return draw(
     "svg",
     { class: "hour-bars", viewBox: `0 0 ${HOURS * WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img" },
     draw("title", {}, title),
-    runsOf(unrecorded.map((gapMs, at) => at >= firstKnown && gapMs === 0)).map(([from, to]) =>
+    runsOf(unrecorded.map((gapMs, hour) => hour >= firstKnown && gapMs === 0)).map(([from, to]) =>
       draw("rect", { class: "known", x: from * WIDTH, y: HEIGHT - 1, width: (to - from) * WIDTH, height: 1 }),
     ),
-    hours.map((count, at) => count > 0 && bar(count, at)),
+    hours.map((count, hour) => count > 0 && bar(count, hour)),
   );
 
   /**
    * @param {number} count
-   * @param {number} at
+   * @param {number} hour
    */
-  function bar(count, at) {
-    const height = Math.max((HEIGHT * count) / most, 3);
-    const box = { class: "fired", x: at * WIDTH, y: HEIGHT - height, width: WIDTH - 0.5, height };
-    const from = formatTime(new Date(startMs + at * HOUR_MS));
+  function bar(count, hour) {
+    const height = Math.max((HEIGHT * count) / highestCount, 3);
+    const box = { class: "fired", x: hour * WIDTH, y: HEIGHT - height, width: WIDTH - 0.5, height };
+    const from = formatTime(new Date(startMs + hour * HOUR_MS));
     return draw("rect", box, draw("title", {}, `${alertCount(count)} in the hour from ${from}`));
   }
 }
@@ -78,7 +78,7 @@ export function hourBars(hours, knownMs, unrecorded, title) {
  * @param {boolean[]} areKnown
  */
 function runsOf(areKnown) {
-  return areKnown.flatMap((isKnown, at) =>
-    isKnown && !areKnown[at - 1] ? [[at, [...areKnown, false].indexOf(false, at)]] : [],
+  return areKnown.flatMap((isKnown, hour) =>
+    isKnown && !areKnown[hour - 1] ? [[hour, [...areKnown, false].indexOf(false, hour)]] : [],
   );
 }

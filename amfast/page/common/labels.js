@@ -16,7 +16,7 @@ export const MEANINGS = {
   muted: "a time interval of the route holds notifications back",
 };
 /** These labels say best where an alert is, in this order. */
-export const PLACES = ["pod", "instance", "host", "hostname", "node", "service"];
+export const LOCATION_LABELS = ["pod", "instance", "host", "hostname", "node", "service"];
 /** A longer value does not go into an address. */
 const LINKED = 200;
 const SUMMARIES = ["summary", "title", "message", "description"];
@@ -40,10 +40,11 @@ export function withCommas(count) {
  * The alertname of a group, which may have alerts of several names.
  *
  * @param {Texts} common the labels that all alerts have
- * @param {Texts} [one] the labels of one of them
+ * @param {Texts} [sample] the labels of one of them
  */
-export function nameOf(common, one = {}) {
-  return common.alertname ?? (one.alertname ? `${one.alertname} and others` : "Alerts");
+export function nameOf(common, sample = {}) {
+  const mixedName = sample.alertname ? `${sample.alertname} and others` : "Alerts";
+  return common.alertname ?? mixedName;
 }
 
 /**
@@ -54,7 +55,7 @@ export function nameOf(common, one = {}) {
 export function breakable(name) {
   return name
     .split(/(?<=[a-z\d])(?=[A-Z])|(?<=[_.:/-])/)
-    .flatMap((word, place) => (place > 0 ? [h("wbr"), word] : word));
+    .flatMap((word, index) => (index > 0 ? [h("wbr"), word] : word));
 }
 
 /** @param {Texts} annotations */
@@ -91,12 +92,12 @@ export function label(name, value, filtered, isNamed = true) {
   if (!filtered || value.length > LINKED || webAddress(value)) {
     return texted("span", "label", value, before);
   }
-  const others = filtered({ name, op: "!=", value });
+  const excludingHref = filtered({ name, op: "!=", value });
   /** @param {MouseEvent} event */
   const onclick = (event) => {
     if (event.altKey) {
       event.preventDefault();
-      location.hash = others;
+      location.hash = excludingHref;
     }
   };
   const [only, hide] = [`Only ${name}=${value}`, `Hide ${name}=${value}`];
@@ -104,7 +105,7 @@ export function label(name, value, filtered, isNamed = true) {
     "span",
     { class: "label linked" },
     h("a", { href: filtered({ name, op: "=", value }), title: only, onclick }, before, value),
-    h("a", { href: others, class: "exclude", title: hide, "aria-label": hide }),
+    h("a", { href: excludingHref, class: "exclude", title: hide, "aria-label": hide }),
   );
 }
 
@@ -114,7 +115,7 @@ export function label(name, value, filtered, isNamed = true) {
  * @param {import("./api.js").Counts} counts
  */
 export function sumOf(counts) {
-  return Object.values(counts).reduce((sum, one) => sum + one, 0);
+  return Object.values(counts).reduce((sum, count) => sum + count, 0);
 }
 
 /**
@@ -125,7 +126,7 @@ export function sumOf(counts) {
 export function linksIn(annotations) {
   return Object.entries(annotations)
     .filter(([name, value]) => LINKS.test(name) && webAddress(value.trim()))
-    .sort(([one], [other]) => Number(/runbook/i.test(other)) - Number(/runbook/i.test(one)))
+    .sort(([first], [second]) => Number(/runbook/i.test(second)) - Number(/runbook/i.test(first)))
     .map(([name, value]) => link(value.trim(), wordsFor(name), { class: "button" }));
 }
 
@@ -142,13 +143,13 @@ function wordsFor(name) {
 /**
  * The pairs that all of them have.
  *
- * @param {Texts[]} all
+ * @param {Texts[]} textSets
  * @returns {Texts}
  */
-export function shared(all) {
-  const [first = {}, ...others] = all;
+export function shared(textSets) {
+  const [first = {}, ...others] = textSets;
   return Object.fromEntries(
-    Object.entries(first).filter(([name, value]) => others.every((one) => one[name] === value)),
+    Object.entries(first).filter(([name, value]) => others.every((texts) => texts[name] === value)),
   );
 }
 

@@ -39,9 +39,9 @@ export function readMatchers(text) {
   let rest = whole.replace(/^\{?[\s,]*/, "");
   /** @type {Matcher[]} */
   const matchers = [];
-  for (let found = MATCHER.exec(rest); found; found = MATCHER.exec(rest)) {
-    matchers.push(matcherOf(found[1], found[2], found[3]));
-    rest = rest.slice(found[0].length);
+  for (let match = MATCHER.exec(rest); match; match = MATCHER.exec(rest)) {
+    matchers.push(matcherOf(match[1], match[2], match[3]));
+    rest = rest.slice(match[0].length);
   }
   if (isBraced && rest === "") {
     // Chats end a link at the first blank, and the matchers behind it are lost.
@@ -68,9 +68,10 @@ function adviceOn(unread) {
   if (/^[=!~]/.test(value)) {
     return "The operator is one of = != =~ !~.";
   }
-  return QUOTE.includes(value[0])
-    ? "The closing quote is missing, or is of another kind than the first."
-    : 'Put a value with blanks or signs in double quotes, as in job="a b", with commas between matchers.';
+  if (QUOTE.includes(value[0])) {
+    return "The closing quote is missing, or is of another kind than the first.";
+  }
+  return 'Put a value with blanks or signs in double quotes, as in job="a b", with commas between matchers.';
 }
 
 /**
@@ -92,7 +93,12 @@ export function matcherOf(name, op, value) {
  */
 function unquoted(text) {
   const [inner, quote] = IN_QUOTES.test(text) ? [text.slice(1, -1), text.slice(-1)] : [text, ""];
-  return inner.replace(/\\(.)/gs, (all, char) => (char === "n" ? "\n" : `\\"${quote}`.includes(char) ? char : all));
+  return inner.replace(/\\(.)/gs, (sequence, char) => {
+    if (char === "n") {
+      return "\n";
+    }
+    return `\\"${quote}`.includes(char) ? char : sequence;
+  });
 }
 
 /** @param {Matcher} matcher */
@@ -119,9 +125,10 @@ function quoted(text) {
 export function matchersFor(labels) {
   return Object.entries(labels).map(([name, value]) => {
     const values = [...new Set(Array.isArray(value) ? value : [value])];
-    return values.length === 1
-      ? { name, op: "=", value: values[0] }
-      : { name, op: "=~", value: values.map(literal).join("|") };
+    if (values.length === 1) {
+      return { name, op: "=", value: values[0] };
+    }
+    return { name, op: "=~", value: values.map(literal).join("|") };
   });
 }
 
@@ -148,8 +155,10 @@ export function toSilence({ name, op, value }) {
  * @returns {Matcher}
  */
 export function fromSilence({ name, value, isRegex, isEqual }) {
-  const op = `${isEqual === false ? "!" : "="}${isRegex ? "~" : isEqual === false ? "=" : ""}`;
-  return { name, op: /** @type {Operator} */ (op), value };
+  if (isEqual === false) {
+    return { name, op: isRegex ? "!~" : "!=", value };
+  }
+  return { name, op: isRegex ? "=~" : "=", value };
 }
 
 const PIECE = new RegExp(

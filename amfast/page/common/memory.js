@@ -1,5 +1,5 @@
 /**
- * Keeps settings in the browser. Without them the page works, too.
+ * Keeps settings in the browser. Without them the web UI works, too.
  */
 
 /**

@@ -8,17 +8,17 @@ const SHOWN_MS = 12_000;
 
 /**
  * @param {string} text
- * @param {...{ label: string, act: () => unknown }} ways
+ * @param {...{ label: string, act: () => unknown }} actions
  */
-export function notice(text, ...ways) {
-  const buttons = ways.map(({ label, act }) => h("button", { onclick: () => choose(act) }, label));
-  const shown = h("p", { class: ways.length > 1 && "choice" }, text, buttons);
-  document.getElementById("notices")?.replaceChildren(shown);
-  setTimeout(() => shown.remove(), SHOWN_MS);
+export function notice(text, ...actions) {
+  const buttons = actions.map(({ label, act }) => h("button", { onclick: () => choose(act) }, label));
+  const element = h("p", { class: actions.length > 1 && "choice" }, text, buttons);
+  document.getElementById("notices")?.replaceChildren(element);
+  setTimeout(() => element.remove(), SHOWN_MS);
 
   /** @param {() => unknown} act */
   async function choose(act) {
-    shown.remove();
+    element.remove();
     try {
       await act();
     } catch (error) {
@@ -33,10 +33,10 @@ export function notice(text, ...ways) {
  * @param {unknown} error
  */
 export function noticeFailure(error) {
-  const close = h("button", { onclick: () => shown.remove() }, "Close");
+  const close = h("button", { onclick: () => element.remove() }, "Close");
   const text = `That did not work. ${error instanceof Error ? error.message : ""}`;
-  const shown = h("p", { class: "failure", role: "alert" }, text, close);
-  document.getElementById("notices")?.replaceChildren(shown);
+  const element = h("p", { class: "failure", role: "alert" }, text, close);
+  document.getElementById("notices")?.replaceChildren(element);
 }
 
 /**

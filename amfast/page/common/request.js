@@ -49,12 +49,13 @@ const VERSIONS_MAX = 16;
 const LOGIN = "The login has run out. You have to sign in again.";
 const REFUSED = "Access is refused. You may have to sign in again.";
 
-/** The latest versions of silences that this page has made. A node waits for them before it answers. */
-let own = { versions: /** @type {string[]} */ ([]), atMs: 0 };
-const ownVersions = () => (Date.now() - own.atMs < SPREAD_MS ? own.versions : []);
+/** The latest versions of silences that this tab has made. A node waits for them before it answers. */
+let ownChanges = { versions: /** @type {string[]} */ ([]), atMs: 0 };
+const ownVersions = () => (Date.now() - ownChanges.atMs < SPREAD_MS ? ownChanges.versions : []);
 
 /**
- * The node's answer. If there is none to a request that reads, the page counts as out of date, whatever the caller does.
+ * The node's answer. If there is none to a request that reads, the web UI counts as out of date, whatever the caller
+ * does.
  *
  * @param {string} path
  * @param {RequestInit} [options]
@@ -65,7 +66,7 @@ export async function ask(path, options = {}) {
     const content = contentOf(answer, text, options.method);
     if (options.method) {
       const changed = answer.headers.get("Amfast-Changed")?.match(/[^,]+/g) ?? [];
-      own = { versions: [...ownVersions(), ...changed].slice(-VERSIONS_MAX), atMs: Date.now() };
+      ownChanges = { versions: [...ownVersions(), ...changed].slice(-VERSIONS_MAX), atMs: Date.now() };
       noteChange();
     }
     return content;
@@ -90,13 +91,16 @@ export async function ask(path, options = {}) {
  */
 async function bestAnswer(path, options) {
   for (let tries = 1; ; tries++) {
-    const ownBefore = own;
+    const changesBefore = ownChanges;
     const { answer, text } = await request(path, options);
     const isBehind = answer.headers.has("Amfast-Behind");
     const isBusy = answer.status === BUSY && !isJson(answer);
-    const isOutdated = options.method
-      ? isBehind && answer.status === NOT_FOUND
-      : own !== ownBefore || (isBehind && cluster.hasSeveralNodes);
+    let isOutdated;
+    if (options.method) {
+      isOutdated = isBehind && answer.status === NOT_FOUND;
+    } else {
+      isOutdated = ownChanges !== changesBefore || (isBehind && cluster.hasSeveralNodes);
+    }
     if (tries === TRIES || !(isBusy || isOutdated)) {
       if (isBehind) {
         noteBehind();
@@ -104,7 +108,7 @@ async function bestAnswer(path, options) {
       return { answer, text };
     }
     if (isBusy) {
-      // Clients that read slowly hold all places, or a proxy has no node to ask.
+      // Clients that read slowly hold all of the node's slots, or a proxy has no node to ask.
       await new Promise((resolve) => setTimeout(resolve, Math.random() * PAUSE_MS * tries));
     }
   }
@@ -121,7 +125,8 @@ async function bestAnswer(path, options) {
 function fromAnyNode(send, timeout, patienceMs) {
   /** @type {Set<AbortController>} */
   const waiting = new Set();
-  let [tries, timer] = [0, 0];
+  let tries = 0;
+  let timer = 0;
   /** @param {AbortController} [winner] */
   function stop(winner) {
     tries = NODES_TRIED;
@@ -140,20 +145,28 @@ function fromAnyNode(send, timeout, patienceMs) {
       waiting.add(attempt);
       const sent = send(attempt.signal);
       const answer = await sent.catch(() => undefined);
-      if ((answer && !NO_NODE.includes(answer.status)) || (tries === NODES_TRIED && waiting.size === 1)) {
+      const hasReachedNode = answer && !NO_NODE.includes(answer.status);
+      const isLastAttempt = tries === NODES_TRIED && waiting.size === 1;
+      if (hasReachedNode || isLastAttempt) {
         stop(attempt);
         resolve(sent);
       } else {
         waiting.delete(attempt);
         attempt.abort();
-        tries < NODES_TRIED && tryNext();
+        if (tries < NODES_TRIED) {
+          tryNext();
+        }
       }
     }
     timer = setInterval(() => {
       if (cluster.hasSeveralNodes && tries < NODES_TRIED) {
         // A browser has only six connections, so the older of two attempts that hang gives way to another.
         const [older, newer] = waiting;
-        newer ? older.abort() : tryNext();
+        if (newer) {
+          older.abort();
+        } else {
+          tryNext();
+        }
       }
     }, patienceMs);
     tryNext();
@@ -167,7 +180,7 @@ function fromAnyNode(send, timeout, patienceMs) {
 async function request(path, options) {
   const headers = new Headers(options.headers);
   if (options.method) {
-    // By this header the node knows its own page behind a proxy that hides the browser's address.
+    // By this header the node knows its own web UI behind a proxy that hides the browser's address.
     headers.set("X-Requested-With", "amfast");
   }
   if (options.method || ownVersions().length > 0) {
@@ -191,10 +204,11 @@ async function request(path, options) {
       throw new Unreached("The server does not answer.");
     }
     // Browsers report a redirection to another host like a lost network, unless they are asked not to follow it.
-    const again = await fetch(`${ROOT}page/icon.svg`, { redirect: "manual", signal }).catch(() => undefined);
-    throw again?.type === "opaqueredirect"
-      ? new Unreached(LOGIN, true)
-      : new Unreached("The server cannot be reached.");
+    const probe = await fetch(`${ROOT}page/icon.svg`, { redirect: "manual", signal }).catch(() => undefined);
+    if (probe?.type === "opaqueredirect") {
+      throw new Unreached(LOGIN, true);
+    }
+    throw new Unreached("The server cannot be reached.");
   }
 }
 
@@ -213,14 +227,18 @@ function contentOf(answer, text, method) {
     throw new Unreached(reason ? `Access is refused: ${reason.replace(/\.$/, "")}.` : REFUSED, true);
   }
   if (status >= 500 && (!isJson(answer) || NO_NODE.includes(status))) {
+    if (reason && status === BUSY) {
+      throw new Unreached(reason);
+    }
     const cause = status === 500 ? "The server or a proxy has failed" : "A proxy cannot reach the server";
-    throw new Unreached(reason && status === BUSY ? reason : `${cause} (status ${status}).`);
+    throw new Unreached(`${cause} (status ${status}).`);
   }
   if (!answer.ok) {
     throw new Failed(reason || `The request was refused with status ${status}.`, status);
   }
   try {
-    const content = method === "DELETE" && text === "" ? undefined : JSON.parse(text);
+    const hasNoBody = method === "DELETE" && text === "";
+    const content = hasNoBody ? undefined : JSON.parse(text);
     noteAnswer();
     return content;
   } catch {
@@ -239,6 +257,7 @@ function reasonIn(text) {
     const body = JSON.parse(text);
     return typeof body === "string" ? body : String(body.message ?? "");
   } catch {
-    return text.length < 300 && !text.includes("</") ? text.trim() : "";
+    const isPlainMessage = text.length < 300 && !text.includes("</");
+    return isPlainMessage ? text.trim() : "";
   }
 }

@@ -27,13 +27,13 @@ formatTime(new Date(nowMs()));
  * @param {number} ms
  */
 export function short(ms) {
-  let left = Math.max(ms, 0);
+  let remainingMs = Math.max(ms, 0);
   const parts = [];
   for (const [length, unit] of UNITS) {
-    const count = Math.floor(left / length);
+    const count = Math.floor(remainingMs / length);
     if (count > 0 && parts.length < 2) {
       parts.push(`${count}${unit}`);
-      left -= count * length;
+      remainingMs -= count * length;
     } else if (parts.length > 0) {
       break;
     }
@@ -70,7 +70,7 @@ export function writeDuration(ms) {
  */
 export function formatTime(time) {
   const inUtc = isUtc();
-  const day = (/** @type {Date} */ one) => (inUtc ? one.toISOString().slice(0, 10) : one.toDateString());
+  const day = (/** @type {Date} */ date) => (inUtc ? date.toISOString().slice(0, 10) : date.toDateString());
   const now = new Date(nowMs());
   return formatFor({
     ...(day(time) === day(now) ? {} : { weekday: "short", day: "numeric", month: "short" }),

@@ -1,5 +1,5 @@
 /**
- * Knows who is signed in and what the rules allow them, so that the page offers nothing that the node would refuse.
+ * Knows who is signed in and what the rules allow them, so that the web UI offers nothing that the node would refuse.
  * Only the node enforces the rules. Until it has told them, everything is offered.
  */
 
@@ -16,8 +16,8 @@ const REMINDER = "SilenceEndsSoon";
 const REMINDERS_ASKED = 20;
 
 /** @type {import("./api.js").User | undefined} */
-let current;
-let [asked, answered] = [0, 0];
+let currentUser;
+let [askedTurn, answeredTurn] = [0, 0];
 let onChange = () => {};
 
 /** This ends with the node's first answer. If there is none, the header says why. */
@@ -25,14 +25,15 @@ export const firstAnswer = learn();
 
 /** Ask the node. Without an answer, as from an earlier version behind a balancer, what is known stays. */
 export async function learn() {
-  const turn = ++asked;
+  const turn = ++askedTurn;
   const answer = await api
     .user()
-    .catch((error) => (error.status === NOT_FOUND && !current ? userInStatus() : undefined))
+    .catch((error) => (error.status === NOT_FOUND && !currentUser ? userInStatus() : undefined))
     .catch(() => undefined);
-  if (answer && turn > answered) {
+  if (answer && turn > answeredTurn) {
     const before = rulesAsText();
-    [current, answered] = [answer, turn];
+    currentUser = answer;
+    answeredTurn = turn;
     if (rulesAsText() !== before) {
       onChange();
     }
@@ -43,9 +44,9 @@ async function userInStatus() {
   return { name: (await api.status()).user, hasRules: false, may: [], only: [] };
 }
 
-/** A text that differs whenever the page has to offer something else. */
+/** A text that differs whenever the web UI has to offer something else. */
 export function rulesAsText() {
-  return hasRules() ? JSON.stringify(current) : "";
+  return hasRules() ? JSON.stringify(currentUser) : "";
 }
 
 /** @param {() => void} listener called when the rules or their user have changed */
@@ -54,31 +55,36 @@ export function follow(listener) {
 }
 
 export function hasRules() {
-  return Boolean(current?.hasRules);
+  return Boolean(currentUser?.hasRules);
 }
 
 /** The name is empty if nobody is signed in. */
 export function name() {
-  return current?.name ?? "";
+  return currentUser?.name ?? "";
 }
 
 export function signOutUrl() {
-  return current?.signOutURL;
+  return currentUser?.signOutURL;
 }
 
 /** @param {"silence" | "name_author"} permission */
 export function may(permission) {
-  return !current?.hasRules || current.may.includes(permission);
+  return !currentUser?.hasRules || currentUser.may.includes(permission);
 }
 
 /** The author of the user's changes, or an empty text if they have to give a name. */
 export function author() {
-  return name() || (may("name_author") ? "" : "anonymous");
+  const defaultAuthor = may("name_author") ? "" : "anonymous";
+  return name() || defaultAuthor;
 }
 
 /** The user may silence what has all matchers of one of these. An empty one stands for everything. */
 export function scopes() {
-  return may("silence") ? (current?.only.length ? current.only : [{}]).map(matchersFor) : [];
+  if (!may("silence")) {
+    return [];
+  }
+  const labelSets = currentUser?.only.length ? currentUser.only : [{}];
+  return labelSets.map(matchersFor);
 }
 
 /** The scopes of the user's teams; none if the rules do not limit the user to any. */
@@ -86,9 +92,9 @@ export function teams() {
   return scopes().every((scope) => scope.length > 0) ? scopes() : [];
 }
 
-/** @param {Matcher[][]} [named] */
-export function areTeams(named = []) {
-  return writeScopes(named) === writeScopes(teams());
+/** @param {Matcher[][]} [namedScopes] */
+export function areTeams(namedScopes = []) {
+  return writeScopes(namedScopes) === writeScopes(teams());
 }
 
 /**
@@ -123,6 +129,7 @@ export function scopesFor(matchers) {
  * @param {Matcher[]} scope
  */
 export function rulesOut({ name, op, value }, scope) {
+  // The scope team="a" is ruled out by team!="a", and by team="b".
   return scope.some((needed) => needed.name === name && op === (needed.value === value ? "!=" : "="));
 }
 
@@ -165,19 +172,19 @@ export async function allowedByAlerts(group) {
 /**
  * A page of the summary in which the groups of several teams say what to offer. That takes a request for each scope.
  *
- * @param {import("./api.js").Wanted} wanted
+ * @param {import("./api.js").AlertSelection} selection
  * @param {{ limit: number, isLive: boolean }} page
  */
-export async function summaryWithAllowed(wanted, page) {
-  const summary = await api.summary(wanted, page);
+export async function summaryWithAllowed(selection, page) {
+  const summary = await api.summary(selection, page);
   const mixed = summary.groups.filter(isOfSeveralTeams);
   const ask = (/** @type {Matcher[]} */ scope) =>
-    api.summary({ ...wanted, matchers: [...(wanted.matchers ?? []), ...scope] }, page);
+    api.summary({ ...selection, matchers: [...(selection.matchers ?? []), ...scope] }, page);
   const ofScopes = mixed.length > 0 ? await Promise.all(scopes().map(ask)) : [];
   for (const group of mixed) {
     const parts = ofScopes.map(({ groups }) => groups.find(({ id }) => id === group.id));
     // The user's part of a group may be on a later page.
-    if (parts.every((part, place) => part || ofScopes[place].next === null)) {
+    if (parts.every((part, index) => part || ofScopes[index].next === null)) {
       group.allowed = allowedByParts(parts);
     }
   }
@@ -222,9 +229,9 @@ function allowedByParts(parts) {
   };
 }
 
-/** @param {Matcher[][]} [named] */
-export function writeScopes(named = scopes()) {
-  return named.map((scope) => scope.map(writeMatcher).join(" and ")).join(" or ");
+/** @param {Matcher[][]} [namedScopes] */
+export function writeScopes(namedScopes = scopes()) {
+  return namedScopes.map((scope) => scope.map(writeMatcher).join(" and ")).join(" or ");
 }
 
 /** A sentence that says why a button is missing. */

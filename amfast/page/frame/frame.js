@@ -1,5 +1,6 @@
 /**
- * What stands above every view: the installation, the user, whether the page is up to date, and whether alerting works.
+ * What stands above every view: the installation, the user, whether the web UI is up to date, and whether alerting
+ * works.
  */
 
 import * as api from "../common/api.js";
@@ -17,7 +18,7 @@ const NAMED = 3;
 /** With problems of these kinds, a change at one node may not reach another. */
 const SPLITTING = ["lost", "members", "noAnswer", "sharing", "alerts"];
 
-const part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
+const byId = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
 const titles = { view: "Alerts", installation: "", count: "" };
 
@@ -28,7 +29,7 @@ export function showTitle(view = titles.view) {
   document.title = [warning, warning ? view : titles.count + view, titles.installation].filter(Boolean).join(" · ");
 }
 
-/** @param {string} count what stands before the title of every view while the page is up to date */
+/** @param {string} count what stands before the title of every view while the web UI is up to date */
 export function showCount(count) {
   titles.count = count;
   showTitle();
@@ -36,20 +37,20 @@ export function showCount(count) {
 
 /** Begin to keep the frame and the views up to date. */
 export function start() {
-  part("installation").textContent = ROOT.replace(/^\w+:\/\/|\/$/g, "");
-  watch((what) => (what === "cluster" || what === "all") && Promise.all([checkHealth(), user.learn()]));
+  byId("installation").textContent = ROOT.replace(/^\w+:\/\/|\/$/g, "");
+  watch((topic) => (topic === "cluster" || topic === "all") && Promise.all([checkHealth(), user.learn()]));
   listen(showFreshness);
 }
 
 export function showUser() {
   const words = user.name() ? `Signed in as ${user.name()}` : "Not signed in";
-  const content =
-    user.name() || user.may("silence") ? words : h("button", { id: "sign-in", onclick: signIn }, "Sign in");
-  part("user").replaceChildren(...(user.hasRules() ? [h("span", {}, content)] : []));
+  const needsSignIn = !user.name() && !user.may("silence");
+  const content = needsSignIn ? h("button", { id: "sign-in", onclick: signIn }, "Sign in") : words;
+  byId("user").replaceChildren(...(user.hasRules() ? [h("span", {}, content)] : []));
   if (user.signOutUrl()) {
-    part("user").append(h("a", { href: user.signOutUrl() }, "Sign out"));
+    byId("user").append(h("a", { href: user.signOutUrl() }, "Sign out"));
   }
-  part("user").title = words;
+  byId("user").title = words;
 }
 
 /** Where anybody may read, nothing else makes the browser ask for a password. */
@@ -64,17 +65,18 @@ async function signIn() {
 /** @param {import("./live.js").Freshness} freshness */
 function showFreshness({ state, sinceMs, failure }) {
   const words = { live: "Live", updating: "Updating…", stale: "Out of date" }[state];
-  if (part("freshness").textContent !== words) {
-    part("freshness").textContent = words;
-    part("freshness").className = state;
+  if (byId("freshness").textContent !== words) {
+    byId("freshness").textContent = words;
+    byId("freshness").className = state;
     document.body.classList.toggle("stale", state === "stale");
     showTitle();
   }
-  part("user").hidden = Boolean(failure?.needsLogin);
+  byId("user").hidden = Boolean(failure?.needsLogin);
   const cause = failure instanceof api.Failed ? failure.message : "The answer of the server cannot be shown.";
+  const reason = failure ? cause : "The server does not answer.";
   show(
-    part("outdated"),
-    state === "stale" ? [[failure ? cause : "The server does not answer.", formatTime(new Date(sinceMs))]] : [],
+    byId("outdated"),
+    state === "stale" ? [[reason, formatTime(new Date(sinceMs))]] : [],
     () => "outdated",
     ([why, since]) =>
       h(
@@ -88,7 +90,8 @@ function showFreshness({ state, sinceMs, failure }) {
 
 /** Loading the page again would lose what is typed in a form. This tab takes the new login from another one. */
 function signInAgain() {
-  if (!(document.querySelector("form.silence") && window.open(location.pathname))) {
+  const hasOpenedTab = document.querySelector("form.silence") && window.open(location.pathname);
+  if (!hasOpenedTab) {
     location.reload();
   }
 }
@@ -110,11 +113,11 @@ async function showHealth() {
     cluster.hasSeveralNodes ||= health.members.length + health.absent.length > 1;
     cluster.isSplit = health.problems.some(({ kind }) => SPLITTING.includes(kind));
     if (health.title) {
-      part("installation").textContent = titles.installation = health.title;
+      byId("installation").textContent = titles.installation = health.title;
       showTitle();
     }
-    part("node").textContent = cluster.hasSeveralNodes ? nodeCount(health) : "";
-    part("node").title = listed(health.members.map(shownName));
+    byId("node").textContent = cluster.hasSeveralNodes ? nodeCount(health) : "";
+    byId("node").title = listed(health.members.map(shownName));
     const isStarting = health.unknown.filter(({ kind }) => kind === "settling").length === health.members.length;
     if (health.problems.length > 0) {
       showTrouble("Alerting has a problem.", headlines(health).join(" "), true);
@@ -134,7 +137,7 @@ async function showHealth() {
  */
 function showTrouble(lead, text, isGrave = false) {
   show(
-    part("trouble"),
+    byId("trouble"),
     lead ? [[lead, text]] : [],
     () => "trouble",
     () =>
@@ -152,7 +155,7 @@ function showTrouble(lead, text, isGrave = false) {
  * @param {Health} health
  */
 function headlines(health) {
-  const nodes = new Map(health.members.map((one) => [one.name, shownName(one) || "the server"]));
+  const nodes = new Map(health.members.map((member) => [member.name, shownName(member) || "the server"]));
   const failing = health.members.flatMap(({ report }) => report?.failingIntegrations ?? []);
   const lost = health.absent.filter(({ missing }) => missing).map(shownName);
   /** @type {Record<string, (where: string) => string>} */
@@ -167,12 +170,12 @@ function headlines(health) {
     disk: (where) => `Writing to the disk fails on ${where}.`,
     version: () => "The nodes run different versions.",
   };
-  const known = Object.entries(sentences).flatMap(([kind, sentence]) => {
-    const found = health.problems.filter((one) => one.kind === kind);
-    const names = found.flatMap(({ members }) => members).map((name) => nodes.get(name) ?? name);
-    return found.length > 0 ? sentence(listed(names)) : [];
+  const ofKnownKinds = Object.entries(sentences).flatMap(([kind, sentence]) => {
+    const problems = health.problems.filter((problem) => problem.kind === kind);
+    const names = problems.flatMap(({ members }) => members).map((name) => nodes.get(name) ?? name);
+    return problems.length > 0 ? sentence(listed(names)) : [];
   });
-  return [...known, ...health.problems.filter(({ kind }) => !(kind in sentences)).map(({ text }) => `${text}.`)];
+  return [...ofKnownKinds, ...health.problems.filter(({ kind }) => !(kind in sentences)).map(({ text }) => `${text}.`)];
 }
 
 /**
@@ -187,9 +190,11 @@ export function nodeCount({ members, absent }) {
 
 /** @param {string[]} names */
 export function listed(names) {
-  const all = [...new Set(names)];
-  const few = all.length > NAMED + 1 ? [...all.slice(0, NAMED), `${all.length - NAMED} others`] : all;
-  return few.length > 1 ? `${few.slice(0, -1).join(", ")} and ${few.at(-1)}` : few.join();
+  let shownNames = [...new Set(names)];
+  if (shownNames.length > NAMED + 1) {
+    shownNames = [...shownNames.slice(0, NAMED), `${shownNames.length - NAMED} others`];
+  }
+  return shownNames.length > 1 ? `${shownNames.slice(0, -1).join(", ")} and ${shownNames.at(-1)}` : shownNames.join();
 }
 
 /**

@@ -1,5 +1,6 @@
 /**
- * Keeps the page up to date, and knows whether it is. The node reports changes, and the page asks for what has changed.
+ * Keeps the web UI up to date, and knows whether it is. The node reports changes, and the web UI asks for what has
+ * changed.
  */
 
 import { nowMs } from "../common/clock.js";
@@ -7,11 +8,11 @@ import { nowMs } from "../common/clock.js";
 /**
  * @typedef {object} Freshness
  * @property {"live" | "updating" | "stale"} state
- * @property {number} sinceMs when the page was last known to be up to date
+ * @property {number} sinceMs when the web UI was last known to be up to date
  * @property {Error & { needsLogin?: boolean }} [failure] why it is not, unless the node is just silent
  */
 
-/** The address of the page without `user:password@`, with which browsers refuse to make requests. */
+/** The address of the web UI without `user:password@`, with which browsers refuse to make requests. */
 export const ROOT = new URL(".", location.origin + location.pathname).href;
 
 /** What the frame has last learned. In a cluster that is split, the node with the stream may miss changes. */
@@ -26,23 +27,23 @@ const ASK_MS = 5_000;
 const ALWAYS_MS = 600_000;
 /** How often to ask about the cluster and the user, because failing receivers and reloads cause no event. */
 const CLUSTER_MS = 15_000;
-/** How often the durations on the page change, and how often a hidden page asks for what its title says. */
+/** How often the durations in the web UI change, and how often a hidden tab asks for what its title says. */
 const MINUTE_MS = 60_000;
-/** The node sends an event every second. After this time without one, the page asks by itself. */
+/** The node sends an event every second. After this time without one, the web UI asks by itself. */
 const SILENT_MS = 1_500;
-/** The page is out of date if the node has been silent for this long, or if a refresh has taken as long. */
+/** The web UI is out of date if the node has been silent for this long, or if a refresh has taken as long. */
 const STALE_MS = 9_000;
 /** A stream that has been silent for this long is given up. A node of an earlier release is silent for five seconds. */
 const RECONNECT_MS = 7_000;
-/** A page that is shown again has this long to catch up before it warns. */
+/** A tab that is shown again has this long to catch up before it warns. */
 const GRACE_MS = 4_000;
 
 /** A new silence causes two events at nearly the same time. One request is enough for both. */
 const TOGETHER_MS = 20;
 
-/** @type {Set<(what: string) => unknown>} */
+/** @type {Set<(topic: string) => unknown>} */
 const watchers = new Set();
-/** The refreshes that are under way, the oldest first. @type {Set<{ what: string, beganMs: number }>} */
+/** The refreshes that are under way, the oldest first. @type {Set<{ topic: string, beganMs: number }>} */
 const running = new Set();
 /** When each of these has last happened. */
 const last = {
@@ -72,13 +73,13 @@ export function noteAnswer() {
 }
 
 /**
- * Note that the page has not got what it asked for.
+ * Note that the web UI has not got what it asked for.
  *
  * @param {unknown} error
  */
 export function noteFailure(error) {
   failure = error instanceof Error ? error : new Error("Something went wrong.");
-  judge();
+  reportFreshness();
 }
 
 /** Note that the user has changed a silence, which is shown without waiting for an event. */
@@ -86,7 +87,7 @@ export function noteChange() {
   refresh("silences");
 }
 
-/** Note that the page shows the answer of a node that has yet to catch up. No event says when it has. */
+/** Note that the web UI shows the answer of a node that has yet to catch up. No event says when it has. */
 export function noteBehind() {
   wasAnswerBehind = true;
 }
@@ -97,10 +98,11 @@ export function noteRefusal() {
 }
 
 /**
- * Call a function with "alerts", "silences" or "cluster" when these may have changed, with "all" when anything may have,
- * and each "minute". If it fails, the page is out of date, and the function is called with "all" until that works.
+ * Call a function with "alerts", "silences" or "cluster" when these may have changed, with "all" when anything may
+ * have, and each "minute". If it fails, the web UI is out of date, and the function is called with "all" until that
+ * works.
  *
- * @param {(what: string) => unknown} watcher
+ * @param {(topic: string) => unknown} watcher
  */
 export function watch(watcher) {
   watchers.add(watcher);
@@ -123,43 +125,51 @@ export function together(call) {
   };
 }
 
-/** @param {string} what */
-async function refresh(what) {
-  const [run, before] = [{ what, beganMs: Date.now() }, failure];
-  if (what === "all" || what === "cluster" || what === "minute") {
-    last[what] = run.beganMs;
+/** @param {string} topic */
+async function refresh(topic) {
+  const run = { topic, beganMs: Date.now() };
+  const failureBefore = failure;
+  if (topic === "all" || topic === "cluster" || topic === "minute") {
+    last[topic] = run.beganMs;
   }
   running.add(run);
-  await Promise.all([...watchers].map(async (watcher) => watcher(what)).map((done) => done.catch(noteFailure)));
+  await Promise.all([...watchers].map(async (watcher) => watcher(topic)).map((done) => done.catch(noteFailure)));
   running.delete(run);
-  if (what === "all" && failure === before) {
+  if (topic === "all" && failure === failureBefore) {
     failure = undefined;
   }
   askForChanges();
-  judge();
+  reportFreshness();
 }
 
 /** Views drop an answer once they have asked again. So this waits for them, or a slow phone would show no storm. */
 function askForChanges() {
-  const isAsking = [...running].some(({ what }) => what === "alerts" || what === "silences");
+  const isAsking = [...running].some(({ topic }) => topic === "alerts" || topic === "silences");
   if (changed.size > 0 && (!isAsking || Date.now() - last.changes >= ASK_MS)) {
     last.changes = Date.now();
-    for (const what of changed) {
-      refresh(what);
+    for (const topic of changed) {
+      refresh(topic);
     }
     changed.clear();
   }
 }
 
-function judge() {
+function reportFreshness() {
   const now = Date.now();
   const [oldest] = running;
   const knownMs = Math.min(last.answer, oldest?.beganMs ?? now);
   if (!failure) {
     freshMs = knownMs;
   }
-  const isExcused = document.hidden ? !oldest || now - oldest.beganMs < STALE_MS : now - shownMs < GRACE_MS;
-  const state = failure ? "stale" : now - knownMs < STALE_MS ? "live" : isExcused ? "updating" : "stale";
+  const isRefreshOverdue = oldest && now - oldest.beganMs >= STALE_MS;
+  const isExcused = document.hidden ? !isRefreshOverdue : now - shownMs < GRACE_MS;
+  /** @type {Freshness["state"]} */
+  let state = "live";
+  if (failure) {
+    state = "stale";
+  } else if (now - knownMs >= STALE_MS) {
+    state = isExcused ? "updating" : "stale";
+  }
   report({ state, sinceMs: nowMs() - (now - freshMs), failure });
 }
 
@@ -188,15 +198,23 @@ function check() {
   const ago = (/** @type {keyof typeof last} */ name) => Date.now() - last[name];
   const isClosed = source?.readyState === EventSource.CLOSED;
   const mayMissChanges = isClosed || ago("event") >= SILENT_MS || cluster.isSplit;
-  // After a failure, events show that a node is there to be asked.
-  const pauseMs = document.hidden ? MINUTE_MS : mayMissChanges ? ASK_MS : failure ? 2 * POLL_MS : ALWAYS_MS;
-  if (ago("all") >= pauseMs && ![...running].some(({ what }) => what === "all")) {
+  let pauseMs = ALWAYS_MS;
+  if (document.hidden) {
+    pauseMs = MINUTE_MS;
+  } else if (mayMissChanges) {
+    pauseMs = ASK_MS;
+  } else if (failure) {
+    // After a failure, events show that a node is there to be asked.
+    pauseMs = 2 * POLL_MS;
+  }
+  if (ago("all") >= pauseMs && ![...running].some(({ topic }) => topic === "all")) {
     refresh("all");
   }
   if (!document.hidden) {
-    if (
-      isClosed ? ago("connect") >= (failure ? ASK_MS : POLL_MS) : Math.min(ago("connect"), ago("event")) >= RECONNECT_MS
-    ) {
+    const retryMs = failure ? ASK_MS : POLL_MS;
+    const silentMs = Math.min(ago("connect"), ago("event"));
+    const shouldReconnect = isClosed ? ago("connect") >= retryMs : silentMs >= RECONNECT_MS;
+    if (shouldReconnect) {
       connect();
     }
     if ((mayMissChanges || wasAnswerBehind) && !failure && Math.min(ago("changes"), ago("all")) >= POLL_MS) {
@@ -211,7 +229,7 @@ function check() {
       refresh("minute");
     }
   }
-  judge();
+  reportFreshness();
 }
 
 /**

@@ -28,8 +28,8 @@ const ENDED = "The acknowledgement has ended or was replaced meanwhile.";
  */
 export async function amendSilences(ids, author) {
   const holding = await withOtherParts(ids);
-  const own = holding.filter(({ createdBy }) => createdBy === author);
-  const silences = own.length > 0 ? own : holding.filter(user.mayChange);
+  const ownSilences = holding.filter(({ createdBy }) => createdBy === author);
+  const silences = ownSilences.length > 0 ? ownSilences : holding.filter(user.mayChange);
   if (silences.length === 0) {
     throw new Error(holding.length > 0 ? user.limits() : ENDED);
   }
@@ -84,15 +84,17 @@ function form(silences, author, close) {
   /** The new deadline, or why it cannot be one; nothing if the old one stays. */
   function typedEnd() {
     const end = deadline.value.trim() ? readTime(deadline.value, "length") : undefined;
-    return end instanceof Date && end.getTime() <= nowMs() ? "That time has passed." : end;
+    const hasPassed = end instanceof Date && end.getTime() <= nowMs();
+    return hasPassed ? "That time has passed." : end;
   }
 
   function showEnd() {
     const end = typedEnd() ?? firstEnd;
-    outcome.textContent =
-      end instanceof Date
-        ? `Ends at ${formatTime(end)}. What still fires is notified within one group_interval after that.`
-        : "Write a duration or a time.";
+    if (end instanceof Date) {
+      outcome.textContent = `Ends at ${formatTime(end)}. What still fires is notified within one group_interval after that.`;
+    } else {
+      outcome.textContent = "Write a duration or a time.";
+    }
     problem.hidden = true;
   }
 
@@ -148,7 +150,8 @@ function titleOf(silences) {
  */
 function signed(comment, author, { createdBy }) {
   const signature = ` (comment by ${author || "somebody"})`;
-  return comment && author !== createdBy ? comment.replace(signature, "") + signature : comment;
+  const needsSignature = comment && author !== createdBy;
+  return needsSignature ? comment.replace(signature, "") + signature : comment;
 }
 
 /**
@@ -160,11 +163,11 @@ function signed(comment, author, { createdBy }) {
  * @param {Date | undefined} end
  */
 async function store(silences, author, comment, end) {
-  const current = await Promise.all(silences.map(({ id = "" }) => api.silence(id)));
-  if (!current.every(holds)) {
+  const storedSilences = await Promise.all(silences.map(({ id = "" }) => api.silence(id)));
+  if (!storedSilences.every(holds)) {
     throw new Error(`${ENDED} Nothing is saved.`);
   }
-  for (const silence of current) {
+  for (const silence of storedSilences) {
     const commented = comment === undefined ? silence : withComment(silence, signed(comment, author, silence));
     await api.setSilence({ ...commented, endsAt: end?.toISOString() ?? silence.endsAt });
   }

@@ -8,7 +8,7 @@ import * as api from "../common/api.js";
 import { ask } from "../common/request.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
-/** @typedef {{ id: string, group: import("../common/api.js").OpenGroup | undefined } | undefined} Found */
+/** @typedef {{ id: string, group: import("../common/api.js").OpenGroup | undefined } | undefined} LinkedGroup */
 
 /** Alerts that come with a group. Most groups have fewer. */
 export const LOADED = 100;
@@ -23,11 +23,15 @@ const SHOWN = { heartbeats: true };
  */
 const MODULES = ["./group.js", "./acknowledgement.js", "./group_alerts.js", "./group_table.js", "./narrowing.js"];
 
-const first = readAddress(location.hash);
-/** What the page was opened with, until a view takes it. @type {{ hash: string, found: Promise<Found> } | undefined} */
-let early = first.view === "group" ? { hash: location.hash, found: find(first) } : undefined;
+const initialAddress = readAddress(location.hash);
+/**
+ * The search for the address with which the web UI was opened, until a view takes it.
+ *
+ * @type {{ hash: string, lookup: Promise<LinkedGroup> } | undefined}
+ */
+let early = initialAddress.view === "group" ? { hash: location.hash, lookup: find(initialAddress) } : undefined;
 if (early) {
-  early.found.catch(() => {}); // The view that takes the result gets the error.
+  early.lookup.catch(() => {}); // The view that takes the result gets the error.
   // The view gets this error when it imports the module.
   Promise.all(MODULES.map((path) => import(path))).catch(() => {});
 }
@@ -35,12 +39,12 @@ if (early) {
 /**
  * The id of a group, and the group itself unless all its alerts have ended; nothing if there has been no such group.
  *
- * @param {Address} address as it was read from that of the page
+ * @param {Address} address as it was read from that of the web UI
  */
 export function findGroup(address) {
-  const begun = early?.hash === location.hash ? early.found : find(address);
+  const lookup = early?.hash === location.hash ? early.lookup : find(address);
   early = undefined;
-  return begun;
+  return lookup;
 }
 
 /**
@@ -48,7 +52,7 @@ export function findGroup(address) {
  * may also search for the fingerprint of one alert. The history knows the id when that alert has ended, or all have.
  *
  * @param {Address} address
- * @returns {Promise<Found>}
+ * @returns {Promise<LinkedGroup>}
  */
 async function find({ id, matchers, words, receiver, unread }) {
   if (id) {
@@ -58,16 +62,19 @@ async function find({ id, matchers, words, receiver, unread }) {
     return undefined;
   }
   const labels = textOf(Object.fromEntries(matchers.map(({ name, value }) => [name, value])));
-  const wanted = { matchers, receiver: receiverOfLink(receiver) };
+  const selection = { matchers, receiver: receiverOfLink(receiver) };
   const [firing, withAlert] = await Promise.all([
-    findFiring(wanted, labels),
-    words.length > 0 ? firingId({ ...wanted, words }, labels) : undefined,
+    findFiring(selection, labels),
+    words.length > 0 ? firingId({ ...selection, words }, labels) : undefined,
   ]);
   if (firing && words.length === 0) {
     return firing;
   }
-  const meant = withAlert ?? (await notifiedId(wanted, labels, words[0], firing?.id));
-  return meant && meant !== firing?.id ? withId(meant) : firing;
+  const linkedId = withAlert ?? (await notifiedId(selection, labels, words[0], firing?.id));
+  if (linkedId && linkedId !== firing?.id) {
+    return withId(linkedId);
+  }
+  return firing;
 }
 
 /**
@@ -95,7 +102,8 @@ export async function missingFrom(group, address) {
   if (!linked || group.worst.some(({ fingerprint }) => fingerprint === linked)) {
     return undefined;
   }
-  return group.worst.length >= LOADED && (await api.group(group.id, 1, { words: [linked] })) ? undefined : linked;
+  const firesBeyondLoaded = group.worst.length >= LOADED && (await api.group(group.id, 1, { words: [linked] }));
+  return firesBeyondLoaded ? undefined : linked;
 }
 
 /** @param {string} id */
@@ -106,29 +114,29 @@ async function withId(id) {
 /**
  * Mostly one group has the labels, and comes at once with its alerts.
  *
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  * @param {string} labels
- * @returns {Promise<Found>}
+ * @returns {Promise<LinkedGroup>}
  */
-async function findFiring(wanted, labels) {
-  const { groups } = await api.openGroups({ ...wanted, shown: SHOWN }, { limit: ALIKE, alerts: LOADED });
+async function findFiring(selection, labels) {
+  const { groups } = await api.openGroups({ ...selection, shown: SHOWN }, { limit: ALIKE, alerts: LOADED });
   const group = groups.find((candidate) => textOf(candidate.labels) === labels);
   if (group) {
     return { id: group.id, group };
   }
-  const id = groups.length > 0 && (await firingId(wanted, labels));
+  const id = groups.length > 0 && (await firingId(selection, labels));
   return id ? withId(id) : undefined;
 }
 
 /**
  * This asks for plain groups, because the row of an incident may stand for a group with other labels.
  *
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  * @param {string} labels
  */
-async function firingId(wanted, labels) {
+async function firingId(selection, labels) {
   /** @type {api.Summary} */
-  const { groups } = await ask(`alerts/groups/summary?${api.query(wanted, { limit: 1000 })}`);
+  const { groups } = await ask(`alerts/groups/summary?${api.query(selection, { limit: 1000 })}`);
   return groups.find((group) => textOf(group.labels) === labels)?.id;
 }
 
@@ -136,22 +144,24 @@ async function firingId(wanted, labels) {
  * Of the groups with these labels, the one that has notified an alert. Failing that, it is the one that fires, or the
  * one that has notified last.
  *
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  * @param {string} labels
  * @param {string} [fingerprint]
  * @param {string} [firing] the id of such a group that has alerts now
  */
-async function notifiedId(wanted, labels, fingerprint, firing) {
+async function notifiedId(selection, labels, fingerprint, firing) {
   /** @param {{ group?: string, limit: number, alerts: number }} page */
   const notifications = (page) =>
-    api.history({ event: "notified", ...page }, wanted).then(
+    api.history({ event: "notified", ...page }, selection).then(
       ({ entries }) => entries,
       () => [], // The history may be switched off.
     );
   const groups = (await notifications({ limit: 50, alerts: 1 })).flatMap(({ group }) => group ?? []);
   const notified = groups.filter((group) => textOf(group.labels) === labels).map(({ id }) => id);
   const ids = [...new Set(firing ? [firing, ...notified] : notified)];
-  for (const id of fingerprint ? ids.slice(1) : []) {
+  // The first id is the answer unless another group has notified the alert.
+  const otherIds = fingerprint ? ids.slice(1) : [];
+  for (const id of otherIds) {
     const entries = await notifications({ group: id, limit: 10, alerts: 1000 });
     if (entries.some(({ alerts }) => alerts.some((alert) => alert.fingerprint === fingerprint))) {
       return id;

@@ -10,7 +10,7 @@ import { h } from "../common/dom.js";
 import { row, rowsOf } from "../alerts/group_row.js";
 import { act, acknowledge, amendByIds, takeBack } from "../common/acknowledging.js";
 import { groupAddress, newSilenceAddress } from "../common/address.js";
-import { besides, labelList, PLACES, shared } from "../common/labels.js";
+import { besides, labelList, LOCATION_LABELS, shared } from "../common/labels.js";
 import { literal } from "../common/matchers.js";
 import * as user from "../common/user.js";
 import { commentOf, namedBy } from "./acknowledgement.js";
@@ -25,12 +25,12 @@ import { formatTime, short, utc } from "../common/times.js";
 /** @typedef {import("../common/api.js").Texts} Texts */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
 /** @typedef {{ at: string, by: "sender" | "expiry" | "unknown" }} End when the last alert ended, and how they did */
-/** @typedef {Entry["alerts"][number]} Member an alert that the group had */
+/** @typedef {Entry["alerts"][number]} FormerAlert an alert that the group had */
 /**
  * @typedef {object} Fate
  * @property {string} id
- * @property {api.Wanted} wanted selects the alerts of the group that the buttons are for
- * @property {Member[]} members without those whose incident is over, while that of others goes on
+ * @property {api.AlertSelection} selection selects the alerts of the group that the buttons are for
+ * @property {FormerAlert[]} formerAlerts without those whose incident is over, while that of others goes on
  * @property {boolean} isOfOthers whether the alert of the link is not among them
  * @property {Texts} labels that the alerts had in common
  * @property {Matcher[]} matchers that select the alerts of the rows
@@ -63,59 +63,74 @@ const ENDS = {
   },
   unknown: { title: "Ended at ", why: "its source resolved it, or stopped sending it" },
 };
-/** The labels of a fingerprint never change, so a refresh need not look for them again. @type {Member | undefined} */
+/**
+ * The labels of a fingerprint never change, so a refresh need not look for them again.
+ *
+ * @type {FormerAlert | undefined}
+ */
 let lastRecorded;
 
 /**
  * @param {string} id of the group; empty if it is not known
  * @param {import("../common/address.js").Address} address
- * @param {import("./narrowing.js").Wanted} wanted of its alerts
- * @param {api.OpenGroup} [last] the group as it was last shown
+ * @param {import("./narrowing.js").AlertSelection} selection of its alerts
+ * @param {api.OpenGroup} [lastShown] the group as it was last shown
  * @returns {Promise<Fate>}
  */
-export async function fateOf(id, address, wanted, last) {
-  const link = address.id
-    ? { matchers: [] }
-    : { matchers: address.matchers, receiver: receiverOfLink(address.receiver) };
-  const { notifications, changes, unread } = await recordOf(id, id ? { matchers: wanted.matchers } : link);
+export async function fateOf(id, address, selection, lastShown) {
+  /** @type {{ matchers: Matcher[], receiver?: string }} */
+  let link = { matchers: [] };
+  if (!address.id) {
+    link = { matchers: address.matchers, receiver: receiverOfLink(address.receiver) };
+  }
+  const { notifications, changes, unread } = await recordOf(id, id ? { matchers: selection.matchers } : link);
   // The buttons also take the alerts that had left the group before it was last shown. The history cannot search words.
-  const earlier = last && wanted.words.length > 0 ? [] : membersIn(notifications.length > 0 ? notifications : changes);
-  const recorded = eachOnce([...(last?.worst ?? []), ...earlier]);
-  const members = recorded.length > 0 ? recorded : await namedInLink(address);
-  const labels = shared([...members.map((member) => member.labels), ...(last ? [last.commonLabels] : [])]);
-  const firing = await stillFiring(members, changes);
+  const isSearchByWords = lastShown && selection.words.length > 0;
+  const entries = notifications.length > 0 ? notifications : changes;
+  const earlier = isSearchByWords ? [] : alertsOfLastOutage(entries);
+  const recorded = eachOnce([...(lastShown?.worst ?? []), ...earlier]);
+  const formerAlerts = recorded.length > 0 ? recorded : await namedInLink(address);
+  const labels = shared([
+    ...formerAlerts.map((formerAlert) => formerAlert.labels),
+    ...(lastShown ? [lastShown.commonLabels] : []),
+  ]);
+  const firing = await stillFiring(formerAlerts, changes);
   const end = firing.length > 0 ? undefined : endIn(changes);
-  const isKnown = members.length > 0;
-  const matchers = isKnown ? covering(firing.length > 0 ? firing : members) : link.matchers;
+  const isKnown = formerAlerts.length > 0;
+  const alertsToCover = firing.length > 0 ? firing : formerAlerts;
+  const matchers = isKnown ? covering(alertsToCover) : link.matchers;
   const linked = fingerprintIn(address);
   // Without a history, only the node knows whether the alert of the link is in a gap. If it is not, the node refuses.
   const unrecorded = linked && unread && !isKnown ? [linked] : [];
-  const isInGap = unrecorded.length > 0 || Boolean(id && (end ? nowMs() - Date.parse(end.at) < QUIET_MS : last));
+  const hasFiredRecently = end ? nowMs() - Date.parse(end.at) < QUIET_MS : Boolean(lastShown);
+  const isInGap = unrecorded.length > 0 || Boolean(id && hasFiredRecently);
   const [moved, alike, silences] = await Promise.all([
     firing.length > 0 ? groupsWith({ matchers }, id) : [],
     !isKnown && matchers.length > 0 ? groupsWith({ matchers }, id) : [],
     isInGap ? silencesOf(labels) : [],
     user.firstAnswer,
   ]);
-  const isAllowed = isKnown ? members.some(isOwn) : user.scopesFor(matchers).length > 0;
+  const isAllowed = isKnown ? formerAlerts.some(isOwn) : user.scopesFor(matchers).length > 0;
   // Only some alerts of a large group are known, and a silence that names them would miss the others.
-  const isCut = members.length >= ASKED.alerts;
+  const isCut = formerAlerts.length >= ASKED.alerts;
   const silenced = isCut ? matchersOf(labels) : matchers;
-  const silenceAddress = silenced.length > 0 ? newSilenceAddress(silenced, isKnown ? { from: id } : link) : "";
-  const isOfOthers = Boolean(linked) && isKnown && !isCut && !members.some(({ fingerprint }) => fingerprint === linked);
+  const origin = isKnown ? { from: id } : link;
+  const silenceAddress = silenced.length > 0 ? newSilenceAddress(silenced, origin) : "";
+  const isOfOthers =
+    Boolean(linked) && isKnown && !isCut && !formerAlerts.some(({ fingerprint }) => fingerprint === linked);
   return {
     id,
     isOfOthers,
-    wanted: unrecorded.length > 0 ? { matchers, words: unrecorded } : wanted,
-    members: end && isInGap ? ongoing(members, changes) : members,
+    selection: unrecorded.length > 0 ? { matchers, words: unrecorded } : selection,
+    formerAlerts: end && isInGap ? ongoing(formerAlerts, changes) : formerAlerts,
     labels,
     matchers,
     moved,
     alike,
     end,
     isInGap,
-    acknowledgements: naming(silences, [...unrecorded, ...members.map(({ fingerprint }) => fingerprint)]),
-    silence: coveringAll(silences, members),
+    acknowledgements: naming(silences, [...unrecorded, ...formerAlerts.map(({ fingerprint }) => fingerprint)]),
+    silence: coveringAll(silences, formerAlerts),
     isAllowed,
     silenceAddress,
     unread,
@@ -127,22 +142,21 @@ export async function fateOf(id, address, wanted, last) {
  *
  * @param {string} fingerprint
  * @param {api.OpenGroup} group
- * @param {api.OpenGroup} [last] the group as it was last shown with that alert
+ * @param {api.OpenGroup} [lastShown] the group as it was last shown with that alert
  * @returns {Promise<Fate>}
  */
-export async function fateOfAlert(fingerprint, { id, worst }, last) {
-  const isLinked = (/** @type {Member} */ alert) => alert.fingerprint === fingerprint;
-  const seen = last?.worst.find(isLinked);
-  const member = seen ?? (await recordedAlert(id, fingerprint));
-  const [members, labels] = [member ? [member] : [], member?.labels ?? {}];
+export async function fateOfAlert(fingerprint, { id, worst }, lastShown) {
+  const isLinked = (/** @type {FormerAlert} */ alert) => alert.fingerprint === fingerprint;
+  const seen = lastShown?.worst.find(isLinked);
+  const formerAlert = seen ?? (await recordedAlert(id, fingerprint));
+  const formerAlerts = formerAlert ? [formerAlert] : [];
+  const labels = formerAlert?.labels ?? {};
   // Another alert may have all labels of this one, and more.
   const wider = worst.filter((alert) => Object.keys(besides(labels, alert.labels)).length === 0);
   const absent = Object.fromEntries(wider.flatMap((alert) => Object.keys(alert.labels).map((name) => [name, ""])));
-  const matchers = member ? matchersOf({ ...absent, ...labels }) : [];
+  const matchers = formerAlert ? matchersOf({ ...absent, ...labels }) : [];
   const [changes, moved] = await Promise.all([
-    member
-      ? api.history({ event: ["fired", "ended"], limit: 1, alerts: 1 }, { matchers }).catch(() => undefined)
-      : undefined,
+    formerAlert && api.history({ event: ["fired", "ended"], limit: 1, alerts: 1 }, { matchers }).catch(() => undefined),
     groupsWith({ matchers, words: [fingerprint] }, id),
     user.firstAnswer,
   ]);
@@ -150,12 +164,12 @@ export async function fateOfAlert(fingerprint, { id, worst }, last) {
   const isInGap = end ? nowMs() - Date.parse(end.at) < QUIET_MS : Boolean(seen);
   const silences = isInGap ? await silencesOf(labels) : [];
   return {
-    ...{ id, wanted: { matchers }, members, labels, matchers, moved, alike: [], end, isInGap },
+    ...{ id, selection: { matchers }, formerAlerts, labels, matchers, moved, alike: [], end, isInGap },
     acknowledgements: naming(silences, [fingerprint]),
-    silence: coveringAll(silences, members),
+    silence: coveringAll(silences, formerAlerts),
     isOfOthers: false,
     isAllowed: user.maySilence(matchers),
-    silenceAddress: member ? newSilenceAddress(matchers) : "",
+    silenceAddress: formerAlert ? newSilenceAddress(matchers) : "",
   };
 }
 
@@ -165,12 +179,12 @@ export async function fateOfAlert(fingerprint, { id, worst }, last) {
  * @param {Fate} fate of the alert of the link
  * @param {api.OpenGroup} group
  */
-export async function goesOnElsewhere({ members, labels, end }, { id }) {
+export async function goesOnElsewhere({ formerAlerts, labels, end }, { id }) {
   // The history has only the second in which an alert has ended.
   const endedMs = end ? Date.parse(end.at) + 1000 : nowMs();
   const isSibling = (/** @type {api.Alert} */ alert) =>
     Object.keys({ ...besides(labels, alert.labels), ...besides(alert.labels, labels) }).every(isOfInstance);
-  if (members.length === 0) {
+  if (formerAlerts.length === 0) {
     return false;
   }
   // The group is asked for again, because the search for a link lists only that link's receiver with each alert.
@@ -191,7 +205,7 @@ function namesOf(receivers) {
 
 /** @param {string} name of a label */
 function isOfInstance(name) {
-  return name === "uid" || (name !== "service" && PLACES.includes(name));
+  return name === "uid" || (name !== "service" && LOCATION_LABELS.includes(name));
 }
 
 /**
@@ -210,11 +224,11 @@ async function recordedAlert(id, fingerprint) {
 
 /**
  * @param {string} id empty if it is not known
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  */
-async function recordOf(id, wanted, page = ASKED) {
+async function recordOf(id, selection, page = ASKED) {
   const entriesOf = async (/** @type {string[]} */ event) =>
-    (await api.history({ event, ...page, ...(id && { group: id }) }, wanted)).entries;
+    (await api.history({ event, ...page, ...(id && { group: id }) }, selection)).entries;
   try {
     const [notifications, changes] = await Promise.all([entriesOf(["notified"]), entriesOf(["fired", "ended"])]);
     return { notifications, changes };
@@ -229,7 +243,10 @@ async function recordOf(id, wanted, page = ASKED) {
  * @param {import("../common/address.js").Address} address
  */
 async function namedInLink({ id, matchers, words }) {
-  const alerts = id || words.length === 0 ? [] : await api.alerts({ matchers, words });
+  if (id || words.length === 0) {
+    return [];
+  }
+  const alerts = await api.alerts({ matchers, words });
   return alerts.filter(({ fingerprint }) => words.includes(fingerprint));
 }
 
@@ -238,53 +255,61 @@ async function namedInLink({ id, matchers, words }) {
  *
  * @param {Entry[]} entries the newest first
  */
-function membersIn(entries) {
+function alertsOfLastOutage(entries) {
   const recent = entries.filter(({ at }) => Date.parse(entries[0].at) - Date.parse(at) < OUTAGE_MS);
   return eachOnce(recent.flatMap(({ alerts }) => alerts));
 }
 
-/** @param {Member[]} members */
-function eachOnce(members) {
-  return [...new Map(members.map((member) => [member.fingerprint, member])).values()];
+/** @param {FormerAlert[]} formerAlerts */
+function eachOnce(formerAlerts) {
+  return [...new Map(formerAlerts.map((formerAlert) => [formerAlert.fingerprint, formerAlert])).values()];
 }
 
 /**
- * @param {Member[]} members
+ * @param {FormerAlert[]} formerAlerts
  * @param {Entry[]} changes the newest first
  */
-async function stillFiring(members, changes) {
+async function stillFiring(formerAlerts, changes) {
   const lastEvents = new Map(
     [...changes].reverse().flatMap(({ event, alerts }) => alerts.map(({ fingerprint }) => [fingerprint, event])),
   );
-  const followed = members.filter(({ fingerprint }) => lastEvents.get(fingerprint) !== "ended").slice(0, FOLLOWED);
+  const followed = formerAlerts.filter(({ fingerprint }) => lastEvents.get(fingerprint) !== "ended").slice(0, FOLLOWED);
   const candidates = followed.length > 0 ? await api.alerts({ matchers: covering(followed) }) : [];
-  return followed.filter((member) => candidates.some(({ fingerprint }) => fingerprint === member.fingerprint));
+  return followed.filter((formerAlert) =>
+    candidates.some(({ fingerprint }) => fingerprint === formerAlert.fingerprint),
+  );
 }
 
 /**
  * The alerts whose incidents go on, or all if only some alerts of a large group are known and none of those does.
  *
- * @param {Member[]} members
+ * @param {FormerAlert[]} formerAlerts
  * @param {Entry[]} changes
  */
-function ongoing(members, changes) {
+function ongoing(formerAlerts, changes) {
   const recent = changes.filter(({ at }) => nowMs() - Date.parse(at) < QUIET_MS);
   const fingerprints = new Set(recent.flatMap(({ alerts }) => alerts).map(({ fingerprint }) => fingerprint));
-  const known = members.filter(({ fingerprint }) => fingerprints.has(fingerprint));
-  return known.length > 0 && recent.length < ASKED.limit ? known : members;
+  const recentAlerts = formerAlerts.filter(({ fingerprint }) => fingerprints.has(fingerprint));
+  const areRecentKnown = recentAlerts.length > 0 && recent.length < ASKED.limit;
+  return areRecentKnown ? recentAlerts : formerAlerts;
 }
 
 /**
- * Matchers for some alerts and few others: their common labels, and the values of those that differ, as far as they fit.
+ * Matchers for some alerts and few others: their common labels, and the values of those that differ, as far as they
+ * fit.
  *
- * @param {Member[]} members
+ * @param {FormerAlert[]} formerAlerts
  */
-function covering(members) {
-  const common = shared(members.map(({ labels }) => labels));
+function covering(formerAlerts) {
+  const common = shared(formerAlerts.map(({ labels }) => labels));
   const matchers = matchersOf(common);
   let room = EXPRESSION_CHARS;
-  for (const name of new Set(["alertname", ...PLACES, ...members.flatMap(({ labels }) => Object.keys(labels))])) {
-    const values = [...new Set(members.map(({ labels }) => labels[name] ?? ""))];
+  for (const name of new Set([
+    "alertname",
+    ...LOCATION_LABELS,
+    ...formerAlerts.flatMap(({ labels }) => Object.keys(labels)),
+  ])) {
+    const values = [...new Set(formerAlerts.map(({ labels }) => labels[name] ?? ""))];
     const value = values.sort().map(literal).join("|");
     if (values.length > 1 && value.length <= room) {
       matchers.push({ name, op: "=~", value });
@@ -295,24 +320,26 @@ function covering(members) {
 }
 
 /**
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  * @param {string} id of a group to leave out, which may just have come back
  */
-async function groupsWith(wanted, id) {
-  const { groups } = await api.summary({ ...wanted, shown: { heartbeats: true } });
+async function groupsWith(selection, id) {
+  const { groups } = await api.summary({ ...selection, shown: { heartbeats: true } });
   return groups.filter((group) => group.id !== id && !group.receivers.some((receiver) => receiver.groups.includes(id)));
 }
 
 /**
  * When the last alert ended, if every alert that fired has ended since. Where an entry lists only some of its alerts,
- * the numbers decide. One alert whose last end is an expiry makes that of all one.
+ * the numbers decide. If the last end of any alert is an expiry, the whole group counts as expired.
  *
  * @param {Entry[]} entries the newest first
  * @returns {End | undefined}
  */
 function endIn(entries) {
-  const [ended, causes] = [new Set(), new Set()];
-  let [count, isCut] = [0, false];
+  const ended = new Set();
+  const causes = new Set();
+  let count = 0;
+  let isCut = false;
   for (const { event, alerts, total, endedBy } of entries) {
     isCut ||= alerts.length < total;
     if (event === "ended") {
@@ -325,14 +352,20 @@ function endIn(entries) {
       }
     } else {
       count -= total;
-      if (isCut ? count < 0 : !alerts.every(({ fingerprint }) => ended.has(fingerprint))) {
+      const lacksEnd = isCut ? count < 0 : !alerts.every(({ fingerprint }) => ended.has(fingerprint));
+      if (lacksEnd) {
         return undefined;
       }
     }
   }
   const at = entries.find(({ event }) => event === "ended")?.at;
-  const by = causes.has("expiry") ? "expiry" : causes.has(undefined) ? "unknown" : "sender";
-  return at ? { at, by } : undefined;
+  if (!at) {
+    return undefined;
+  }
+  if (causes.has("expiry")) {
+    return { at, by: "expiry" };
+  }
+  return { at, by: causes.has(undefined) ? "unknown" : "sender" };
 }
 
 /**
@@ -340,8 +373,10 @@ function endIn(entries) {
  *
  * @param {Fate} fate
  */
-export function isMixed({ members, labels }) {
-  return members.some((member) => Object.keys(besides(member.labels, labels)).some((name) => !PLACES.includes(name)));
+export function isMixed({ formerAlerts, labels }) {
+  return formerAlerts.some((formerAlert) =>
+    Object.keys(besides(formerAlert.labels, labels)).some((name) => !LOCATION_LABELS.includes(name)),
+  );
 }
 
 /** @param {Fate} fate */
@@ -354,41 +389,41 @@ export function describe(fate) {
   }
   const at = end && new Date(end.at);
   const { title, why } = ENDS[end?.by ?? "unknown"];
+  let heading;
+  let explanation;
+  if (at) {
+    heading = h("h1", {}, title, h("time", { datetime: end.at, title: utc(at) }, formatTime(at)));
+    explanation = `The last alert ended ${short(nowMs() - at.getTime())} ago: ${why}. `;
+  } else {
+    heading = h("h1", {}, "Not known to be resolved");
+    explanation = "No such alerts are known, and there is no record of their end. Check their source. ";
+  }
   return h(
     "div",
     {},
-    at
-      ? h("h1", {}, title, h("time", { datetime: end.at, title: utc(at) }, formatTime(at)))
-      : h("h1", {}, "Not known to be resolved"),
+    heading,
     labelList(labels, []),
-    h(
-      "p",
-      {},
-      at
-        ? `The last alert ended ${short(nowMs() - at.getTime())} ago: ${why}. `
-        : "No such alerts are known, and there is no record of their end. Check their source. ",
-      unread && `The history cannot be asked: ${unread}. `,
-    ),
+    h("p", {}, explanation, unread && `The history cannot be asked: ${unread}. `),
     fate.isOfOthers &&
       h("p", { class: "part" }, "The alert of your link was not found among these, which may be another team's."),
-    fate.isInGap && differences(fate.members, labels, fate.id, fate.wanted),
+    fate.isInGap && differences(fate.formerAlerts, labels, fate.id, fate.selection),
     offers(fate, subjectOf(fate)),
     h("p", {}, h("a", { href: "#/alerts" }, "What is firing now")),
     alike.length > 0 && [h("h2", {}, "These have the labels of the link, but may be other alerts"), list(alike)],
   );
 }
 
-/** @param {Member} member */
-function isOwn(member) {
-  return user.maySilence(matchersOf(member.labels));
+/** @param {FormerAlert} formerAlert */
+function isOwn(formerAlert) {
+  return user.maySilence(matchersOf(formerAlert.labels));
 }
 
 /** @param {Fate} fate */
 function subjectOf(fate) {
-  if (fate.members.length === 0) {
+  if (fate.formerAlerts.length === 0) {
     return "the alert of your link";
   }
-  if (!fate.members.every(isOwn)) {
+  if (!fate.formerAlerts.every(isOwn)) {
     return "yours";
   }
   return isMixed(fate) ? "all of these" : "the incident";
@@ -399,19 +434,21 @@ function subjectOf(fate) {
  * @param {Texts} shown the labels that the view has already
  */
 export function describeAlert(fate, shown) {
-  const { members, labels, moved, end } = fate;
-  const state =
-    moved.length > 0
-      ? h("a", { href: groupAddress(moved[0].id, fate.wanted) }, "It fires in another group")
-      : end
-        ? `${ENDS[end.by].title}${formatTime(new Date(end.at))}`
-        : "It is gone, but not known to be resolved";
+  const { formerAlerts, labels, moved, end } = fate;
+  let state;
+  if (moved.length > 0) {
+    state = h("a", { href: groupAddress(moved[0].id, fate.selection) }, "It fires in another group");
+  } else if (end) {
+    state = `${ENDS[end.by].title}${formatTime(new Date(end.at))}`;
+  } else {
+    state = "It is gone, but not known to be resolved";
+  }
   return h(
     "div",
     { class: "of-link" },
     h("p", {}, h("b", {}, "The alert of your link. "), state, "."),
     labelList(besides(labels, shown), []),
-    members.length > 0 && moved.length === 0 && offers(fate, "this alert"),
+    formerAlerts.length > 0 && moved.length === 0 && offers(fate, "this alert"),
   );
 }
 
@@ -421,7 +458,10 @@ export function describeAlert(fate, shown) {
  * @param {Fate} fate
  * @param {string} subject what the button acknowledges
  */
-function offers({ id, wanted, members, end, isInGap, acknowledgements, silence, isAllowed, silenceAddress }, subject) {
+function offers(
+  { id, selection, formerAlerts, end, isInGap, acknowledgements, silence, isAllowed, silenceAddress },
+  subject,
+) {
   if (silence && acknowledgements.length === 0) {
     const until = `by ${silence.createdBy || "somebody"} until ${formatTime(new Date(silence.endsAt))}`;
     return [
@@ -434,27 +474,36 @@ function offers({ id, wanted, members, end, isInGap, acknowledgements, silence, 
     ];
   }
   const named = new Set(acknowledgements.flatMap(namedBy));
-  const open = members.filter(({ fingerprint }) => !named.has(fingerprint));
-  const isTaken = acknowledgements.length > 0 && open.length === 0;
-  const foreign = members.filter((member) => !isOwn(member)).map(({ fingerprint }) => fingerprint);
+  const unacknowledged = formerAlerts.filter(({ fingerprint }) => !named.has(fingerprint));
+  const isTaken = acknowledgements.length > 0 && unacknowledged.length === 0;
+  const foreign = formerAlerts.filter((formerAlert) => !isOwn(formerAlert)).map(({ fingerprint }) => fingerprint);
   const ids = acknowledgements
     .filter((silence) => !namedBy(silence).some((fingerprint) => foreign.includes(fingerprint)))
     .map((silence) => silence.id ?? "");
   const isPartly = acknowledgements.length > 0 && !isTaken;
-  const canAcknowledge = isInGap && (isPartly ? open.some(isOwn) : !isTaken);
+  const hasAlertsToTake = isPartly ? unacknowledged.some(isOwn) : !isTaken;
+  const canAcknowledge = isInGap && hasAlertsToTake;
   const lines = acknowledgements.map((silence) => {
     const until = formatTime(new Date(silence.endsAt));
     const comment = commentOf(silence);
-    return `${isPartly ? "Partly acknowledged" : "Acknowledged"} by ${silence.createdBy} until ${until} at most${comment ? `: ${comment}` : "."}`;
+    const state = isPartly ? "Partly acknowledged" : "Acknowledged";
+    const ending = comment ? `: ${comment}` : ".";
+    return `${state} by ${silence.createdBy} until ${until} at most${ending}`;
   });
-  const outlook = isInGap
-    ? `If it fires again within five minutes, it is the same incident. ${isTaken ? "Its repeats and escalation wait." : "Acknowledging that holds back its repeats and escalation."}`
-    : "If it fires again, it notifies anew, unless it is silenced.";
+  let outlook = "If it fires again, it notifies anew, unless it is silenced.";
+  if (isInGap) {
+    outlook = "If it fires again within five minutes, it is the same incident. ";
+    if (isTaken) {
+      outlook += "Its repeats and escalation wait.";
+    } else {
+      outlook += "Acknowledging that holds back its repeats and escalation.";
+    }
+  }
   const buttons = [
     canAcknowledge &&
-      button("acknowledge", `Acknowledge ${isPartly ? "the rest" : subject}`, () => acknowledge({ id }, wanted)),
+      button("acknowledge", `Acknowledge ${isPartly ? "the rest" : subject}`, () => acknowledge({ id }, selection)),
     ids.length > 0 && button("amend", "Comment…", () => amendByIds(ids)),
-    ids.length > 0 && button("back", "Take back", () => takeBack({ id }, wanted)),
+    ids.length > 0 && button("back", "Take back", () => takeBack({ id }, selection)),
     silenceAddress && h("a", { class: "button silencing", href: silenceAddress }, "Silence…"),
   ];
   return [

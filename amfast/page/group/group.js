@@ -18,7 +18,7 @@ import {
   linksIn,
   MEANINGS,
   nameOf,
-  PLACES,
+  LOCATION_LABELS,
   summaryOf,
   sumOf,
   withCommas,
@@ -30,40 +30,40 @@ import * as user from "../common/user.js";
 
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/api.js").OpenGroup} OpenGroup */
-/** @typedef {import("./narrowing.js").Wanted} Wanted */
+/** @typedef {import("./narrowing.js").AlertSelection} AlertSelection */
 /**
  * Which alerts of a group the head of the view is about.
  *
  * @typedef {object} Scope
- * @property {Wanted} wanted selects them
+ * @property {AlertSelection} selection selects them
  * @property {number} more how many other alerts the group has
  * @property {boolean} isOfOthers whether none of them is what the link or the filter means
  * @property {import("./gone_group.js").Fate} [linked] what has become of the alert of the link, if it is not among them
  */
 /** @typedef {Awaited<ReturnType<typeof factsOf>> & Scope} Facts */
 
-/** @type {Wanted} */
+/** @type {AlertSelection} */
 const ALL = { matchers: [], words: [] };
 const INHIBITORS = 5;
 /** The history gets the end of an alert a moment after the list has lost it. */
 const RECORDED_MS = 2_000;
 
 /**
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {Address} address
  */
-export async function open(place, address) {
+export async function open(container, address) {
   if (address.unread && !address.id) {
     const href = alertsAddress({ matchers: address.matchers, receiver: address.receiver });
-    place.append(
+    container.append(
       h("h1", {}, "Which group?"),
       h("p", { class: "problem", role: "alert" }, `This part of the link cannot be read: ${address.unread}`),
       h("p", {}, h("a", { href }, "What is firing with these labels")),
     );
     return { title: "Group" };
   }
-  const found = await findGroup(address);
-  const id = found?.id ?? "";
+  const linkedGroup = await findGroup(address);
+  const id = linkedGroup?.id ?? "";
   const hash = location.hash;
   const head = h("div", { class: "about" });
   const rest = h("div");
@@ -76,12 +76,14 @@ export async function open(place, address) {
   /** @type {Facts | undefined} */
   let facts;
   /** @type {OpenGroup | undefined} */
-  let last;
+  let lastShown;
   /** @type {typeof import("./gone_group.js") | undefined} */
-  let gone;
-  let [turn, isRetried, isAmbiguous] = [0, false, false];
-  place.append(h("div", { class: "column" }, head, rest, list.section), side);
-  await take(found?.group);
+  let goneModule;
+  let turn = 0;
+  let isRetried = false;
+  let isAmbiguous = false;
+  container.append(h("div", { class: "column" }, head, rest, list.section), side);
+  await take(linkedGroup?.group);
   if (address.acknowledge) {
     afterFrame(() => button()?.focus());
   }
@@ -92,13 +94,13 @@ export async function open(place, address) {
     return isAmbiguous ? null : /** @type {HTMLElement | null} */ (head.querySelector(".actions .acknowledge"));
   }
 
-  /** @param {string} what */
-  async function refresh(what) {
-    if (what === "minute" && facts) {
+  /** @param {string} topic */
+  async function refresh(topic) {
+    if (topic === "minute" && facts) {
       paint(facts); // Durations go on even if the node does not answer.
     }
-    if (what !== "cluster") {
-      await askSoon(what !== "all");
+    if (topic !== "cluster") {
+      await askSoon(topic !== "all");
     }
   }
 
@@ -109,17 +111,18 @@ export async function open(place, address) {
   async function take(group, isLive) {
     const current = ++turn;
     const meant = group && (await meantOf(group, isLive));
-    const taken = meant && { ...(await factsOf(meant.part)), ...meant.scope };
+    const newFacts = meant && { ...(await factsOf(meant.part)), ...meant.scope };
     if (current !== turn) {
       return;
     }
-    if (!taken && facts?.linked) {
-      last = undefined; // The group has had other alerts since, which only the history knows.
+    if (!newFacts && facts?.linked) {
+      lastShown = undefined; // The group has had other alerts since, which only the history knows.
     }
-    facts = taken;
+    facts = newFacts;
     if (facts) {
       if (!facts.isOfOthers && !facts.linked) {
-        [last, isRetried] = [meant?.part, false];
+        lastShown = meant?.part;
+        isRetried = false;
       }
       paint(facts);
       awaitRecord(facts.linked);
@@ -144,21 +147,22 @@ export async function open(place, address) {
    * @returns {Promise<{ part: OpenGroup, scope: Scope }>}
    */
   async function meantOf(group, isLive) {
-    const wanted = list.entered();
-    const whole = { wanted: ALL, more: 0, isOfOthers: false };
-    if (wanted.matchers.length + wanted.words.length > 0) {
-      const part = await api.group(id, LOADED, { ...wanted, isLive });
-      return part
-        ? { part, scope: { wanted, more: sumOf(group.alerts) - sumOf(part.alerts), isOfOthers: false } }
-        : { part: group, scope: { ...whole, isOfOthers: true } };
+    const selection = list.entered();
+    const whole = { selection: ALL, more: 0, isOfOthers: false };
+    if (selection.matchers.length + selection.words.length > 0) {
+      const part = await api.group(id, LOADED, { ...selection, isLive });
+      if (!part) {
+        return { part: group, scope: { ...whole, isOfOthers: true } };
+      }
+      return { part, scope: { selection, more: sumOf(group.alerts) - sumOf(part.alerts), isOfOthers: false } };
     }
     const missing = await missingFrom(group, address);
     if (!missing) {
       return { part: group, scope: whole };
     }
-    gone ??= await import("./gone_group.js");
-    const linked = await gone.fateOfAlert(missing, group, last);
-    return { part: group, scope: { ...whole, isOfOthers: !(await gone.goesOnElsewhere(linked, group)), linked } };
+    goneModule ??= await import("./gone_group.js");
+    const linked = await goneModule.fateOfAlert(missing, group, lastShown);
+    return { part: group, scope: { ...whole, isOfOthers: !(await goneModule.goesOnElsewhere(linked, group)), linked } };
   }
 
   /**
@@ -181,7 +185,7 @@ export async function open(place, address) {
       about(
         facts,
         address,
-        facts.linked && gone?.describeAlert(facts.linked, facts.isOfOthers ? {} : facts.group.commonLabels),
+        facts.linked && goneModule?.describeAlert(facts.linked, facts.isOfOthers ? {} : facts.group.commonLabels),
       ),
     );
   }
@@ -205,18 +209,18 @@ export async function open(place, address) {
 
   /** @param {number} current */
   async function showFate(current) {
-    gone ??= await import("./gone_group.js");
-    const { fateOf, describe, isMixed } = gone;
-    const fate = await fateOf(id, address, list.entered(), last);
+    goneModule ??= await import("./gone_group.js");
+    const { fateOf, describe, isMixed } = goneModule;
+    const fate = await fateOf(id, address, list.entered(), lastShown);
     // Without a history, the id of the link's group is known only once it fires again.
     const isBack = !id && fate.moved.length === 1 && Boolean((await findGroup(address))?.group);
     if (current !== turn) {
       return;
     }
-    const isOpen = place.isConnected || location.hash === hash;
+    const isOpen = container.isConnected || location.hash === hash;
     if (fate.moved.length === 1 && !fate.isOfOthers && isOpen) {
       location.replace(
-        groupAddress(fate.moved[0].id, { ...fate.wanted, acknowledge: address.acknowledge, moved: !isBack }),
+        groupAddress(fate.moved[0].id, { ...fate.selection, acknowledge: address.acknowledge, moved: !isBack }),
       );
     }
     view.title = fate.labels.alertname ?? view.title;
@@ -228,13 +232,18 @@ export async function open(place, address) {
   function awaitRecord(fate) {
     if (fate && !fate.end && !isRetried) {
       isRetried = true;
-      setTimeout(() => place.isConnected && askSoon(false).catch(() => {}), RECORDED_MS);
+      setTimeout(() => {
+        if (container.isConnected) {
+          askSoon(false).catch(() => {});
+        }
+      }, RECORDED_MS);
     }
   }
 
   /** @param {KeyboardEvent} event */
   function press(event) {
-    if (facts && { a: !facts.allowed.acknowledge, s: !facts.allowed.silence }[event.key]) {
+    const isForbidden = facts && { a: !facts.allowed.acknowledge, s: !facts.allowed.silence }[event.key];
+    if (isForbidden) {
       user.noticeLimits();
     } else if (event.key === "s") {
       /** @type {HTMLElement | null} */ (head.querySelector(".actions .silencing"))?.click();
@@ -267,9 +276,19 @@ async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
     generatorURL: alerts[0]?.generatorURL ?? "",
   };
   const acknowledgements = silences.filter(isAcknowledgement).map(({ id = "" }) => id);
-  const others = silences.filter(({ id = "" }) => !acknowledgements.includes(id));
-  const members = alerts.map(({ labels }) => ({ labels }));
-  return { group, worst, members, silences: others, acknowledgements, silencedBy, inhibitors, inhibitedBy, allowed };
+  const ordinarySilences = silences.filter(({ id = "" }) => !acknowledgements.includes(id));
+  const loadedAlerts = alerts.map(({ labels }) => ({ labels }));
+  return {
+    group,
+    worst,
+    loadedAlerts,
+    silences: ordinarySilences,
+    acknowledgements,
+    silencedBy,
+    inhibitors,
+    inhibitedBy,
+    allowed,
+  };
 }
 
 /**
@@ -278,41 +297,42 @@ async function factsOf({ worst: alerts, silencedBy, inhibitedBy, ...group }) {
  * @param {Element} [linked] tells of the alert of the link, if that is not among these
  */
 function about(facts, address, linked) {
-  const { group, worst, allowed, wanted, more, isOfOthers } = facts;
+  const { group, worst, allowed, selection, more, isOfOthers } = facts;
   const { active } = group.alerts;
   const { commonLabels: labels, commonAnnotations: annotations } = group;
   const count = sumOf(group.alerts);
   const oldest = new Date(group.startsAt);
   const summary = summaryOf(annotations) || summaryOf(worst.annotations);
-  const others = Object.entries(annotations).filter(
+  const otherAnnotations = Object.entries(annotations).filter(
     ([, value]) => value && value !== summary && !webAddress(value.trim()),
   );
   const source = webAddress(worst.generatorURL);
-  const which = (/** @type {number} */ alerts) =>
-    !allowed.isAll
-      ? " yours"
-      : isOfOthers
-        ? ` ${alertCount(alerts).replace(" ", " other ")}`
-        : count + more > 1
-          ? ` ${alertCount(alerts)}`
-          : "";
+  const buttonObject = (/** @type {number} */ alerts) => {
+    if (!allowed.isAll) {
+      return " yours";
+    }
+    if (isOfOthers) {
+      return ` ${alertCount(alerts).replace(" ", " other ")}`;
+    }
+    return count + more > 1 ? ` ${alertCount(alerts)}` : "";
+  };
   // A silence cannot select by words, so it may cover more alerts than the search has left.
-  const silenced = wanted.words.length > 0 ? "" : which(count);
+  const silenced = selection.words.length > 0 ? "" : buttonObject(count);
   const buttons = h(
     "p",
     { class: "actions" },
-    active > 0 && allowed.acknowledge && acknowledgeButton(group, wanted, `Acknowledge${which(active)}`),
+    active > 0 && allowed.acknowledge && acknowledgeButton(group, selection, `Acknowledge${buttonObject(active)}`),
     allowed.silence &&
       h(
         "a",
-        { class: "button silencing", href: groupSilenceAddress(group, wanted) },
+        { class: "button silencing", href: groupSilenceAddress(group, selection) },
         `Silence${isOfOthers && allowed.isAll ? " the group" : silenced}…`,
       ),
     linksIn({ ...worst.annotations, ...annotations }),
     source && link(source, "Graph", { class: "button" }),
   );
   const actions = [
-    (address.acknowledge || !address.id) && active > 0 && differences(facts.members, labels, group.id, wanted),
+    (address.acknowledge || !address.id) && active > 0 && differences(facts.loadedAlerts, labels, group.id, selection),
     !allowed.isAll && h("p", { class: "limits" }, user.limits()),
     buttons.hasChildNodes() && buttons,
   ];
@@ -335,7 +355,7 @@ function about(facts, address, linked) {
     scopeNote(facts),
     address.acknowledge && actions,
     summary && texted("p", "text summary", summary),
-    others.map(([name, value]) =>
+    otherAnnotations.map(([name, value]) =>
       texted("p", "text", value, name === "description" ? false : h("span", { class: "name" }, `${name}: `)),
     ),
     h(
@@ -346,7 +366,7 @@ function about(facts, address, linked) {
       ` (${short(nowMs() - oldest.getTime())}) · ${receiversOf(group)}`,
     ),
     !address.acknowledge && actions,
-    notes(group, wanted, allowed),
+    notes(group, selection, allowed),
     !isOfOthers && linked,
     mutes(facts),
     labelList(labels, ["alertname", "severity"], (matcher) => alertsAddress({ matchers: [matcher] })),
@@ -358,15 +378,14 @@ function about(facts, address, linked) {
  *
  * @param {Facts} facts
  */
-function scopeNote({ group, wanted, more, isOfOthers, linked }) {
+function scopeNote({ group, selection, more, isOfOthers, linked }) {
   if (isOfOthers) {
     const isOfTeam = Boolean(group.labels.team) || (linked?.labels.team ?? "") === group.commonLabels.team;
-    const text = linked
-      ? `Other alerts fire${isOfTeam ? "" : ", which may be another team's"}: `
-      : "No alert matches your filter now. These others fire: ";
+    const caveat = isOfTeam ? "" : ", which may be another team's";
+    const text = linked ? `Other alerts fire${caveat}: ` : "No alert matches your filter now. These others fire: ";
     return h("p", { class: "part" }, text, labelList(group.commonLabels, Object.keys(group.labels)));
   }
-  const filter = [...wanted.matchers.map(writeMatcher), ...wanted.words].join(", ");
+  const filter = [...selection.matchers.map(writeMatcher), ...selection.words].join(", ");
   const whole = h("a", { href: groupAddress(group.id) }, `The group has ${withCommas(more)} more`);
   return more > 0 && h("p", { class: "part" }, `Only the alerts with ${filter}. `, whole, ".");
 }
@@ -378,7 +397,8 @@ function scopeNote({ group, wanted, more, isOfOthers, linked }) {
  */
 function mutes({ group, silences, silencedBy, inhibitors, inhibitedBy }) {
   const count = sumOf(group.alerts);
-  const inhibited = Object.values(inhibitedBy).reduce((sum, one) => sum + one, 0); // some of them may be silenced, too
+  // Some of these may be silenced, too.
+  const inhibited = Object.values(inhibitedBy).reduce((sum, alerts) => sum + alerts, 0);
   const unnamed = Object.keys(inhibitedBy).length - inhibitors.length;
   return [
     ...silences.map((silence) =>
@@ -407,8 +427,8 @@ function mutes({ group, silences, silencedBy, inhibitors, inhibitedBy }) {
 
 /** @param {string} fingerprint of an alert that inhibits others */
 async function inhibitor(fingerprint) {
-  const found = await api.alerts({ words: [fingerprint] });
-  return { fingerprint, labels: found.find((alert) => alert.fingerprint === fingerprint)?.labels ?? {} };
+  const candidates = await api.alerts({ words: [fingerprint] });
+  return { fingerprint, labels: candidates.find((alert) => alert.fingerprint === fingerprint)?.labels ?? {} };
 }
 
 /**
@@ -419,17 +439,17 @@ async function inhibitor(fingerprint) {
 function inhibitorLinks(inhibitors) {
   /** @type {(fingerprint: string, text: string) => Element} */
   const linkTo = (fingerprint, text) => h("a", { href: alertsAddress({ words: [fingerprint] }) }, text);
-  return [...new Set(inhibitors.map(({ labels }) => nameOf(labels)))].flatMap((name, place) => {
+  return [...new Set(inhibitors.map(({ labels }) => nameOf(labels)))].flatMap((name, nameIndex) => {
     const alike = inhibitors.filter(({ labels }) => nameOf(labels) === name);
     if (alike.length === 1) {
-      return [place > 0 && ", ", linkTo(alike[0].fingerprint, name)];
+      return [nameIndex > 0 && ", ", linkTo(alike[0].fingerprint, name)];
     }
     const telling = tellingApart(alike.map(({ labels }) => labels));
     const links = alike
       .map(({ fingerprint, labels }) => [fingerprint, telling.map((label) => labels[label] ?? `no ${label}`).join(" ")])
       .sort(([, left], [, right]) => left.localeCompare(right))
-      .flatMap(([fingerprint, text], at) => [at > 0 && ", ", linkTo(fingerprint, text || fingerprint)]);
-    return [place > 0 && ", ", `${name} (`, ...links, ")"];
+      .flatMap(([fingerprint, text], index) => [index > 0 && ", ", linkTo(fingerprint, text || fingerprint)]);
+    return [nameIndex > 0 && ", ", `${name} (`, ...links, ")"];
   });
 }
 
@@ -439,10 +459,10 @@ function inhibitorLinks(inhibitors) {
  * @param {api.Texts[]} alerts
  */
 function tellingApart(alerts) {
-  const names = [...new Set([...PLACES, ...alerts.flatMap(Object.keys)])];
+  const names = [...new Set([...LOCATION_LABELS, ...alerts.flatMap(Object.keys)])];
   const valueCount = (/** @type {string} */ name) => new Set(alerts.map((labels) => labels[name])).size;
-  const enough = names.find((name) => valueCount(name) === alerts.length);
-  return enough ? [enough] : names.filter((name) => valueCount(name) > 1);
+  const distinctName = names.find((name) => valueCount(name) === alerts.length);
+  return distinctName ? [distinctName] : names.filter((name) => valueCount(name) > 1);
 }
 
 /** @param {api.Group} group */
@@ -454,13 +474,12 @@ function receiversOf({ receiver, receivers }) {
 /**
  * How many of the alerts, as the beginning of a sentence.
  *
- * @param {number} some
+ * @param {number} partCount
  * @param {number} count
  */
-function partOf(some, count) {
-  return some < count
-    ? `${withCommas(some)} of ${withCommas(count)}`
-    : count > 1
-      ? `All ${withCommas(count)}`
-      : "It is";
+function partOf(partCount, count) {
+  if (partCount < count) {
+    return `${withCommas(partCount)} of ${withCommas(count)}`;
+  }
+  return count > 1 ? `All ${withCommas(count)}` : "It is";
 }

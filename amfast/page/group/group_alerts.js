@@ -1,6 +1,7 @@
 /**
- * Lists the alerts of a group. What alerts have in common is shown once, so each alert shows only what is its own. A few
- * alerts are shown in full, with a heading for each alertname if there are several. More are a table, with a search field.
+ * Lists the alerts of a group. What alerts have in common is shown once, so each alert shows only what is its own. A
+ * few alerts are shown in full, with a heading for each alertname if there are several. More are a table, with a search
+ * field.
  */
 
 import { groupAddress, newSilenceAddress } from "../common/address.js";
@@ -16,7 +17,7 @@ import {
   labelList,
   linksIn,
   MEANINGS,
-  PLACES,
+  LOCATION_LABELS,
   shared,
   summaryOf,
   sumOf,
@@ -51,13 +52,13 @@ const EXPLAINED = {
 
 /**
  * @param {string} id of the group
- * @param {import("./narrowing.js").Wanted & { sort: string }} first what the address asks for
+ * @param {import("./narrowing.js").AlertSelection & { sort: string }} initial what the address asks for
  * @param {() => void} onEntered is called when a matcher or a word is entered or removed
  */
-export function alertList(id, first, onEntered) {
-  let { sort } = first;
-  const narrow = narrowing(id, first, onSearch, () => sort);
-  const found = h("p", { class: "facts", role: "status" });
+export function alertList(id, initial, onEntered) {
+  let { sort } = initial;
+  const narrow = narrowing(id, initial, onSearch, () => sort);
+  const searchStatus = h("p", { class: "facts", role: "status" });
   const silence = h("a", {}, "Silence these");
   const above = h("div", { class: "above" });
   const list = h("ul", { class: "alerts" });
@@ -65,7 +66,7 @@ export function alertList(id, first, onEntered) {
     stateOf,
     details: (alert) => item(alert, NOTHING, stateOf(alert), true).make(),
     filtered(matcher) {
-      const { matchers, words } = narrow.wanted();
+      const { matchers, words } = narrow.selection();
       return groupAddress(id, { matchers: [...matchers, matcher], words, sort });
     },
     onSort(key) {
@@ -82,7 +83,7 @@ export function alertList(id, first, onEntered) {
     { class: "listed", hidden: true },
     h("h2", {}, "Alerts"),
     narrow.element,
-    found,
+    searchStatus,
     above,
     holder,
     legend,
@@ -103,14 +104,17 @@ export function alertList(id, first, onEntered) {
    * @param {boolean} [isLive] whether the node has reported a change
    */
   function update(current, ids, isLive) {
-    [group, acknowledgements] = [current, ids];
+    group = current;
+    acknowledgements = ids;
     askAgain(isLive);
   }
 
   /** @param {boolean} [isLive] */
   function askAgain(isLive) {
     ask(isLive).catch((error) => {
-      found.replaceChildren(h("span", { class: "problem" }, `These may not be the alerts asked for. ${error.message}`));
+      searchStatus.replaceChildren(
+        h("span", { class: "problem" }, `These may not be the alerts asked for. ${error.message}`),
+      );
     });
   }
 
@@ -133,18 +137,22 @@ export function alertList(id, first, onEntered) {
    */
   function stateOf({ status: { state, silencedBy, inhibitedBy } }) {
     if (silencedBy.length > 0) {
-      const isTaken = group?.alerts.silenced === 0 || silencedBy.every((one) => acknowledgements.includes(one));
+      const isTaken =
+        group?.alerts.silenced === 0 || silencedBy.every((silenceId) => acknowledgements.includes(silenceId));
       return isTaken ? "acknowledged" : "silenced";
     }
-    return inhibitedBy.length > 0 ? "inhibited" : state === "suppressed" ? "muted" : /** @type {State} */ (state);
+    if (inhibitedBy.length > 0) {
+      return "inhibited";
+    }
+    return state === "suppressed" ? "muted" : /** @type {State} */ (state);
   }
 
-  /** Show the alerts that are wanted. Ask for them, unless they came with the group. */
+  /** Show the alerts that are selected. Ask for them, unless they came with the group. */
   async function ask(isLive = false) {
     const current = ++turn;
     const total = group ? sumOf(group.alerts) : 0;
-    const wanted = narrow.wanted();
-    const isNarrow = wanted.matchers.length + wanted.words.length > 0;
+    const selection = narrow.selection();
+    const isNarrow = selection.matchers.length + selection.words.length > 0;
     section.hidden = total < 2; // The head of the view shows everything about a single alert.
     narrow.element.hidden = total <= FEW && !isNarrow;
     if (!group || section.hidden) {
@@ -154,8 +162,11 @@ export function alertList(id, first, onEntered) {
     if (isMore && !isNarrow && !holder.hasChildNodes()) {
       paint(group, group, new Map(), false); // The alerts that came with the group need not wait for the others.
     }
-    const part = isNarrow || isMore ? await api.group(id, isMore ? MOST : LOADED, { ...wanted, isLive }) : group;
-    const names = part && total > FEW && !part.commonLabels.alertname ? await namesOf(id, wanted) : new Map();
+    const limit = isMore ? MOST : LOADED;
+    const needsRequest = isNarrow || isMore;
+    const part = needsRequest ? await api.group(id, limit, { ...selection, isLive }) : group;
+    const isTableOfSeveralNames = part && total > FEW && !part.commonLabels.alertname;
+    const names = isTableOfSeveralNames ? await namesOf(id, selection) : new Map();
     if (current === turn) {
       paint(group, part, names, isNarrow);
     }
@@ -172,8 +183,10 @@ export function alertList(id, first, onEntered) {
     const total = part ? sumOf(part.alerts) : 0;
     const ofGroup = { labels: group.commonLabels, annotations: group.commonAnnotations };
     const isTable = sumOf(group.alerts) > FEW && total > 0;
-    const ofPart =
-      isTable && part && total > 1 ? { labels: part.commonLabels, annotations: part.commonAnnotations } : ofGroup;
+    let ofPart = ofGroup;
+    if (isTable && part && total > 1) {
+      ofPart = { labels: part.commonLabels, annotations: part.commonAnnotations };
+    }
     const common = {
       labels: besides(ofPart.labels, ofGroup.labels),
       annotations: besides(ofPart.annotations, ofGroup.annotations),
@@ -185,7 +198,7 @@ export function alertList(id, first, onEntered) {
       () => overview(common, names, narrow.add),
     );
     if (isTable) {
-      table.paint(alerts, ofPart.labels, sort, [narrow.wanted(), sort]);
+      table.paint(alerts, ofPart.labels, sort, [narrow.selection(), sort]);
     } else {
       show(
         list,
@@ -204,16 +217,14 @@ export function alertList(id, first, onEntered) {
       .join(" ");
     more.hidden = alerts.length >= Math.min(total, MOST);
     more.textContent = total > MOST ? `Show ${withCommas(MOST)} of ${withCommas(total)}` : `Show all ${total}`;
-    found.replaceChildren();
+    searchStatus.replaceChildren();
     if (isNarrow) {
       aimSilence();
-      found.append(
-        `${alertCount(total)} of ${withCommas(sumOf(group.alerts))}. `,
-        part && user.allowedBySummary(part).silence && narrow.wanted().matchers.length > 0 ? silence : "",
-      );
+      const offersSilence = part && user.allowedBySummary(part).silence && narrow.selection().matchers.length > 0;
+      searchStatus.append(`${alertCount(total)} of ${withCommas(sumOf(group.alerts))}. `, offersSilence ? silence : "");
     }
     if (total > alerts.length) {
-      found.append(` These are the worst ${withCommas(alerts.length)}. Find others by their labels and texts.`);
+      searchStatus.append(` These are the worst ${withCommas(alerts.length)}. Find others by their labels and texts.`);
     }
   }
 
@@ -231,21 +242,29 @@ export function alertList(id, first, onEntered) {
  * @param {{ labels: Texts }[]} alerts which may be only the worst ones
  * @param {Texts} common the labels that all have
  * @param {string} id of the group
- * @param {api.Wanted} wanted
+ * @param {api.AlertSelection} selection
  */
 export function differences(alerts, common, id, { matchers = [], words }) {
   const names = new Set(alerts.flatMap(({ labels }) => Object.keys(besides(labels, common))));
-  const rank = (/** @type {{ name: string, values: string[] }} */ { name, values }) =>
-    name === "team" ? 0 : name === "severity" ? MOST : values.length + (PLACES.includes(name) ? LOADED : 0);
+  // The team comes first, then the labels with the fewest values, then hosts and the like, and the severity last.
+  const rank = (/** @type {{ name: string, values: string[] }} */ { name, values }) => {
+    if (name === "team") {
+      return 0;
+    }
+    if (name === "severity") {
+      return MOST;
+    }
+    return LOCATION_LABELS.includes(name) ? values.length + LOADED : values.length;
+  };
   const parts = [...names]
     .map((name) => ({ name, values: [...new Set(alerts.map(({ labels }) => labels[name] ?? ""))].sort() }))
     .sort((left, right) => rank(left) - rank(right))
     .slice(0, DIFFERING)
-    .flatMap(({ name, values }, place) => [
-      `${place > 0 ? "; " : ""}${name} `,
-      ...values.slice(0, VALUES).flatMap((value, at) => {
+    .flatMap(({ name, values }, nameIndex) => [
+      `${nameIndex > 0 ? "; " : ""}${name} `,
+      ...values.slice(0, VALUES).flatMap((value, valueIndex) => {
         const href = groupAddress(id, { matchers: [...matchers, { name, op: "=", value }], words, acknowledge: true });
-        return [at > 0 && ", ", h("a", { href }, value.replace(/(?<=^.{30}).+/su, "…") || "none")];
+        return [valueIndex > 0 && ", ", h("a", { href }, value.replace(/(?<=^.{30}).+/su, "…") || "none")];
       }),
       (values.length > VALUES || values.length === 1) && " and others",
     ]);
@@ -292,14 +311,22 @@ function itemsOf(group, alerts, isNarrow, stateOf) {
     return alerts.map((alert) => item(alert, ofGroup, stateOf(alert)));
   }
   return names.flatMap((name) => {
-    const some = alerts.filter(({ labels }) => (labels.alertname ?? "") === name);
-    const common = commonOf(some);
+    const namesakes = alerts.filter(({ labels }) => (labels.alertname ?? "") === name);
+    const common = commonOf(namesakes);
     const href = newSilenceAddress(matchersFor({ ...group.labels, alertname: name }), { from: group.id });
-    const hasOwn = some.some(({ labels }) => user.maySilence(matchersFor(labels)));
-    const actions = hasOwn && !isNarrow && some.length > 1 ? [h("a", { class: "button", href }, "Silence these")] : [];
+    const hasOwn = namesakes.some(({ labels }) => user.maySilence(matchersFor(labels)));
+    const offersSilence = hasOwn && !isNarrow && namesakes.length > 1;
+    const actions = offersSilence ? [h("a", { class: "button", href }, "Silence these")] : [];
     return [
-      heading({ name, severity: some[0].labels.severity ?? "", count: some.length, common, ofGroup, actions }),
-      ...some.map((alert) => item(alert, common, stateOf(alert))),
+      heading({
+        name,
+        severity: namesakes[0].labels.severity ?? "",
+        count: namesakes.length,
+        common,
+        ofGroup,
+        actions,
+      }),
+      ...namesakes.map((alert) => item(alert, common, stateOf(alert))),
     ];
   });
 }
@@ -308,11 +335,11 @@ function itemsOf(group, alerts, isNarrow, stateOf) {
  * How many alerts of a group have each alertname.
  *
  * @param {string} id
- * @param {import("./narrowing.js").Wanted} wanted
+ * @param {import("./narrowing.js").AlertSelection} selection
  * @returns {Promise<Map<string, number>>}
  */
-async function namesOf(id, wanted) {
-  const { labels } = await api.labels({ ...wanted, group: id, name: "alertname", limit: 100 });
+async function namesOf(id, selection) {
+  const { labels } = await api.labels({ ...selection, group: id, name: "alertname", limit: 100 });
   return new Map(labels.map(({ value, alerts }) => [value, alerts]));
 }
 
@@ -321,7 +348,10 @@ async function namesOf(id, wanted) {
  * @returns {Common}
  */
 function commonOf(alerts) {
-  return { labels: shared(alerts.map((one) => one.labels)), annotations: shared(alerts.map((one) => one.annotations)) };
+  return {
+    labels: shared(alerts.map((alert) => alert.labels)),
+    annotations: shared(alerts.map((alert) => alert.annotations)),
+  };
 }
 
 /**
@@ -363,19 +393,19 @@ function heading({ name, severity, count, common, ofGroup, actions }) {
  * @param {boolean} [isAlone] whether it stands outside of the list, and with its links
  */
 function item(alert, common, state, isAlone = false) {
-  const own = besides(alert.labels, common.labels);
+  const ownLabels = besides(alert.labels, common.labels);
   const annotations = besides(alert.annotations, common.annotations);
   const matchers = matchersFor(alert.labels);
   const start = new Date(alert.startsAt);
   const source = webAddress(alert.generatorURL);
   return {
     key: alert.fingerprint,
-    ...{ own, annotations, state, startsAt: alert.startsAt, source },
+    ...{ ownLabels, annotations, state, startsAt: alert.startsAt, source },
     make: () =>
       h(
         isAlone ? "div" : "li",
         { class: alert.status.state },
-        labelList(own, []),
+        labelList(ownLabels, []),
         texts(annotations),
         h(
           "span",
@@ -397,6 +427,6 @@ function item(alert, common, state, isAlone = false) {
  */
 function texts(annotations) {
   const summary = summaryOf(annotations);
-  const others = Object.values(annotations).filter((text) => text && text !== summary && !webAddress(text.trim()));
-  return [summary && texted("span", "text", summary), ...others.map((text) => texted("span", "text facts", text))];
+  const otherTexts = Object.values(annotations).filter((text) => text && text !== summary && !webAddress(text.trim()));
+  return [summary && texted("span", "text", summary), ...otherTexts.map((text) => texted("span", "text facts", text))];
 }

@@ -20,21 +20,21 @@ const DAY_PAUSE_MS = 10_000;
  * Returns a function to call with the group and its filtered part whenever they may have changed, or with nothing once
  * the group is gone.
  *
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {string} id of the group
  * @param {HTMLElement} rest for a note on those alerts of the incident that the group lacks
  * @param {import("../common/matchers.js").Matcher[]} [matchers] for the labels of the group, if a link has them
  */
-export function aside(place, id, rest, matchers = []) {
+export function aside(container, id, rest, matchers = []) {
   const sections = notificationSections(id);
   const day = h("section", { class: "day" });
-  const known = knownSinceMs();
+  const historyStart = knownSinceMs();
   /** @type {Group} */
   let group;
   let ofLabels = matchers;
-  const askForDay = paced(showDay, place, DAY_PAUSE_MS);
-  const askForRest = paced(() => (group ? showRest(rest, group) : showStillFiring(rest, ofLabels)), place);
-  place.append(sections.reasons, day, sections.history);
+  const askForDay = paced(showDay, container, DAY_PAUSE_MS);
+  const askForRest = paced(() => (group ? showRest(rest, group) : showStillFiring(rest, ofLabels)), container);
+  container.append(sections.reasons, day, sections.history);
   return (/** @type {Group} */ current, /** @type {Group} */ part) => {
     group = current;
     ofLabels = current ? matchersFor(current.labels) : ofLabels;
@@ -45,30 +45,30 @@ export function aside(place, id, rest, matchers = []) {
 
   async function showDay() {
     // The section of the history says what has failed.
-    day.replaceChildren(...(await lastDay(id, known, group).catch(() => [])));
+    day.replaceChildren(...(await lastDay(id, historyStart, group).catch(() => [])));
   }
 }
 
 /**
  * A pager's link acts only on what has paged. The row in the list may also have warnings that only the chat gets.
  *
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {Group} group
  */
-async function showRest(place, group) {
-  const others = group?.receivers.flatMap(({ groups }) => groups).filter((id) => id !== group.id) ?? [];
-  if (!group || others.length === 0) {
-    place.replaceChildren();
+async function showRest(container, group) {
+  const otherIds = group?.receivers.flatMap(({ groups }) => groups).filter((id) => id !== group.id) ?? [];
+  if (!group || otherIds.length === 0) {
+    container.replaceChildren();
     return;
   }
   // The header says if the server does not answer.
   const summary = await api.summary({ matchers: matchersFor(group.labels) }, { isLive: true }).catch(() => undefined);
   const wider = (summary?.groups ?? [])
-    .filter((row) => others.includes(row.id) && !row.without)
+    .filter((row) => otherIds.includes(row.id) && !row.without)
     .map((row) => ({ id: row.id, more: sumOf(row.alerts) - sumOf(group.alerts) }))
     .filter(({ more }) => more > 0);
   show(
-    place,
+    container,
     wider,
     ({ id }) => id,
     ({ id, more }) =>
@@ -85,20 +85,21 @@ async function showRest(place, group) {
  * A page may have ended while its incident goes on as a warning. Such alerts may also be another team's, so this only
  * leads to the list.
  *
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {import("../common/matchers.js").Matcher[]} ofLabels
  */
-async function showStillFiring(place, ofLabels) {
+async function showStillFiring(container, ofLabels) {
   const matchers = ofLabels.filter(({ name }) => name !== "severity");
   const summary =
     matchers.length > 0 && (await api.summary({ matchers }, { limit: 1, isLive: true }).catch(() => undefined));
   const count = summary ? sumOf(summary.total.alerts) : 0;
   const worst = summary ? summary.total.severities[0]?.severity : "";
-  show(place, count > 0 ? [[count, worst]] : [], String, () =>
+  const difference = matchers.length < ofLabels.length ? " but for the severity" : ", on other routes";
+  show(container, count > 0 ? [[count, worst]] : [], String, () =>
     h(
       "p",
       { class: "by" },
-      `Still firing with the same labels${matchers.length < ofLabels.length ? " but for the severity" : ", on other routes"}: `,
+      `Still firing with the same labels${difference}: `,
       h("a", { href: alertsAddress({ matchers }) }, alertCount(count)),
       worst && [count > 1 ? ", the worst " : ", ", badge(worst)],
     ),

@@ -4,7 +4,7 @@
 
 import { nowMs } from "../common/clock.js";
 import { growing, h, show } from "../common/dom.js";
-import { badge, KIND_ORDER, kindOf, label, PLACES, summaryOf } from "../common/labels.js";
+import { badge, KIND_ORDER, kindOf, label, LOCATION_LABELS, summaryOf } from "../common/labels.js";
 import { ago } from "../common/times.js";
 
 /** @typedef {import("../common/api.js").Alert} Alert */
@@ -94,24 +94,35 @@ export function alertTable({ stateOf, details, filtered, onSort }) {
   function body(alert, columns) {
     const cells = columns.map(({ key, text, isLabel, kind }) => {
       const value = text(alert);
-      const content = key === "severity" ? badge(value) : isLabel && value ? label(key, value, filtered, false) : value;
+      let content;
+      if (key === "severity") {
+        content = badge(value);
+      } else if (isLabel && value) {
+        content = label(key, value, filtered, false);
+      } else {
+        content = value;
+      }
       return h("td", { class: kind }, content);
     });
     const toggle = () => {
-      opened.delete(alert.fingerprint) || opened.add(alert.fingerprint);
+      if (opened.has(alert.fingerprint)) {
+        opened.delete(alert.fingerprint);
+      } else {
+        opened.add(alert.fingerprint);
+      }
       showDetails();
     };
     const button = h("button", { onclick: toggle }, "Details");
-    const made = h("tbody", { class: alert.status.state }, h("tr", {}, cells, h("td", {}, button)));
+    const tbody = h("tbody", { class: alert.status.state }, h("tr", {}, cells, h("td", {}, button)));
     showDetails();
-    return made;
+    return tbody;
 
     function showDetails() {
       const isOpen = opened.has(alert.fingerprint);
       button.ariaExpanded = String(isOpen);
-      made.children[1]?.remove();
+      tbody.children[1]?.remove();
       if (isOpen) {
-        made.append(h("tr", { class: "details" }, h("td", { colspan: columns.length + 1 }, details(alert))));
+        tbody.append(h("tr", { class: "details" }, h("td", { colspan: columns.length + 1 }, details(alert))));
       }
     }
   }
@@ -124,8 +135,12 @@ export function alertTable({ stateOf, details, filtered, onSort }) {
  * @returns {Column[]}
  */
 function columnsOf(alerts, common, stateOf) {
-  const own = new Set(alerts.flatMap(({ labels }) => Object.keys(labels)).filter((name) => !(name in common)));
-  const names = [...new Set(["severity", "alertname", ...PLACES, ...[...own].sort()])].filter((name) => own.has(name));
+  const differingNames = new Set(
+    alerts.flatMap(({ labels }) => Object.keys(labels)).filter((name) => !(name in common)),
+  );
+  const names = [...new Set(["severity", "alertname", ...LOCATION_LABELS, ...[...differingNames].sort()])].filter(
+    (name) => differingNames.has(name),
+  );
   const first = names.find((name) => name !== "severity" && name !== "alertname");
   /** @type {Column[]} */
   const columns = names.slice(0, LABELS).map((name) => ({
@@ -163,5 +178,5 @@ function sorted(alerts, columns, sort) {
   const { compare } = new Intl.Collator("en", { numeric: true });
   const sign = sort === column.key ? 1 : -1;
   const keyed = alerts.map((alert) => ({ alert, order: (column.order ?? column.text)(alert) }));
-  return keyed.sort((one, other) => sign * compare(one.order, other.order)).map(({ alert }) => alert);
+  return keyed.sort((first, second) => sign * compare(first.order, second.order)).map(({ alert }) => alert);
 }

@@ -28,16 +28,16 @@ export function matchersOf(labels) {
  * @param {{ limit: number, alerts: number }} page
  */
 export async function historyOf(id, group, { limit, alerts }) {
-  const own = await api.history({ group: id, event: OF_GROUP, limit, alerts });
-  const labels = (group ?? own.entries.find((entry) => entry.group)?.group)?.labels ?? {};
-  const since = own.next === null ? undefined : own.entries.at(-1)?.at;
+  const ownHistory = await api.history({ group: id, event: OF_GROUP, limit, alerts });
+  const labels = (group ?? ownHistory.entries.find((entry) => entry.group)?.group)?.labels ?? {};
+  const since = ownHistory.next === null ? undefined : ownHistory.entries.at(-1)?.at;
   const alike = await api.history(
     { event: OF_RECEIVERS, limit: Math.min(limit * OTHERS, ENTRIES_MAX), alerts, ...(since && { since }) },
     { matchers: matchersOf(labels) },
   );
   // Another team's group may have the same labels, so only a shared alert makes a group part of the incident.
-  const members = [...(group?.worst ?? []), ...own.entries.flatMap((entry) => entry.alerts)];
-  const fingerprints = new Set(members.map(({ fingerprint }) => fingerprint));
+  const groupAlerts = [...(group?.worst ?? []), ...ownHistory.entries.flatMap((entry) => entry.alerts)];
+  const fingerprints = new Set(groupAlerts.map(({ fingerprint }) => fingerprint));
   const sharing = alike.entries.filter((entry) =>
     entry.alerts.some(({ fingerprint }) => fingerprints.has(fingerprint)),
   );
@@ -46,9 +46,13 @@ export async function historyOf(id, group, { limit, alerts }) {
     ...sharing.map((entry) => entry.group?.id),
   ]);
   ids.delete(id);
-  const entries = [...alike.entries.filter((entry) => ids.has(entry.group?.id)), ...own.entries];
+  const entries = [...alike.entries.filter((entry) => ids.has(entry.group?.id)), ...ownHistory.entries];
   entries.sort((left, right) => Date.parse(right.at) - Date.parse(left.at));
-  return { entries, cluster: own.cluster, hasMore: own.next !== null || (ids.size > 0 && alike.next !== null) };
+  return {
+    entries,
+    cluster: ownHistory.cluster,
+    hasMore: ownHistory.next !== null || (ids.size > 0 && alike.next !== null),
+  };
 }
 
 /**
@@ -64,9 +68,11 @@ export async function explanationOf(group) {
     return { sentences: [], changesMs: Infinity };
   }
   const unexplained = group.receivers.filter(({ name }) => !explained.groups.some((to) => to.receiver.name === name));
-  const others = (await Promise.all(unexplained.map(({ groups }) => explainPart(groups[0], group)))).flat();
-  const ofOthers = others.flatMap(({ integrations }) => integrations.map(({ sentence }) => sentence));
-  const dueMs = [...explained.groups, ...others].map(({ nextFlush }) => (nextFlush ? Date.parse(nextFlush) : Infinity));
+  const otherGroups = (await Promise.all(unexplained.map(({ groups }) => explainPart(groups[0], group)))).flat();
+  const ofOthers = otherGroups.flatMap(({ integrations }) => integrations.map(({ sentence }) => sentence));
+  const dueMs = [...explained.groups, ...otherGroups].map(({ nextFlush }) =>
+    nextFlush ? Date.parse(nextFlush) : Infinity,
+  );
   return {
     sentences: [...new Set([...explained.sentences, ...ofOthers])].filter(Boolean),
     changesMs: Math.min(...dueMs),

@@ -21,43 +21,45 @@ export async function knownSinceMs() {
  * The content of the section; nothing if the history has no entry of the group in that time.
  *
  * @param {string} id
- * @param {Promise<number>} known what knownSinceMs gives
+ * @param {Promise<number>} historyStart what knownSinceMs gives
  * @param {import("../common/api.js").Group} [group] unless it has ended
  */
-export async function lastDay(id, known, group) {
-  const asked = { group: id, event: ["fired", "ended"], since: `${HOURS}h`, limit: ENTRIES, alerts: 1 };
-  const { entries, next, cluster, coverage } = await api.history(asked);
+export async function lastDay(id, historyStart, group) {
+  const query = { group: id, event: ["fired", "ended"], since: `${HOURS}h`, limit: ENTRIES, alerts: 1 };
+  const { entries, next, cluster, coverage } = await api.history(query);
   const hours = Array(HOURS).fill(0);
-  let [times, firing] = [0, group ? sumOf(group.alerts) : 0];
-  let most = firing;
+  let times = 0;
+  let firing = group ? sumOf(group.alerts) : 0;
+  let mostFiring = firing;
   // Going back in time, the group has begun to fire wherever no alert is left.
   for (const { event, total, at } of entries) {
     firing = Math.max(firing + (event === "ended" ? total : -total), 0);
-    most = Math.max(most, firing);
+    mostFiring = Math.max(mostFiring, firing);
     if (event === "fired") {
       times += firing === 0 ? 1 : 0;
       const ago = Math.floor((nowMs() - Date.parse(at)) / HOUR_MS);
       hours[HOURS - 1 - Math.min(Math.max(ago, 0), HOURS - 1)] += total;
     }
   }
-  const began = hours.reduce((sum, one) => sum + one, 0);
+  const began = hours.reduce((sum, count) => sum + count, 0);
   if (began === 0) {
     return [];
   }
-  const least = next !== null || cluster?.unasked.some(({ retired }) => !retired) ? "at least " : "";
+  const isIncomplete = next !== null || cluster?.unasked.some(({ retired }) => !retired);
+  const least = isIncomplete ? "at least " : "";
   const often = (/** @type {number} */ count) => `${least}${count === 1 ? "once" : `${withCommas(count)} times`}`;
-  const size = most > 1 ? `, with up to ${alertCount(most)} at a time` : "";
+  const size = mostFiring > 1 ? `, with up to ${alertCount(mostFiring)} at a time` : "";
   const text =
     times > 0 ? `Fired ${often(times)} in the last day${size}.` : `An alert joined ${often(began)} in the last day.`;
   const axis = h("p", { class: "axis" }, h("span", {}, "24h ago"), h("span", {}, "now"));
-  const knownMs = await known;
+  const knownMs = await historyStart;
   const gap =
     knownMs > nowMs() - HOURS * HOUR_MS && ` The history is incomplete before ${formatTime(new Date(knownMs))}.`;
   const unrecorded = unrecordedMs(coverage);
-  const said = h("p", {}, text, gap, gapsInWords(unrecorded));
+  const paragraph = h("p", {}, text, gap, gapsInWords(unrecorded));
   return [
     h("h2", {}, "The last day"),
-    said,
+    paragraph,
     hourBars(hours, knownMs, unrecorded, "Alerts that began to fire in each hour"),
     axis,
   ];

@@ -1,5 +1,6 @@
 /**
- * The search field for the alerts of one group. Matchers and words that were entered stand beside it, and in the address.
+ * The search field for the alerts of one group. Matchers and words that were entered stand beside it, and in the
+ * address.
  */
 
 import { groupAddress } from "../common/address.js";
@@ -8,22 +9,22 @@ import { h } from "../common/dom.js";
 import { readSearch, writeMatcher } from "../common/matchers.js";
 
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
-/** @typedef {{ matchers: Matcher[], words: string[] }} Wanted */
+/** @typedef {{ matchers: Matcher[], words: string[] }} AlertSelection */
 
 const PAUSE_MS = 80;
 
 /**
  * @param {string} id of the group
- * @param {Wanted} first what was entered before
+ * @param {AlertSelection} initial what was entered before
  * @param {(isEntered: boolean) => void} onChange
  * @param {() => string} sorted gives the order of the table, which stands in the address too
  */
-export function narrowing(id, first, onChange, sorted) {
-  let { matchers, words } = first;
+export function narrowing(id, initial, onChange, sorted) {
+  let { matchers, words } = initial;
   /** Words in the field that were not entered yet. @type {string[]} */
   let typed = [];
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let waiting;
+  let timer;
   const chips = h("span", { class: "chips" });
   const field = h("input", {
     type: "search",
@@ -34,9 +35,10 @@ export function narrowing(id, first, onChange, sorted) {
     spellcheck: "false",
   });
   field.addEventListener("input", () => {
-    clearTimeout(waiting);
-    waiting = setTimeout(() => {
-      const { words } = readSearch(field.value); // a matcher counts when it is complete, and that only Enter says
+    clearTimeout(timer);
+    timer = setTimeout(() => {
+      // A matcher counts only after Enter, as it may be incomplete until then.
+      const { words } = readSearch(field.value);
       if (words.join() !== typed.join()) {
         typed = words;
         onChange(false);
@@ -60,7 +62,7 @@ export function narrowing(id, first, onChange, sorted) {
     written,
     writeAddress,
     entered: () => ({ matchers, words }),
-    wanted: () => ({ matchers, words: [...words, ...typed] }),
+    selection: () => ({ matchers, words: [...words, ...typed] }),
     focus: () => field.focus(),
   };
 
@@ -78,16 +80,16 @@ export function narrowing(id, first, onChange, sorted) {
 
   /** @param {{ matchers: Matcher[], words?: string[] }} more */
   function add(more) {
-    clearTimeout(waiting);
+    clearTimeout(timer);
     typed = [];
     field.value = "";
     field.dispatchEvent(new Event("input")); // closes the suggestions
     change({ matchers: [...matchers, ...more.matchers], words: [...words, ...(more.words ?? [])] });
   }
 
-  /** @param {Wanted} wanted */
-  function change(wanted) {
-    ({ matchers, words } = wanted);
+  /** @param {AlertSelection} selection */
+  function change(selection) {
+    ({ matchers, words } = selection);
     writeAddress();
     showChips();
     onChange(true);
@@ -100,16 +102,19 @@ export function narrowing(id, first, onChange, sorted) {
 
   function showChips() {
     chips.replaceChildren(
-      ...matchers.map((one) =>
-        chip(writeMatcher(one), () => ({ matchers: matchers.filter((other) => other !== one), words })),
+      ...matchers.map((matcher) =>
+        chip(writeMatcher(matcher), () => ({
+          matchers: matchers.filter((otherMatcher) => otherMatcher !== matcher),
+          words,
+        })),
       ),
-      ...words.map((one) => chip(one, () => ({ matchers, words: words.filter((other) => other !== one) }))),
+      ...words.map((word) => chip(word, () => ({ matchers, words: words.filter((otherWord) => otherWord !== word) }))),
     );
   }
 
   /**
    * @param {string} text
-   * @param {() => Wanted} without
+   * @param {() => AlertSelection} without
    */
   function chip(text, without) {
     const onclick = () => {

@@ -6,22 +6,22 @@
  * A function that runs this one. Calls during a run or the pause after it lead to one more run, so none is lost.
  *
  * @param {() => Promise<void>} run which must not fail
- * @param {HTMLElement} place there is no further run once it has left the page
+ * @param {HTMLElement} container there is no further run once it has left the document
  * @param {number} [pauseMs]
  */
-export function paced(run, place, pauseMs = 0) {
-  let [isBusy, isWanted] = [false, false];
+export function paced(run, container, pauseMs = 0) {
+  let [isBusy, isRequested] = [false, false];
   return async () => {
-    isWanted = true;
+    isRequested = true;
     if (isBusy) {
       return;
     }
     isBusy = true;
     do {
-      isWanted = false;
+      isRequested = false;
       await run();
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
-    } while (isWanted && place.isConnected);
+    } while (isRequested && container.isConnected);
     isBusy = false;
   };
 }

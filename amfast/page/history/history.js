@@ -15,7 +15,7 @@ import { timeLine } from "./time_line.js";
 import { formatTime } from "../common/times.js";
 
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
-/** @typedef {{ range: string, show: string, step: number, matchers: Matcher[] }} Asked */
+/** @typedef {{ range: string, show: string, step: number, matchers: Matcher[] }} HistoryQuery */
 
 const MINUTE = 60_000;
 /** The text, the number of steps and the length of one. @type {Record<string, [string, number, number]>} */
@@ -31,26 +31,27 @@ const KINDS = {
   nodes: ["Nodes", OF_NODES],
 };
 const [PAGE, MOST, MARKS, NAMED, NOISIEST] = [50, 1000, 300, 3, 10];
-/** A large history takes the nodes a while, so the page waits this many times as long before it asks again. */
+/** A large history takes the nodes a while, so the web UI waits this many times as long before it asks again. */
 const PATIENCE = 20;
 
 /**
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {import("../common/address.js").Address} address
  */
-export async function open(place, address) {
-  const asked = askedIn(address);
-  const [, steps, stepMs] = RANGES[asked.range];
+export async function open(container, address) {
+  const query = queryIn(address);
+  const [, steps, stepMs] = RANGES[query.range];
   const [gaps, chart, noisy] = [h("div"), h("div"), h("div")];
   const partly = h("p", { class: "facts" });
   const entries = h("ul", { class: "entries" });
-  const none = h("p", { class: "none", hidden: true }, "The history has no such entry in this time.");
+  const emptyNote = h("p", { class: "none", hidden: true }, "The history has no such entry in this time.");
   const more = h("button", { class: "more", onclick: showMore }, "Show more");
   const cut = h("p", { class: "facts" }, "There are more. Choose a part of the time line, or a kind, to see them.");
-  let [limit, nextMs] = [PAGE, 0];
-  place.append(
+  let limit = PAGE;
+  let nextMs = 0;
+  container.append(
     h("h1", {}, "History"),
-    search(asked),
+    search(query),
     address.unread ? h("p", { class: "problem" }, `This part of the link cannot be read: ${address.unread}`) : "",
     gaps,
     chart,
@@ -58,8 +59,8 @@ export async function open(place, address) {
     h(
       "div",
       { class: "halves" },
-      h("section", {}, h("h2", {}, `Noisiest alerts of the last ${asked.range}`), noisy),
-      h("section", {}, h("h2", {}, "What happened"), narrowed(asked), none, entries, more, cut),
+      h("section", {}, h("h2", {}, `Noisiest alerts of the last ${query.range}`), noisy),
+      h("section", {}, h("h2", {}, "What happened"), narrowed(query), emptyNote, entries, more, cut),
     ),
   );
   try {
@@ -69,13 +70,13 @@ export async function open(place, address) {
       throw error;
     }
     chart.replaceChildren(h("p", { class: "problem", role: "alert" }, `The history cannot be shown: ${error.message}`));
-    place.querySelector(".halves")?.remove();
+    container.querySelector(".halves")?.remove();
     return { title: "History" };
   }
   // What is left out here is asked for with the next "cluster", which comes every 15 seconds.
   return {
     title: "History",
-    refresh: (/** @type {string} */ what) => (what === "all" || nowMs() >= nextMs) && load(),
+    refresh: (/** @type {string} */ topic) => (topic === "all" || nowMs() >= nextMs) && load(),
   };
 
   async function load() {
@@ -84,25 +85,25 @@ export async function open(place, address) {
     const until = Math.ceil(beganMs / stepMs) * stepMs;
     const whole = between(until - steps * stepMs, until);
     // Without an end, the list has the latest entries even if the browser's clock is behind.
-    const part = asked.step ? between(asked.step, asked.step + stepMs) : { since: whole.since };
-    const [counts, ofNodes, found] = await Promise.all([
-      api.historyCounts({ ...whole, steps }, asked),
+    const part = query.step ? between(query.step, query.step + stepMs) : { since: whole.since };
+    const [counts, ofNodes, listing] = await Promise.all([
+      api.historyCounts({ ...whole, steps }, query),
       api.history({ ...whole, event: OF_NODES, limit: MARKS, alerts: 1 }),
-      api.history({ ...part, event: KINDS[asked.show][1], limit, alerts: NAMED }, asked),
+      api.history({ ...part, event: KINDS[query.show][1], limit, alerts: NAMED }, query),
     ]).finally(() => {
       nextMs = nowMs() + Math.min(PATIENCE * (nowMs() - beganMs), MINUTE);
     });
-    const unasked = [counts, found].flatMap(({ cluster }) => cluster?.unasked ?? []);
-    showUnasked(gaps, [...new Map(unasked.map((one) => [one.node, one])).values()]);
+    const unasked = [counts, listing].flatMap(({ cluster }) => cluster?.unasked ?? []);
+    showUnasked(gaps, [...new Map(unasked.map((member) => [member.node, member])).values()]);
     const unrecorded = ofNodes.coverage?.gaps ?? [];
     const marks = ofNodes.entries.map(markOf);
     const choose = (/** @type {number} */ step) =>
-      location.assign(addressOf({ ...asked, step: step === asked.step ? 0 : step }));
+      location.assign(addressOf({ ...query, step: step === query.step ? 0 : step }));
     show(
       chart,
       [[counts, marks, unrecorded]],
       () => "chart",
-      () => timeLine(counts, marks, unrecorded, asked.step, choose),
+      () => timeLine(counts, marks, unrecorded, query.step, choose),
     );
     partly.textContent = [
       counts.knownSince > counts.since &&
@@ -116,17 +117,17 @@ export async function open(place, address) {
       noisy,
       [counts.noisiest],
       () => "noisy",
-      (all) => noisiest(all, asked),
+      (ranking) => noisiest(ranking, query),
     );
     show(
       entries,
-      runs(found.entries),
+      runs(listing.entries),
       ({ first }) => first.id,
-      (run) => line(run, (found.cluster?.asked.length ?? 0) + unasked.length > 1),
+      (run) => line(run, (listing.cluster?.asked.length ?? 0) + unasked.length > 1),
     );
-    none.hidden = found.entries.length > 0 || found.next !== null;
-    more.hidden = found.next === null || limit === MOST;
-    cut.hidden = found.next === null || limit < MOST;
+    emptyNote.hidden = listing.entries.length > 0 || listing.next !== null;
+    more.hidden = listing.next === null || limit === MOST;
+    cut.hidden = listing.next === null || limit < MOST;
   }
 
   function showMore() {
@@ -145,72 +146,72 @@ function between(since, until) {
 
 /**
  * @param {import("../common/address.js").Address} address
- * @returns {Asked}
+ * @returns {HistoryQuery}
  */
-function askedIn({ id, matchers }) {
-  const given = new URLSearchParams(location.hash.split("?")[1]);
-  const kind = given.get("show") ?? "";
+function queryIn({ id, matchers }) {
+  const parameters = new URLSearchParams(location.hash.split("?")[1]);
+  const kind = parameters.get("show") ?? "";
   return {
     range: Object.hasOwn(RANGES, id) ? id : "day",
     show: Object.hasOwn(KINDS, kind) ? kind : "all",
-    step: Date.parse(given.get("at") ?? "") || 0,
+    step: Date.parse(parameters.get("at") ?? "") || 0,
     matchers,
   };
 }
 
-/** @param {Asked} asked */
+/** @param {HistoryQuery} query */
 function addressOf({ range, show, step, matchers }) {
   // The filter comes last, because it takes whatever follows it.
-  const query = [
+  const parameters = [
     show !== "all" && `show=${show}`,
     step && `at=${new Date(step).toISOString()}`,
     matchers.length > 0 && `filter=${encodeURIComponent(writeMatchers(matchers))}`,
   ].filter(Boolean);
-  return `#/history/${range}${query.length > 0 ? "?" : ""}${query.join("&")}`;
+  return `#/history/${range}${parameters.length > 0 ? "?" : ""}${parameters.join("&")}`;
 }
 
 /**
  * A link for each choice, of which one is the current one.
  *
- * @param {Asked} asked
+ * @param {HistoryQuery} query
  * @param {"range" | "show"} name
  */
-function choices(asked, name) {
+function choices(query, name) {
   return Object.entries(name === "range" ? RANGES : KINDS).map(([value, [text]]) => {
-    const href = addressOf({ ...asked, [name]: value, ...(name === "range" && { step: 0 }) });
-    return h("a", { class: "chip", href, "aria-current": value === asked[name] && "true" }, text);
+    const href = addressOf({ ...query, [name]: value, ...(name === "range" && { step: 0 }) });
+    return h("a", { class: "chip", href, "aria-current": value === query[name] && "true" }, text);
   });
 }
 
-/** @param {Asked} asked */
-function search(asked) {
+/** @param {HistoryQuery} query */
+function search(query) {
   const field = h("input", {
     type: "search",
     placeholder: "team=db, or a part of a name",
     "aria-label": "Search the history",
     autocapitalize: "none",
-    value: asked.matchers.length > 0 && writeMatchers(asked.matchers),
+    value: query.matchers.length > 0 && writeMatchers(query.matchers),
   });
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     const { matchers, words: parts } = readSearch(field.value);
     const patterns = parts.map((part) => `(?i).*${part.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}.*`);
     const named = patterns.map((value) => /** @type {Matcher} */ ({ name: "alertname", op: "=~", value }));
-    location.assign(addressOf({ ...asked, matchers: [...matchers, ...named] }));
+    location.assign(addressOf({ ...query, matchers: [...matchers, ...named] }));
   };
   return h(
     "form",
     { class: "search", role: "search", onsubmit },
     field,
-    h("span", { class: "chips" }, choices(asked, "range")),
+    h("span", { class: "chips" }, choices(query, "range")),
   );
 }
 
-/** @param {Asked} asked */
-function narrowed(asked) {
-  const [from, to] = [0, RANGES[asked.range][2]].map((ms) => formatTime(new Date(asked.step + ms)));
-  const part = h("a", { class: "chip", href: addressOf({ ...asked, step: 0 }) }, `${from} to ${to} ×`);
-  return h("p", { class: "chips" }, choices(asked, "show"), asked.step > 0 && part);
+/** @param {HistoryQuery} query */
+function narrowed(query) {
+  const [from, to] = [0, RANGES[query.range][2]].map((ms) => formatTime(new Date(query.step + ms)));
+  const part = h("a", { class: "chip", href: addressOf({ ...query, step: 0 }) }, `${from} to ${to} ×`);
+  return h("p", { class: "chips" }, choices(query, "show"), query.step > 0 && part);
 }
 
 /** @param {import("../common/api.js").Entry} entry */
@@ -220,16 +221,16 @@ function markOf(entry) {
 }
 
 /**
- * @param {import("../common/api.js").Noise[]} all
- * @param {Asked} asked
+ * @param {import("../common/api.js").Noise[]} ranking
+ * @param {HistoryQuery} query
  */
-function noisiest(all, asked) {
-  if (all.length === 0) {
+function noisiest(ranking, query) {
+  if (ranking.length === 0) {
     return h("p", { class: "none" }, "None is recorded in this time.");
   }
-  const others = asked.matchers.filter(({ name }) => name !== "alertname");
-  const rows = all.slice(0, NOISIEST).map(({ alertname, fired, alerts, notifications }) => {
-    const href = addressOf({ ...asked, matchers: [...others, ...matchersFor({ alertname })] });
+  const otherMatchers = query.matchers.filter(({ name }) => name !== "alertname");
+  const rows = ranking.slice(0, NOISIEST).map(({ alertname, fired, alerts, notifications }) => {
+    const href = addressOf({ ...query, matchers: [...otherMatchers, ...matchersFor({ alertname })] });
     const numbers = [fired, alerts, notifications].map((count) => h("td", {}, withCommas(count)));
     return h("tr", {}, h("th", { scope: "row" }, h("a", { href }, breakable(alertname))), numbers);
   });
@@ -238,7 +239,7 @@ function noisiest(all, asked) {
     "div",
     {},
     h("table", { class: "noisiest" }, h("thead", {}, h("tr", {}, heads)), h("tbody", {}, rows)),
-    all.slice(0, NOISIEST).some(({ fired }) => fired === 0) &&
+    ranking.slice(0, NOISIEST).some(({ fired }) => fired === 0) &&
       h("p", { class: "facts" }, "Alerts that fired 0 times began before the counted time, and were notified in it."),
   );
 }
@@ -251,9 +252,12 @@ function line({ last: entry, attempts }, namesNodes) {
   const { group, alerts, total, event } = entry;
   const common = group?.labels ?? (alerts.length === total ? shared(alerts.map(({ labels }) => labels)) : {});
   const names = [...new Set(alerts.flatMap(({ labels }) => labels.alertname ?? []))].join(", ");
-  const about = group
-    ? h("a", { href: groupAddress(group.id) }, nameOf(common, alerts[0]?.labels))
-    : !entry.silence && names && `${names}${alerts.length < total ? ", …" : ""}`;
+  let about;
+  if (group) {
+    about = h("a", { href: groupAddress(group.id) }, nameOf(common, alerts[0]?.labels));
+  } else if (!entry.silence && names) {
+    about = alerts.length < total ? `${names}, …` : names;
+  }
   const node = namesNodes && !SEEN_BY_ALL.includes(event) && entry.node;
   return h(
     "li",
@@ -278,6 +282,6 @@ function gapsInWords(gaps) {
   const [longest] = [...gaps].sort((first, second) => lengthMs(second) - lengthMs(first));
   if (!longest) return "";
   const when = `from ${formatTime(new Date(longest.from))} to ${formatTime(new Date(longest.to))}`;
-  const others = gaps.length > 1 ? ` That is the longest of ${gaps.length} gaps, which are shaded.` : "";
-  return `Nothing is recorded ${when}: ${longest.reason}.${others}`;
+  const gapCountNote = gaps.length > 1 ? ` That is the longest of ${gaps.length} gaps, which are shaded.` : "";
+  return `Nothing is recorded ${when}: ${longest.reason}.${gapCountNote}`;
 }

@@ -4,7 +4,7 @@
 
 import { nowMs } from "../common/clock.js";
 import { h, show, withLinks } from "../common/dom.js";
-import { alertCount, besides, labelList, nameOf, PLACES, shared } from "../common/labels.js";
+import { alertCount, besides, labelList, nameOf, LOCATION_LABELS, shared } from "../common/labels.js";
 import { formatTime, utc } from "../common/times.js";
 import { commentOf } from "../group/acknowledgement.js";
 import { ENTRIES_MAX, explanationOf, historyOf } from "../group/incident_record.js";
@@ -30,7 +30,7 @@ const [SOONEST_MS, LATEST_MS, FLUSH_MS] = [5_000, 60_000, 2_000];
 const [LARGE, SOONEST_OF_LARGE_MS] = [1_000, 30_000];
 
 /**
- * Two sections that keep themselves up to date for as long as they are on the page.
+ * Two sections that keep themselves up to date for as long as they are in the web UI.
  *
  * @param {string} id of the group
  */
@@ -46,7 +46,7 @@ export function notificationSections(id) {
   /** @type {OpenGroup | undefined} */
   let group;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let waiting;
+  let timer;
   const ask = paced(load, reasons);
   return { reasons, history, update };
 
@@ -67,23 +67,26 @@ export function notificationSections(id) {
   async function load() {
     askedMs = nowMs();
     // If one request fails, the rest of the view still works.
-    const [flushMs] = await Promise.all([explain().catch(unexplained), look().catch(unlooked)]);
-    clearTimeout(waiting);
-    waiting = setTimeout(
+    const [flushMs] = await Promise.all([
+      explain().catch(showExplanationFailure),
+      showHistory().catch(showHistoryFailure),
+    ]);
+    clearTimeout(timer);
+    timer = setTimeout(
       () => reasons.isConnected && ask(),
       Math.min(Math.max(flushMs - nowMs() + FLUSH_MS, SOONEST_MS) || LATEST_MS, LATEST_MS),
     );
   }
 
   /** @param {Error} error */
-  function unexplained(error) {
+  function showExplanationFailure(error) {
     sentences.replaceChildren(h("li", { class: "problem" }, `It is not known who was notified. ${error.message}`));
     reasons.hidden = false;
     return Number.NaN;
   }
 
   /** @param {Error} error */
-  function unlooked(error) {
+  function showHistoryFailure(error) {
     gaps.replaceChildren(h("p", { class: "facts" }, `The history cannot be shown: ${error.message}`));
     history.hidden = false;
     more.hidden = true;
@@ -102,20 +105,20 @@ export function notificationSections(id) {
     return changesMs;
   }
 
-  async function look() {
-    const found = await historyOf(id, group, { limit: count, alerts: NAMED });
-    const { asked = [], unasked = [] } = found.cluster ?? {};
+  async function showHistory() {
+    const record = await historyOf(id, group, { limit: count, alerts: NAMED });
+    const { asked = [], unasked = [] } = record.cluster ?? {};
     const labels =
-      group?.commonLabels ?? shared(found.entries.flatMap(({ alerts }) => alerts.map((alert) => alert.labels)));
+      group?.commonLabels ?? shared(record.entries.flatMap(({ alerts }) => alerts.map((alert) => alert.labels)));
     showUnasked(gaps, unasked);
     show(
       entries,
-      runs(bursts(found.entries)),
+      runs(bursts(record.entries)),
       ({ first }) => `${first.id} ${first.group?.id}`,
       (run) => line(run, labels, asked.length + unasked.length > 1),
     );
-    history.hidden = found.entries.length === 0 && unasked.length === 0;
-    more.hidden = !found.hasMore || count === ENTRIES_MAX;
+    history.hidden = record.entries.length === 0 && unasked.length === 0;
+    more.hidden = !record.hasMore || count === ENTRIES_MAX;
   }
 
   function showMore() {
@@ -127,12 +130,12 @@ export function notificationSections(id) {
 /**
  * Name the members whose knowledge an answer lacks.
  *
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {import("../common/api.js").Unasked[]} unasked
  */
-export function showUnasked(place, unasked) {
+export function showUnasked(container, unasked) {
   show(
-    place,
+    container,
     unasked.filter(({ retired }) => !retired),
     ({ node }) => node,
     ({ node, reason }) => h("p", { class: "facts" }, `${node} could not be asked: `, withTimes(reason)),
@@ -152,10 +155,10 @@ function stateOf(group) {
  * @returns {Child[]}
  */
 export function withTimes(text) {
-  const once = text.replace(EITHER_TIME, (both, one, other) =>
-    formatTime(new Date(one)) === formatTime(new Date(other)) ? other : both,
+  const once = text.replace(EITHER_TIME, (both, earlier, later) =>
+    formatTime(new Date(earlier)) === formatTime(new Date(later)) ? later : both,
   );
-  return once.split(TIME).flatMap((part, place) => (place % 2 ? time(part) : withLinks(part)));
+  return once.split(TIME).flatMap((part, index) => (index % 2 ? time(part) : withLinks(part)));
 }
 
 /** @param {string} text */
@@ -171,9 +174,9 @@ export function time(text) {
  */
 function bursts(entries) {
   /** @type {Entry[]} */
-  const found = [];
+  const joinedEntries = [];
   for (const entry of entries) {
-    const later = found.at(-1);
+    const later = joinedEntries.at(-1);
     const isAlike = later?.event === entry.event && ["fired", "ended"].includes(entry.event);
     if (
       isAlike &&
@@ -182,10 +185,10 @@ function bursts(entries) {
     ) {
       later.total += entry.total;
     } else {
-      found.push({ ...entry });
+      joinedEntries.push({ ...entry });
     }
   }
-  return found;
+  return joinedEntries;
 }
 
 /**
@@ -197,27 +200,27 @@ function bursts(entries) {
  */
 export function runs(entries) {
   /** @type {Run[]} */
-  const found = [];
+  const allRuns = [];
   /** The runs since the last entry that is no failure. @type {Map<string, Run>} */
   const failing = new Map();
   for (const entry of entries) {
     if (entry.event !== "failed") {
       failing.clear();
     }
-    const run = failing.get(wayOf(entry));
+    const run = failing.get(failureKey(entry));
     if (run) {
       run.first = entry;
       run.attempts += entry.triesAgain ? 0 : (entry.attempts ?? 0);
     } else {
-      found.push({ last: entry, first: entry, attempts: entry.event === "failed" ? (entry.attempts ?? 1) : 1 });
-      failing.set(wayOf(entry), found[found.length - 1]);
+      allRuns.push({ last: entry, first: entry, attempts: entry.event === "failed" ? (entry.attempts ?? 1) : 1 });
+      failing.set(failureKey(entry), allRuns[allRuns.length - 1]);
     }
   }
-  return found;
+  return allRuns;
 }
 
 /** @param {Entry} entry */
-function wayOf({ event, group, integration, error, node }) {
+function failureKey({ event, group, integration, error, node }) {
   return JSON.stringify([event, group?.id, integration, error, node]);
 }
 
@@ -228,8 +231,10 @@ function wayOf({ event, group, integration, error, node }) {
  */
 function line({ last: entry, first, attempts }, labels, namesNodes) {
   const node = namesNodes && !SEEN_BY_ALL.includes(entry.event) && entry.node;
-  const few = entry.alerts.length === entry.total && entry.total <= NAMED ? entry.alerts : [];
-  const own = few.map((one) => besides(one.labels, labels)).filter((one) => Object.keys(one).length > 0);
+  const namedAlerts = entry.alerts.length === entry.total && entry.total <= NAMED ? entry.alerts : [];
+  const ownLabelSets = namedAlerts
+    .map((alert) => besides(alert.labels, labels))
+    .filter((ownLabels) => Object.keys(ownLabels).length > 0);
   return h(
     "li",
     { class: entry.event },
@@ -245,7 +250,7 @@ function line({ last: entry, first, attempts }, labels, namesNodes) {
         ")",
       ],
       node && ` · ${node}`,
-      own.flatMap((one) => [" ", labelList(one, [])]),
+      ownLabelSets.flatMap((ownLabels) => [" ", labelList(ownLabels, [])]),
     ),
   );
 }
@@ -291,8 +296,8 @@ export function words(entry) {
         ...withLinks(commentOf(by)),
       ];
     case "inhibited": {
-      const place = PLACES.map((name) => by.labels?.[name]).find(Boolean);
-      return [`${alerts} inhibited by ${nameOf(by.labels ?? {})}${place ? ` (${place})` : ""}`];
+      const where = LOCATION_LABELS.map((name) => by.labels?.[name]).find(Boolean);
+      return [`${alerts} inhibited by ${nameOf(by.labels ?? {})}${where ? ` (${where})` : ""}`];
     }
     case "muted":
       return [
@@ -320,17 +325,17 @@ function wordsAround({ event, silence, error, changed, member, user, automatic }
       const who = automatic ? " by the node, as the next window of its series" : user !== silence.createdBy && by;
       return [link, " was set until ", time(silence.endsAt), who];
     }
-    return automatic
-      ? [link, ` was ended by the node, as its ${isTaken ? "alerts are" : "series is"} over`]
-      : [link, isTaken && user ? " was taken back" : " was ended", by];
+    if (automatic) {
+      return [link, ` was ended by the node, as its ${isTaken ? "alerts are" : "series is"} over`];
+    }
+    const wasTakenBack = isTaken && user;
+    return [link, wasTakenBack ? " was taken back" : " was ended", by];
   }
+  const configuration = changed ? "another configuration" : "the same configuration";
   const texts = new Map([
     ["started", "the node started"],
     ["stopped", "the node stopped"],
-    [
-      "reloaded",
-      error ? `a reload${by} failed: ${error}` : `${changed ? "another" : "the same"} configuration was loaded${by}`,
-    ],
+    ["reloaded", error ? `a reload${by} failed: ${error}` : `${configuration} was loaded${by}`],
     ["lost", `the member ${member} was lost`],
     ["joined", `the member ${member} joined`],
     ["damaged", "the history was damaged, and entries may be missing"],

@@ -18,7 +18,7 @@ const [ROW, LABEL, MARKS, AXIS] = [66, 30, 48, 20];
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 
 /**
- * Each row has its own scale. Places are percentages, so that the drawing fits any width without stretching its text.
+ * Each row has its own scale. Positions are percentages, so the drawing fits any width without stretching its text.
  *
  * @param {import("../common/api.js").HistoryCounts} counts
  * @param {Mark[]} marks
@@ -27,23 +27,24 @@ const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
  * @param {(ms: number) => void} choose called with the start of a step that was clicked
  */
 export function timeLine(counts, marks, gaps, chosen, choose) {
-  const [since, until, known] = [counts.since, counts.until, counts.knownSince].map(Date.parse);
+  const [since, until, knownSince] = [counts.since, counts.until, counts.knownSince].map(Date.parse);
   const steps = counts.fired.length;
   const stepMs = (until - since) / steps;
-  const at = (/** @type {number} */ ms) => `${(100 * (ms - since)) / (until - since)}%`;
+  const xOf = (/** @type {number} */ ms) => `${(100 * (ms - since)) / (until - since)}%`;
   const bottom = ROWS.length * ROW + MARKS;
   const time = writer({ weekday: "short", hour: "2-digit", minute: "2-digit" });
   const rows = ROWS.map(([name, text], row) => {
-    const [numbers, base] = [counts[name], (row + 1) * ROW];
-    const most = Math.max(...numbers);
+    const numbers = counts[name];
+    const base = (row + 1) * ROW;
+    const highestCount = Math.max(...numbers);
     const bars = numbers.map((count, step) => {
-      const height = Math.max(((ROW - LABEL) * count) / most, 3);
+      const height = Math.max(((ROW - LABEL) * count) / highestCount, 3);
       return (
         count > 0 &&
-        draw("rect", { x: at(since + (step + 0.1) * stepMs), width: `${80 / steps}%`, y: base - height, height })
+        draw("rect", { x: xOf(since + (step + 0.1) * stepMs), width: `${80 / steps}%`, y: base - height, height })
       );
     });
-    const sum = draw("tspan", { class: "sum", dx: 6 }, withCommas(numbers.reduce((all, one) => all + one)));
+    const sum = draw("tspan", { class: "sum", dx: 6 }, withCommas(numbers.reduce((total, count) => total + count)));
     return draw(
       "g",
       { class: name },
@@ -54,12 +55,11 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
   });
   const columns = counts.fired.map((_, step) => {
     const from = since + step * stepMs;
-    const box = { x: at(from), width: `${100 / steps}%`, height: bottom };
+    const box = { x: xOf(from), width: `${100 / steps}%`, height: bottom };
+    const isUnknown = from + stepMs <= knownSince;
     const lines = [
       `${time(from)} to ${time(from + stepMs)}`,
-      ...(from + stepMs <= known
-        ? ["Not known"]
-        : ROWS.map(([name, text]) => `${text}: ${withCommas(counts[name][step])}`)),
+      ...(isUnknown ? ["Not known"] : ROWS.map(([name, text]) => `${text}: ${withCommas(counts[name][step])}`)),
       ...marks.filter((mark) => from <= mark.at && mark.at < from + stepMs).map(({ text }) => text),
     ];
     const kind = from === chosen ? "step chosen" : "step";
@@ -68,28 +68,28 @@ export function timeLine(counts, marks, gaps, chosen, choose) {
   return draw(
     "svg",
     { class: "time-line", height: bottom + AXIS, role: "img", "aria-label": summaryOf(counts) },
-    known > since && draw("rect", { class: "unrecorded", width: at(known), height: bottom }),
+    knownSince > since && draw("rect", { class: "unrecorded", width: xOf(knownSince), height: bottom }),
     gaps.map((gap) => {
       const [from, to] = [Math.max(Date.parse(gap.from), since), Math.min(Date.parse(gap.to), until)];
-      return draw("rect", { class: "unrecorded gap", x: at(from), width: at(since + to - from), height: bottom });
+      return draw("rect", { class: "unrecorded gap", x: xOf(from), width: xOf(since + to - from), height: bottom });
     }),
     ticks(since, until).flatMap(({ ms, text }) => [
-      draw("line", { class: "tick", x1: at(ms), x2: at(ms), y2: bottom + 4 }),
-      draw("text", { class: "axis", x: at(ms), y: bottom + 16 }, text),
+      draw("line", { class: "tick", x1: xOf(ms), x2: xOf(ms), y2: bottom + 4 }),
+      draw("text", { class: "axis", x: xOf(ms), y: bottom + 16 }, text),
     ]),
     rows,
     draw("text", { y: bottom - MARKS + 24 }, "Reloads, restarts and lost nodes"),
     draw("line", { x2: "100%", y1: bottom, y2: bottom }),
     [...marks]
-      .sort((one, other) => Number(one.isBad) - Number(other.isBad))
-      .map((mark) => draw("circle", { class: mark.isBad ? "bad" : "usual", cx: at(mark.at), cy: bottom - 10, r: 5 })),
+      .sort((first, second) => Number(first.isBad) - Number(second.isBad))
+      .map((mark) => draw("circle", { class: mark.isBad ? "bad" : "usual", cx: xOf(mark.at), cy: bottom - 10, r: 5 })),
     columns,
   );
 }
 
 /** @param {import("../common/api.js").HistoryCounts} counts */
 function summaryOf(counts) {
-  return ROWS.map(([name, text]) => `${text}: ${counts[name].reduce((all, one) => all + one)}`).join(". ");
+  return ROWS.map(([name, text]) => `${text}: ${counts[name].reduce((total, count) => total + count)}`).join(". ");
 }
 
 /**
@@ -100,13 +100,20 @@ function summaryOf(counts) {
  */
 function ticks(since, until) {
   const span = until - since;
-  const everyMs = span > DAY ? DAY : span > HOUR ? 6 * HOUR : 15 * MINUTE;
+  let everyMs = 15 * MINUTE;
+  if (span > DAY) {
+    everyMs = DAY;
+  } else if (span > HOUR) {
+    everyMs = 6 * HOUR;
+  }
   const write = writer(span > DAY ? { weekday: "short" } : { hour: "2-digit", minute: "2-digit" });
-  const found = [];
+  const ticksMs = [];
   for (let day = 0; midnight(since, day) < until; day++) {
     for (let afterMs = 0; afterMs < DAY; afterMs += everyMs) {
-      found.push(midnight(since, day) + afterMs);
+      ticksMs.push(midnight(since, day) + afterMs);
     }
   }
-  return found.filter((ms) => ms > since + span / 20 && ms < until - span / 20).map((ms) => ({ ms, text: write(ms) }));
+  return ticksMs
+    .filter((ms) => ms > since + span / 20 && ms < until - span / 20)
+    .map((ms) => ({ ms, text: write(ms) }));
 }

@@ -7,7 +7,7 @@ import { h } from "../common/dom.js";
 let count = 0;
 
 /**
- * The place for a message about one of these fields. It goes when the user changes any of them.
+ * The element for a message about one of these fields. It goes when the user changes any of them.
  *
  * @param {...HTMLInputElement} fields
  */

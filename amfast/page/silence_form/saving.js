@@ -20,16 +20,17 @@ const TWO_DAYS_MS = 2 * 86_400_000;
  *
  * @param {Pick<Silence, "matchers" | "createdBy" | "comment">} fields
  * @param {{ times?: { startsAt: string, endsAt: string }, repeats?: Texts }} when
- * @param {Silence} [known] the silence that is changed. One that has ended is only the pattern of another
+ * @param {Silence} [original] the silence that is changed. One that has ended is only the pattern of another
  */
-export async function save(fields, { times, repeats }, known) {
-  const old = known?.status?.state === "expired" ? undefined : known;
+export async function save(fields, { times, repeats }, original) {
+  const old = original?.status?.state === "expired" ? undefined : original;
   // A copy must not bring a series back, nor pass for an acknowledgement.
-  const annotations = without(known?.annotations, old ? undefined : /^amfast_/);
+  const annotations = without(original?.annotations, old ? undefined : /^amfast_/);
   // A single silence becomes a series, or a series a single silence.
   const isOtherKind = old?.status?.state === "pending" && Boolean(repeats) !== Boolean(annotations.amfast_repeat);
   // The node answers with the series that it has already, which may be a colleague's.
-  const others = repeats && (!old || isOtherKind) ? await api.series(1) : [];
+  const startsSeries = repeats && (!old || isOtherKind);
+  const existingSeries = startsSeries ? await api.series(1) : [];
   if (old?.annotations?.amfast_repeat || old?.annotations?.amfast_acknowledged) {
     await refuseIfStale(old, Boolean(repeats));
   }
@@ -40,8 +41,8 @@ export async function save(fields, { times, repeats }, known) {
       throw new Error(`no window is left until ${repeats.amfast_until}`);
     }
     // Without times, the node takes the next window of the repetition.
-    const kept = repeats.amfast_repeat === annotations.amfast_repeat ? old : { id: old.id };
-    id = await api.setSilence({ ...kept, ...fields, annotations: { ...annotations, ...repeats } });
+    const unchangedFields = repeats.amfast_repeat === annotations.amfast_repeat ? old : { id: old.id };
+    id = await api.setSilence({ ...unchangedFields, ...fields, annotations: { ...annotations, ...repeats } });
   } else if (old && !isOtherKind) {
     id = await api.setSilence({ ...old, ...fields, ...times });
   } else {
@@ -52,13 +53,13 @@ export async function save(fields, { times, repeats }, known) {
       });
     }
   }
-  const found = repeats && (await api.seriesWith(id));
-  const planned = found && !found.hasEnded && found;
-  if (planned && others.some((series) => series.id === planned.id)) {
+  const savedSeries = repeats && (await api.seriesWith(id));
+  const planned = savedSeries && !savedSeries.hasEnded && savedSeries;
+  if (planned && existingSeries.some((series) => series.id === planned.id)) {
     notice(`This series exists already. It now repeats until ${planned.until}.`);
   } else {
-    const words =
-      old && repeats && !planned ? "The series has ended: no window is left until that day" : wordsFor(times, old);
+    const hasEndedSeries = old && repeats && !planned;
+    const words = hasEndedSeries ? "The series has ended: no window is left until that day" : wordsFor(times, old);
     notice(words, { label: "Undo", act: () => undo(id, old, isOtherKind) });
   }
   return id;
@@ -105,8 +106,8 @@ function wordsFor(times, old) {
   }
   const [start, end] = [new Date(times.startsAt), new Date(times.endsAt)];
   const isLater = start.getTime() > nowMs();
-  const how = old && isAcknowledgement(old) ? "Acknowledged" : "Silenced";
-  return isLater ? `Planned from ${formatTime(start)} until ${formatTime(end)}` : `${how} until ${formatTime(end)}`;
+  const verb = old && isAcknowledgement(old) ? "Acknowledged" : "Silenced";
+  return isLater ? `Planned from ${formatTime(start)} until ${formatTime(end)}` : `${verb} until ${formatTime(end)}`;
 }
 
 /**

@@ -17,10 +17,10 @@ export async function withOwnScope(matchers) {
   let fitting = user.scopesFor(matchers);
   if (fitting.length > 0 && matchers.length > 0 && !user.maySilence(matchers)) {
     // The labels of a group often do not name the team, but its alerts do.
-    const asked = [[], ...fitting].map((scope) => api.summary({ matchers: [...matchers, ...scope] }, { limit: 1 }));
-    const [ofAnybody, ...ofScopes] = await Promise.all(asked).catch(() => []);
+    const requests = [[], ...fitting].map((scope) => api.summary({ matchers: [...matchers, ...scope] }, { limit: 1 }));
+    const [ofAnybody, ...ofScopes] = await Promise.all(requests).catch(() => []);
     if (ofAnybody?.total.groups) {
-      fitting = fitting.filter((_, place) => ofScopes[place].total.groups);
+      fitting = fitting.filter((_, index) => ofScopes[index].total.groups);
     }
   }
   return fitting.length === 1 ? withScope(matchers, fitting[0]) : matchers;
@@ -31,8 +31,8 @@ export async function withOwnScope(matchers) {
  * @param {Matcher[]} scope
  */
 function withScope(matchers, scope) {
-  const kept = matchers.filter((matcher) => !user.rulesOut(matcher, scope));
-  return [...kept, ...scope.filter((needed) => !user.hasScope(kept, [needed]))];
+  const compatibleMatchers = matchers.filter((matcher) => !user.rulesOut(matcher, scope));
+  return [...compatibleMatchers, ...scope.filter((needed) => !user.hasScope(compatibleMatchers, [needed]))];
 }
 
 /**
@@ -53,8 +53,8 @@ export function scopeChoice(matchersNow, choose) {
     words.textContent = element.hidden ? "" : user.limits("silence only alerts");
     buttons.hidden = scopes.length === 1 && user.maySilence(matchersNow());
     show(buttons, scopes, (scope) => user.writeScopes([scope]), button);
-    scopes.forEach((scope, place) => {
-      buttons.children[place].ariaPressed = String(user.hasScope(matchersNow(), scope));
+    scopes.forEach((scope, index) => {
+      buttons.children[index].ariaPressed = String(user.hasScope(matchersNow(), scope));
     });
   }
 

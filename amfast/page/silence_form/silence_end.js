@@ -29,16 +29,20 @@ export function silenceEnd(old, start) {
     choice("", () => setTime(morning)),
   ];
   /** The field that counts. */
-  let leading = end;
-  /** The end if it was set as a time, or why that is none. Its field has neither seconds nor a zone. @type {Date | string} */
+  let leadingField = end;
+  /**
+   * The end if it was set as a time, or why that is none. Its field has neither seconds nor a zone.
+   *
+   * @type {Date | string}
+   */
   let time = "";
 
   duration.addEventListener("input", () => {
-    leading = duration;
+    leadingField = duration;
     changed();
   });
   end.addEventListener("input", () => {
-    leading = end;
+    leadingField = end;
     time = readField(end.value);
     changed();
   });
@@ -67,7 +71,7 @@ export function silenceEnd(old, start) {
     const starts = start();
     const ends = endFrom(starts);
     if (typeof ends === "string") {
-      message.refuse(ends, leading);
+      message.refuse(ends, leadingField);
       return undefined;
     }
     return { startsAt: starts.toISOString(), endsAt: ends.toISOString() };
@@ -78,20 +82,20 @@ export function silenceEnd(old, start) {
    * @returns {Date | string} the end, or why there is none
    */
   function endFrom(starts) {
-    const found = leading === duration ? readLength(duration.value, starts) : time;
-    if (typeof found === "string" || found > starts) {
-      return found;
+    const endOrProblem = leadingField === duration ? readLength(duration.value, starts) : time;
+    if (typeof endOrProblem === "string" || endOrProblem > starts) {
+      return endOrProblem;
     }
-    const cause = found.getTime() <= nowMs() ? "in the past" : "before the silence begins";
+    const cause = endOrProblem.getTime() <= nowMs() ? "in the past" : "before the silence begins";
     return `This end is ${cause}. Choose one after ${formatTime(starts)}.`;
   }
 
   /** Bring all but the field that counts up to date, which is also needed as time passes. */
   function follow() {
     const starts = start();
-    const found = endFrom(starts);
-    const ends = typeof found === "string" ? undefined : found;
-    if (leading === duration) {
+    const endOrProblem = endFrom(starts);
+    const ends = typeof endOrProblem === "string" ? undefined : endOrProblem;
+    if (leadingField === duration) {
       end.value = ends ? forInput(ends) : "";
     } else {
       duration.value = ends ? writeDuration(ends.getTime() - starts.getTime()) : "";
@@ -104,9 +108,9 @@ export function silenceEnd(old, start) {
 
   /** Show the times in another time zone. */
   function showTimes() {
-    if (leading === end && time instanceof Date) {
+    if (leadingField === end && time instanceof Date) {
       end.value = forInput(time);
-    } else if (leading === end) {
+    } else if (leadingField === end) {
       time = readField(end.value); // a time that one zone skips is there in the other
       message.clear();
     }
@@ -137,15 +141,15 @@ export function silenceEnd(old, start) {
 
   /** @param {string} text */
   function setDuration(text) {
-    leading = duration;
+    leadingField = duration;
     duration.value = text;
   }
 
-  /** @param {Date} wanted */
-  function setTime(wanted) {
-    leading = end;
-    time = wanted;
-    end.value = forInput(wanted);
+  /** @param {Date} endTime */
+  function setTime(endTime) {
+    leadingField = end;
+    time = endTime;
+    end.value = forInput(endTime);
   }
 }
 
@@ -163,9 +167,10 @@ export function readField(value, incomplete = "The end is incomplete. Give its d
   if (value === "") {
     return incomplete;
   }
-  return /^\d{5}/.test(value)
-    ? "That is too far ahead. A silence ends before the year 10000."
-    : readTime(value.replace("T", " "), "future");
+  if (/^\d{5}/.test(value)) {
+    return "That is too far ahead. A silence ends before the year 10000.";
+  }
+  return readTime(value.replace("T", " "), "future");
 }
 
 /**
@@ -174,7 +179,8 @@ export function readField(value, incomplete = "The end is incomplete. Give its d
  * @returns {Date | string} the end, or why there is none
  */
 function readLength(text, starts) {
-  return text.trim() === ""
-    ? "The duration is missing. Give each number a unit (w, d, h, m or s), as in 2h or 1d 12h."
-    : readTime(text, "length", starts.getTime());
+  if (text.trim() === "") {
+    return "The duration is missing. Give each number a unit (w, d, h, m or s), as in 2h or 1d 12h.";
+  }
+  return readTime(text, "length", starts.getTime());
 }

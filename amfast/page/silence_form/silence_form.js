@@ -20,7 +20,7 @@ import { questionAboutScope, scopeChoice, withOwnScope } from "./scope_choice.js
 /** @typedef {import("../common/address.js").Address} Address */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
 
-/** Alertmanager's page uses the same key, so nobody has to type their name again. */
+/** Alertmanager's web UI uses the same key, so nobody has to type their name again. */
 const AUTHOR = "defaultCreator";
 /** What a change of a series' window does, by its state. @type {Record<string, string>} */
 const OF_WINDOW = {
@@ -29,14 +29,17 @@ const OF_WINDOW = {
 };
 
 /**
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {Address} address
  */
-export async function open(place, address) {
-  const [known] = await Promise.all([address.view === "edit" ? api.silence(address.id) : undefined, user.firstAnswer]);
+export async function open(container, address) {
+  const [original] = await Promise.all([
+    address.view === "edit" ? api.silence(address.id) : undefined,
+    user.firstAnswer,
+  ]);
   /** The silence that is changed. One that has ended is only the pattern of another. */
-  const old = known?.status?.state === "expired" ? undefined : known;
-  let matchers = known ? known.matchers.map(fromSilence) : address.matchers;
+  const old = original?.status?.state === "expired" ? undefined : original;
+  let matchers = original ? original.matchers.map(fromSilence) : address.matchers;
   if (!old) {
     matchers = await withOwnScope(matchers);
   }
@@ -57,7 +60,7 @@ export async function open(place, address) {
   const message = messageFor(field);
   const covers = coverage(matchers, address.from, parts);
   const isPlanned = address.id === "plan";
-  const when = silenceTimes(old, isPlanned);
+  const timeFields = silenceTimes(old, isPlanned);
   const author = h("input", {
     type: "text",
     required: true,
@@ -74,8 +77,8 @@ export async function open(place, address) {
       showMatchers();
     },
   );
-  const why = address.comment || (isPlanned ? "Maintenance" : "I am on it");
-  const comment = h("textarea", { rows: 2 }, known?.comment ?? why);
+  const defaultComment = address.comment || (isPlanned ? "Maintenance" : "I am on it");
+  const comment = h("textarea", { rows: 2 }, original?.comment ?? defaultComment);
   const send = h("button", { type: "submit", class: "main" }, old ? "Save" : "Silence");
   const problem = h("p", { class: "problem", role: "alert", hidden: true });
 
@@ -97,17 +100,17 @@ export async function open(place, address) {
       ),
     ],
     covers.element,
-    when.element,
+    timeFields.element,
     naming,
     h("p", {}, h("label", {}, "Why ", comment)),
     problem,
     h("p", {}, send),
   );
-  place.append(
-    h("h1", {}, old ? `Edit ${isAcknowledgement(old) ? "acknowledgement" : "silence"}` : "Silence"),
-    limits,
-    form,
-  );
+  let heading = "Silence";
+  if (old) {
+    heading = isAcknowledgement(old) ? "Edit acknowledgement" : "Edit silence";
+  }
+  container.append(h("h1", {}, heading), limits, form);
   showRules();
 
   field.addEventListener("keydown", (event) => {
@@ -124,24 +127,25 @@ export async function open(place, address) {
     const { advice } = readMatchers(field.value);
     message.show(`This part of the link cannot be read: ${address.unread}\n${advice} Correct or delete it below.`);
   }
-  return { title: "Silence", refresh, showTimes: when.showTimes, showRules };
+  return { title: "Silence", refresh, showTimes: timeFields.showTimes, showRules };
 
   /** What was typed stays, also while the form is hidden. */
   function showRules() {
     const isAllowed = old ? user.mayChange(old) : user.may("silence");
-    [form.hidden, limits.hidden] = [!isAllowed, isAllowed];
+    form.hidden = !isAllowed;
+    limits.hidden = isAllowed;
     limits.textContent = isAllowed ? "" : user.limits("change only silences");
     naming.hidden = author.disabled = !user.may("name_author");
-    author.defaultValue = old?.createdBy || user.name() || recall(AUTHOR) || known?.createdBy || "";
+    author.defaultValue = old?.createdBy || user.name() || recall(AUTHOR) || original?.createdBy || "";
     scopes.update();
   }
 
-  /** @param {string} what */
-  function refresh(what) {
-    if (what === "alerts" || what === "all") {
+  /** @param {string} topic */
+  function refresh(topic) {
+    if (topic === "alerts" || topic === "all") {
       covers.count(matchers, readMatchers(field.value));
-    } else if (what === "minute") {
-      when.follow();
+    } else if (topic === "minute") {
+      timeFields.follow();
     }
   }
 
@@ -152,18 +156,18 @@ export async function open(place, address) {
       message.refuse(`This cannot be read: ${unread}\n${advice}`);
       return undefined;
     }
-    const all = [...matchers, ...typed];
-    if (all.length === 0) {
+    const formMatchers = [...matchers, ...typed];
+    if (formMatchers.length === 0) {
       message.refuse('A silence needs a matcher, such as instance="db-1".');
       return undefined;
     }
-    return [...new Map(all.map((one) => [writeMatcher(one), one])).values()];
+    return [...new Map(formMatchers.map((matcher) => [writeMatcher(matcher), matcher])).values()];
   }
 
   function add() {
-    const all = allMatchers();
-    if (all) {
-      matchers = all;
+    const formMatchers = allMatchers();
+    if (formMatchers) {
+      matchers = formMatchers;
       field.value = "";
       showMatchers();
     }
@@ -189,55 +193,60 @@ export async function open(place, address) {
       class: "chip",
       "aria-label": `Without ${folded(matcher)}`,
       onclick() {
-        matchers = matchers.filter((other) => other !== matcher);
+        matchers = matchers.filter((otherMatcher) => otherMatcher !== matcher);
         showMatchers();
       },
     };
-    return isLong(matcher)
-      ? h("div", { class: "long-chip" }, matcherLabel(matcher), h("button", removing, "×"))
-      : h("button", removing, writeMatcher(matcher), " ×");
+    if (isLong(matcher)) {
+      return h("div", { class: "long-chip" }, matcherLabel(matcher), h("button", removing, "×"));
+    }
+    return h("button", removing, writeMatcher(matcher), " ×");
   }
 
   /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
     problem.hidden = true;
-    const all = allMatchers();
-    if (all && !user.maySilence(all)) {
+    const formMatchers = allMatchers();
+    if (formMatchers && !user.maySilence(formMatchers)) {
       message.refuse(`This silence needs ${user.writeScopes()}.`);
       return;
     }
-    const times = all && when.take();
-    if (!all || !times) {
+    const times = formMatchers && timeFields.take();
+    if (!formMatchers || !times) {
       return;
     }
-    const question = old
-      ? old.annotations?.amfast_repeat && questionAboutSeries(old, all, Boolean(times.repeats))
-      : questionAboutScope(all);
+    let question = "";
+    if (!old) {
+      question = questionAboutScope(formMatchers);
+    } else if (old.annotations?.amfast_repeat) {
+      question = questionAboutSeries(old, formMatchers, Boolean(times.repeats));
+    }
     if (question && !confirm(question)) {
       return;
     }
-    const here = location.hash;
+    const formHash = location.hash;
     send.disabled = true;
     try {
       const createdBy = author.disabled ? old?.createdBy || user.author() : author.value;
-      const fields = { matchers: all.map(toSilence), createdBy, comment: comment.value };
-      const id = await (hasParts ? saveParts(fields, times, parts) : save(fields, times, known));
+      const fields = { matchers: formMatchers.map(toSilence), createdBy, comment: comment.value };
+      const id = await (hasParts ? saveParts(fields, times, parts) : save(fields, times, original));
       // The name of a colleague whose silence is edited must not go on this person's next acknowledgement.
-      if (!author.disabled && author.value !== known?.createdBy) {
+      if (!author.disabled && author.value !== original?.createdBy) {
         remember(AUTHOR, author.value);
       }
-      if (location.hash === here) {
+      if (location.hash === formHash) {
         // The list of alerts shows nothing of a silence that begins later.
         const isNow = times.times && Date.parse(times.times.startsAt) <= nowMs();
-        location.hash = old || !isNow || history.length < 2 ? `#/silences/${id}` : "#/alerts";
+        const returnsToAlerts = !old && isNow && history.length >= 2;
+        location.hash = returnsToAlerts ? "#/alerts" : `#/silences/${id}`;
       }
     } catch (error) {
       const text = error instanceof Error ? error.message : "That did not work.";
       if (text.includes("matcher")) {
         message.refuse(text); // only the node can judge a regular expression
       } else if (times.repeats && /amfast_repeat|no window is left/.test(text)) {
-        when.refuse(text);
+        timeFields.refuse(text);
       } else {
         problem.hidden = false;
         problem.textContent = text;
@@ -265,17 +274,17 @@ function consent(unused) {
 /**
  * What to ask before a change that looks as if it were for one window, and is for the whole series.
  *
- * @param {import("../common/api.js").Silence} known the window that is changed
+ * @param {import("../common/api.js").Silence} original the window that is changed
  * @param {Matcher[]} matchers
  * @param {boolean} repeats whether the form still has a schedule
  */
-function questionAboutSeries(known, matchers, repeats) {
+function questionAboutSeries(original, matchers, repeats) {
   if (repeats) {
     return "";
   }
-  if (known.status?.state === "pending") {
+  if (original.status?.state === "pending") {
     return "This ends the series, and leaves a single silence. To move one window, skip it and add a silence. End the series?";
   }
-  const isSame = writeMatchers(matchers) === writeMatchers(known.matchers.map(fromSilence));
+  const isSame = writeMatchers(matchers) === writeMatchers(original.matchers.map(fromSilence));
   return isSame ? "" : "Other matchers hold for all coming windows too. For this one alone, add a silence. Change all?";
 }

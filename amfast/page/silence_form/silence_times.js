@@ -27,16 +27,21 @@ export function silenceTimes(old, isPlanned) {
   const hasBegun = old?.status?.state === "active";
   const isPending = old !== undefined && !hasBegun;
   /** @type {Kind} */
-  let kind = isPending && old.annotations?.amfast_repeat ? "repeating" : isPending || isPlanned ? "later" : "now";
+  let kind = "now";
+  if (isPending && old.annotations?.amfast_repeat) {
+    kind = "repeating";
+  } else if (isPending || isPlanned) {
+    kind = "later";
+  }
   /** The later start, or why there is none. Its field has neither seconds nor a zone. @type {Date | string} */
   let time = new Date(isPending ? old.startsAt : Math.ceil(nowMs() / HOUR + 0.25) * HOUR);
   const start = h("input", { type: "datetime-local", "aria-label": "Start", value: forInput(time) });
   const inUtc = h("span", { class: "facts" });
   const message = messageFor(start);
   const end = silenceEnd(old, startsAt);
-  const later = h("div", {}, h("p", { class: "end" }, h("label", {}, "From ", start), inUtc), message.element);
-  const once = h("div", {}, later, end.elements);
-  const again = h("div");
+  const startFields = h("div", {}, h("p", { class: "end" }, h("label", {}, "From ", start), inUtc), message.element);
+  const singleFields = h("div", {}, startFields, end.elements);
+  const repeatingFields = h("div");
   /** @type {ReturnType<typeof repetition> | undefined} */
   let repeating;
   const choices = KINDS.map(([value, text]) => {
@@ -47,11 +52,10 @@ export function silenceTimes(old, isPlanned) {
     "fieldset",
     {},
     h("legend", {}, "When"),
-    hasBegun
-      ? h("p", { class: "facts" }, `It has held since ${formatTime(new Date(old.startsAt))}.`)
-      : h("p", { class: "kinds" }, choices),
-    once,
-    again,
+    hasBegun && h("p", { class: "facts" }, `It has held since ${formatTime(new Date(old.startsAt))}.`),
+    !hasBegun && h("p", { class: "kinds" }, choices),
+    singleFields,
+    repeatingFields,
   );
   start.addEventListener("input", () => {
     time = readField(start.value, "The start is incomplete. Give its date and time.");
@@ -62,7 +66,10 @@ export function silenceTimes(old, isPlanned) {
 
   /** From when a duration counts. */
   function startsAt() {
-    return new Date(Math.max(nowMs(), kind === "later" && time instanceof Date ? time.getTime() : 0));
+    if (kind === "later" && time instanceof Date) {
+      return new Date(Math.max(nowMs(), time.getTime()));
+    }
+    return new Date(nowMs());
   }
 
   /** @param {Kind} chosen */
@@ -70,11 +77,11 @@ export function silenceTimes(old, isPlanned) {
     kind = chosen;
     if (kind === "repeating" && !repeating) {
       repeating = repetition(old?.annotations ?? {});
-      again.append(repeating.element);
+      repeatingFields.append(repeating.element);
     }
-    later.hidden = kind !== "later";
-    once.hidden = kind === "repeating";
-    again.hidden = !once.hidden;
+    startFields.hidden = kind !== "later";
+    singleFields.hidden = kind === "repeating";
+    repeatingFields.hidden = !singleFields.hidden;
     // A hidden field that the browser finds invalid would keep the form from being sent, without a word.
     for (const field of element.querySelectorAll("input")) {
       field.disabled = field.closest("[hidden]") !== null;
@@ -93,13 +100,13 @@ export function silenceTimes(old, isPlanned) {
       return repeats && { repeats };
     }
     // A silence may have begun while its form was open.
-    const isKept = old && (hasBegun || (kind === "later" && Number(time) === Date.parse(old.startsAt)));
-    if (kind === "later" && !isKept && !(time instanceof Date && time.getTime() > nowMs())) {
+    const keepsStart = old && (hasBegun || (kind === "later" && Number(time) === Date.parse(old.startsAt)));
+    if (kind === "later" && !keepsStart && !(time instanceof Date && time.getTime() > nowMs())) {
       message.refuse(time instanceof Date ? 'This start is in the past. Choose a later one, or "Now".' : time);
       return undefined;
     }
     const times = end.take();
-    return times && { times: isKept ? { ...times, startsAt: old.startsAt } : times };
+    return times && { times: keepsStart ? { ...times, startsAt: old.startsAt } : times };
   }
 
   function follow() {

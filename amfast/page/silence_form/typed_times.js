@@ -57,7 +57,8 @@ const NO_SUCH_DAY = "is no time: the calendar has no such day or hour.";
 /** @typedef {Record<string, string | undefined>} Parts */
 
 /**
- * The time that a text names, or a sentence on why it names none or several. Without a zone it is in that of the page.
+ * The time that a text names, or a sentence on why it names none or several. Without a zone it is in that of the web
+ * UI.
  *
  * @param {string} text
  * @param {Side} side
@@ -65,13 +66,14 @@ const NO_SUCH_DAY = "is no time: the calendar has no such day or hour.";
  * @returns {Date | string}
  */
 export function readTime(text, side, from = nowMs()) {
-  const found = relative(normal(text), side, from) ?? onTheClock(normal(text), side, from);
-  if (typeof found === "string") {
-    return `"${text}" ${found}`;
+  const msOrProblem = relative(normal(text), side, from) ?? onTheClock(normal(text), side, from);
+  if (typeof msOrProblem === "string") {
+    return `"${text}" ${msOrProblem}`;
   }
-  return found >= TOO_EARLY && found < TOO_LATE
-    ? new Date(found)
-    : `"${text}" is too far away. A time lies before the year 10000.`;
+  if (msOrProblem >= TOO_EARLY && msOrProblem < TOO_LATE) {
+    return new Date(msOrProblem);
+  }
+  return `"${text}" is too far away. A time lies before the year 10000.`;
 }
 
 /**
@@ -100,7 +102,9 @@ function lengthOf(text) {
   if (!counts) {
     return undefined;
   }
-  return Math.round(UNITS.reduce((sum, [unit], at) => sum + unit * Number(counts[at]?.replace(",", ".") ?? 0), 0));
+  return Math.round(
+    UNITS.reduce((sum, [unit], index) => sum + unit * Number(counts[index]?.replace(",", ".") ?? 0), 0),
+  );
 }
 
 /**
@@ -115,7 +119,8 @@ function relative(text, side, from) {
     return nowMs();
   }
   const { ahead, back, length = "", ago } = RELATIVE.exec(text)?.groups ?? {};
-  const ms = ago && (ahead || back) ? undefined : lengthOf(length);
+  const hasTwoDirections = ago && (ahead || back);
+  const ms = hasTwoDirections ? undefined : lengthOf(length);
   if (typeof ms !== "number") {
     return ms;
   }
@@ -142,9 +147,10 @@ function onTheClock(text, side, from) {
   /** @type {Parts} */
   const parts = TIME.exec(text)?.groups ?? {};
   if (!parts.day && !parts.hour) {
-    return side === "length"
-      ? NO_DURATION
-      : "is no time. Write it like 03:00, yesterday 22:00, 2026-12-26 13:44 or 2h ago.";
+    if (side === "length") {
+      return NO_DURATION;
+    }
+    return "is no time. Write it like 03:00, yesterday 22:00, 2026-12-26 13:44 or 2h ago.";
   }
   if (side === "length" && /^[\d:]+$/.test(text)) {
     return `is ambiguous. Write a duration like 1h 30m, or a time like "until ${text}".`;
@@ -191,8 +197,8 @@ function zoneOf({ zone = isUtc() ? "UTC" : "", sign, hours, minutes = "0" }) {
   try {
     const format = new Intl.DateTimeFormat("en", { timeZone: zone, timeZoneName: "longOffset" });
     return (ms) => {
-      const [, itsSign, itsHours, itsMinutes] = /([+-])(\d\d):(\d\d)/.exec(format.format(ms)) ?? [];
-      return zoneOf({ zone: "UTC", sign: itsSign, hours: itsHours, minutes: itsMinutes })?.(ms) ?? 0;
+      const [, offsetSign, offsetHours, offsetMinutes] = /([+-])(\d\d):(\d\d)/.exec(format.format(ms)) ?? [];
+      return zoneOf({ zone: "UTC", sign: offsetSign, hours: offsetHours, minutes: offsetMinutes })?.(ms) ?? 0;
     };
   } catch {
     return undefined;
@@ -208,15 +214,16 @@ function clockOf({ hour = "0", minute = "0", second = "0", fraction = "", half }
   if (half && !(Number(hour) >= 1 && Number(hour) <= 12)) {
     return NaN;
   }
-  const hours = half ? (Number(hour) % 12) + (half.toLowerCase() === "p" ? 12 : 0) : Number(hour);
+  const halfDayStart = half?.toLowerCase() === "p" ? 12 : 0;
+  const hours = half ? (Number(hour) % 12) + halfDayStart : Number(hour);
   const ms = Number(second) * 1000 + Number(fraction.slice(0, 3).padEnd(3, "0"));
   const clock = hours * HOUR + Number(minute) * MINUTE + ms;
   return clock <= DAY ? clock : NaN;
 }
 
 /**
- * The beginning of a day on the clocks of a zone; NaN if the calendar has none. A weekday, or no day, is the nearest one
- * on which the time of day lies on this side.
+ * The beginning of a day on the clocks of a zone; NaN if the calendar has none. A weekday, or no day, is the nearest
+ * one on which the time of day lies on this side.
  *
  * @param {string} day
  * @param {number} clock
@@ -236,7 +243,10 @@ function dayOf(day, clock, side, from, zone) {
   const step = stepOf(side);
   for (let begin = midnight(from); ; begin += step * DAY) {
     const times = timesOf(begin + clock, zone);
-    const isOnSide = (times.length > 0 ? times : [begin + clock - zone(from)]).some((ms) => ms > from === step > 0);
+    // A time that the clocks skip is judged with the offset that holds at `from`.
+    const candidates = times.length > 0 ? times : [begin + clock - zone(from)];
+    const isForward = step > 0;
+    const isOnSide = candidates.some((ms) => ms > from === isForward);
     if (isOnSide && WEEKDAYS[new Date(begin).getUTCDay()].startsWith(day)) {
       return begin;
     }

@@ -37,7 +37,7 @@ export function namesAlerts({ annotations = {} }) {
  */
 export function byTap(silences) {
   /** @type {Map<string, Silence[][]>} */
-  const alike = new Map();
+  const tapsByKey = new Map();
   return silences.flatMap((silence) => {
     if (!namesAlerts(silence)) {
       return [[silence]];
@@ -45,14 +45,14 @@ export function byTap(silences) {
     const { createdBy, comment, endsAt, status } = silence;
     const time = status?.state === "expired" ? tappedMs(silence) : endsAt;
     const key = JSON.stringify([createdBy, comment, status?.state, time, user.mayChange(silence)]);
-    const taps = alike.get(key) ?? [];
-    const known = taps.find(([first]) => Math.abs(tappedMs(first) - tappedMs(silence)) < SAME_TAP_MS);
-    if (known) {
-      known.push(silence);
+    const taps = tapsByKey.get(key) ?? [];
+    const sameTap = taps.find(([first]) => Math.abs(tappedMs(first) - tappedMs(silence)) < SAME_TAP_MS);
+    if (sameTap) {
+      sameTap.push(silence);
       return [];
     }
     const parts = [silence];
-    alike.set(key, [...taps, parts]);
+    tapsByKey.set(key, [...taps, parts]);
     return [parts];
   });
 }
@@ -68,8 +68,8 @@ function tappedMs({ annotations = {} }) {
  * @param {Silence} silence
  */
 export async function partsOf(silence) {
-  const others = namesAlerts(silence) ? (await api.silences()).filter(({ id }) => id !== silence.id) : [];
-  return { parts: byTap([silence, ...others])[0], rest: restOf(silence, others) };
+  const otherSilences = namesAlerts(silence) ? (await api.silences()).filter(({ id }) => id !== silence.id) : [];
+  return { parts: byTap([silence, ...otherSilences])[0], rest: restOf(silence, otherSilences) };
 }
 
 /**
@@ -83,8 +83,8 @@ export function restOf(ended, silences) {
     return [];
   }
   return silences
-    .filter((other) => other.status?.state === "active" && other.createdBy === ended.createdBy)
-    .filter((other) => namesAlerts(other) && tappedMs(other) === tappedMs(ended));
+    .filter((silence) => silence.status?.state === "active" && silence.createdBy === ended.createdBy)
+    .filter((silence) => namesAlerts(silence) && tappedMs(silence) === tappedMs(ended));
 }
 
 /** @param {Silence[]} rest */
@@ -124,9 +124,9 @@ export function titleOf(parts, firing = 0) {
  */
 function alertsOf(count, matcherSets) {
   const names = new Set(matcherSets.map((matchers) => matchers.find(isName)?.value));
-  const shown = [...names].filter(Boolean).sort().slice(0, NAMES_SHOWN);
-  const others = shown.length < names.size ? " and others" : "";
-  return `${count ? alertCount(count) : "Alerts"}${shown.length > 0 ? ` of ${shown.join(", ")}${others}` : ""}`;
+  const shownNames = [...names].filter(Boolean).sort().slice(0, NAMES_SHOWN);
+  const others = shownNames.length < names.size ? " and others" : "";
+  return `${count ? alertCount(count) : "Alerts"}${shownNames.length > 0 ? ` of ${shownNames.join(", ")}${others}` : ""}`;
 }
 
 /** @param {Matcher} matcher */
@@ -139,8 +139,8 @@ function isName(matcher) {
  *
  * @param {Silence[]} parts
  */
-export function sharedMatchers([first, ...others]) {
-  const written = others.map(({ matchers }) => new Set(matchers.map(fromSilence).map(writeMatcher)));
+export function sharedMatchers([first, ...otherParts]) {
+  const written = otherParts.map(({ matchers }) => new Set(matchers.map(fromSilence).map(writeMatcher)));
   return first.matchers
     .map(fromSilence)
     .filter((matcher) => written.every((texts) => texts.has(writeMatcher(matcher))));
@@ -175,7 +175,7 @@ function isTelling(matcher) {
 export function recordedLabels({ matchers, state, annotations }) {
   const matcherSets = matchers.map((text) => readMatchers(text).matchers);
   if (!namesAlerts({ annotations })) {
-    return matcherSets.flatMap((set, place) => [place > 0 && " or ", ...set.map(matcherLabel)]);
+    return matcherSets.flatMap((set, index) => [index > 0 && " or ", ...set.map(matcherLabel)]);
   }
   const title = alertsOf(countNamed([{ annotations, status: { state } }]), matcherSets);
   return [h("span", {}, title), ...matcherSets.flat().filter(isTelling).map(matcherLabel)];

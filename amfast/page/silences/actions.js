@@ -29,17 +29,20 @@ export function actions(parts, next) {
     return undefined;
   }
   const id = silence.id ?? "";
-  const edit = (/** @type {string} */ which, /** @type {string} */ text) =>
-    h("a", { class: "button", href: `#/silences/${which}/edit` }, text);
+  const edit = (/** @type {string} */ silenceId, /** @type {string} */ text) =>
+    h("a", { class: "button", href: `#/silences/${silenceId}/edit` }, text);
   if (silence.status?.state === "expired") {
     // The form could copy only one part.
     return parts.length === 1 && h("p", { class: "actions" }, edit(id, "Silence again"));
   }
   const longer = button("+1 h", () => extend(parts));
   if (!silence.annotations?.amfast_repeat) {
-    const end = isAcknowledgement(silence)
-      ? button("Take back", () => takeBack(parts))
-      : button("Expire", () => expire(silence));
+    let end;
+    if (isAcknowledgement(silence)) {
+      end = button("Take back", () => takeBack(parts));
+    } else {
+      end = button("Expire", () => expire(silence));
+    }
     return h("p", { class: "actions" }, longer, edit(id, "Edit"), end);
   }
   const isRunning = silence.status?.state === "active";
@@ -80,8 +83,11 @@ async function extend(parts) {
   const [first] = parts;
   const endsAt = new Date(Date.parse(first.endsAt) + HOUR);
   await Promise.all(parts.map((part) => api.setSilence({ ...part, endsAt: endsAt.toISOString() })));
-  const how = first.status?.state !== "active" ? "Planned" : isAcknowledgement(first) ? "Acknowledged" : "Silenced";
-  notice(`${how} until ${formatTime(endsAt)}`, { label: "Undo", act: () => Promise.all(parts.map(api.setSilence)) });
+  let verb = "Planned";
+  if (first.status?.state === "active") {
+    verb = isAcknowledgement(first) ? "Acknowledged" : "Silenced";
+  }
+  notice(`${verb} until ${formatTime(endsAt)}`, { label: "Undo", act: () => Promise.all(parts.map(api.setSilence)) });
 }
 
 /** @param {Silence[]} parts */
@@ -151,11 +157,11 @@ async function expire(silence, next) {
   await api.expire(silence.id ?? "");
   expiredMs = Date.now();
   // The node moves a start in the past to the present. By the id it knows the author; a series has its own for that.
-  const again = { ...silence, id: silence.annotations?.amfast_repeat ? undefined : silence.id };
+  const restored = { ...silence, id: silence.annotations?.amfast_repeat ? undefined : silence.id };
   notice(silence.annotations?.amfast_repeat ? "The series has ended" : "Expired", {
     label: "Undo",
     async act() {
-      const id = await api.setSilence(again);
+      const id = await api.setSilence(restored);
       const successor = pending && (await listedOnce()).following.get(id);
       if (successor) {
         await api.setSilence({ ...pending, id: successor });

@@ -36,23 +36,27 @@ export function fitsAddress(matchers) {
 }
 
 /**
- * @param {Matcher[]} first the matchers with which the silence was begun
+ * @param {Matcher[]} initialMatchers the matchers with which the silence was begun
  * @param {string} from the id of the group that these stand for
  * @param {import("../common/api.js").Silence[]} parts the silence that is changed, or all those of an acknowledgement
  */
-export function coverage(first, from, parts) {
+export function coverage(initialMatchers, from, parts) {
   const element = h("p", { class: "covers", role: "status" });
-  const wanted = first.filter(({ name, op }) => name === "alertname" && op === "=").map(({ value }) => value);
+  const initialNames = initialMatchers
+    .filter(({ name, op }) => name === "alertname" && op === "=")
+    .map(({ value }) => value);
   let turn = 0;
-  /** Whether the matchers that were added cover no alert. One that is half typed mostly covers none, and is left out. */
+  /**
+   * Whether the matchers that were added cover no alert. One that is half typed mostly covers none, and is left out.
+   */
   let isEmpty = true;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let waiting;
+  let timer;
   return { element, count, change, isEmpty: () => isEmpty };
 
   /**
    * @param {Matcher[]} added
-   * @param {Typed} typed with them other matchers than before, of which the number is not known yet
+   * @param {Typed} typed which with `added` makes new matchers, whose alerts are not counted yet
    */
   function change(added, typed) {
     element.className = "covers";
@@ -67,17 +71,21 @@ export function coverage(first, from, parts) {
   function count(added, typed) {
     const current = ++turn;
     const matchers = [...added, ...typed.matchers];
-    clearTimeout(waiting);
-    if (typed.unread || matchers.length === 0) {
-      element.textContent = typed.unread
-        ? "Not counted: the text in the field is no matcher yet."
-        : "Say which alerts: a silence needs a matcher.";
+    clearTimeout(timer);
+    if (typed.unread) {
+      element.textContent = "Not counted: the text in the field is no matcher yet.";
       return;
     }
-    waiting = setTimeout(async () => {
+    if (matchers.length === 0) {
+      element.textContent = "Say which alerts: a silence needs a matcher.";
+      return;
+    }
+    timer = setTimeout(async () => {
       const result = await describe(matchers).catch((error) => ({ alerts: 0, isWide: false, words: [error.message] }));
       if (current === turn) {
-        isEmpty = typed.matchers.length === 0 ? result.alerts === 0 : isEmpty;
+        if (typed.matchers.length === 0) {
+          isEmpty = result.alerts === 0;
+        }
         element.className = result.isWide ? "covers wide" : "covers";
         element.replaceChildren(...result.words);
       }
@@ -87,12 +95,12 @@ export function coverage(first, from, parts) {
   /** @param {Matcher[]} matchers */
   async function describe(matchers) {
     // With other matchers, an acknowledgement covers all that they match.
-    const isUnchanged = matchers.map(writeMatcher).join() === first.map(writeMatcher).join();
+    const isUnchanged = matchers.map(writeMatcher).join() === initialMatchers.map(writeMatcher).join();
     const isNamed = parts.some(namesAlerts);
     if (isUnchanged && parts.length > 0 && (isNamed || !fitsAddress(matchers))) {
       const alerts = await countCovered(parts);
-      const which = isNamed ? ": only what was acknowledged" : "";
-      return { alerts, isWide: false, words: [`Covers ${alertCount(alerts)} now${which}.`] };
+      const restriction = isNamed ? ": only what was acknowledged" : "";
+      return { alerts, isWide: false, words: [`Covers ${alertCount(alerts)} now${restriction}.`] };
     }
     const covered = { matchers, shown: WITH_HEARTBEATS };
     const [{ total }, group, { labels }] = await Promise.all([
@@ -102,21 +110,22 @@ export function coverage(first, from, parts) {
     ]);
     const alerts = sumOf(total.alerts);
     const names = labels.map(({ value }) => value);
-    const isOther = wanted.length > 0 && names.some((name) => !wanted.includes(name));
-    const isMore = from !== "" && alerts > (group ? sumOf(group.alerts) : 0);
+    const coversOtherNames = initialNames.length > 0 && names.some((name) => !initialNames.includes(name));
+    const alertsInGroup = group ? sumOf(group.alerts) : 0;
+    const exceedsGroup = from !== "" && alerts > alertsInGroup;
+    const andOthers = names.length > NAMED ? " and others" : "";
+    const href = alertsAddress({ matchers, shown: ALL_STATES });
     return {
       alerts,
-      isWide: isOther || isMore || isNamed,
+      isWide: coversOtherNames || exceedsGroup || isNamed,
       words: [
         `Covers ${alertCount(alerts)} now`,
-        names.length > 0 ? `: ${names.slice(0, NAMED).join(", ")}${names.length > NAMED ? " and others" : ""}. ` : ". ",
+        names.length > 0 ? `: ${names.slice(0, NAMED).join(", ")}${andOthers}. ` : ". ",
         isNamed ? "With other matchers it also covers alerts that begin later. " : "",
-        isMore ? "Not all of them are in the group you came from. " : "",
-        isOther && !isMore ? "These are not only the ones you came from. " : "",
+        exceedsGroup ? "Not all of them are in the group you came from. " : "",
+        coversOtherNames && !exceedsGroup ? "These are not only the ones you came from. " : "",
         // In another tab, so that what was typed here stays.
-        alerts > 0
-          ? h("a", { target: "_blank", href: alertsAddress({ matchers, shown: ALL_STATES }) }, "See them")
-          : "",
+        alerts > 0 ? h("a", { target: "_blank", href }, "See them") : "",
       ],
     };
   }

@@ -26,18 +26,18 @@ const HOURS = [0, 6, 12, 18];
 const LANE = 22;
 
 /**
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {import("../common/address.js").Address} address whose id says how many weeks ahead
  */
-export async function open(place, address) {
+export async function open(container, address) {
   const week = Math.min(Math.max(Number.parseInt(address.id, 10) || 0, 0), WEEKS - 1);
   const date = writer({ weekday: "short", day: "numeric", month: "short" });
   const clock = writer({ hour: "2-digit", minute: "2-digit" });
   const days = h("ol", { class: "week" });
-  const others = h("p", { class: "facts" });
+  const omissionNote = h("p", { class: "facts" });
   const step = (/** @type {number} */ to, /** @type {string} */ text) =>
     to >= 0 && to < WEEKS && h("a", { class: "button", href: to > 0 ? `#/plan/${to}` : "#/plan" }, text);
-  place.append(
+  container.append(
     h("h1", {}, "Planned silences"),
     h(
       "p",
@@ -47,22 +47,22 @@ export async function open(place, address) {
       step(week + 1, "Week after"),
     ),
     days,
-    others,
+    omissionNote,
   );
   await refresh();
   return { title: "Planned silences", refresh };
 
-  async function refresh(what = "all") {
-    if (what === "alerts" || what === "cluster") {
+  async function refresh(topic = "all") {
+    if (topic === "alerts" || topic === "cluster") {
       return;
     }
     const [silences, series] = await Promise.all([api.silences(), api.series((week + 1) * DAYS + 2)]);
-    const all = windowsOf(silences, series);
+    const allWindows = windowsOf(silences, series);
     const now = nowMs();
     const running = runningWindows(silences);
     const shown = Array.from({ length: DAYS }, (_, count) => {
       const [from, to] = [0, 1].map((more) => midnight(now, week * DAYS + count + more));
-      const windows = all.filter((one) => one.from < to && one.to > from);
+      const windows = allWindows.filter((window) => window.from < to && window.to > from);
       return {
         from,
         to,
@@ -72,23 +72,23 @@ export async function open(place, address) {
         running,
       };
     });
-    show(days, shown, ({ from }) => String(from), day);
+    show(days, shown, ({ from }) => String(from), dayItem);
     const listed = new Set(series.map(({ silenceID }) => silenceID));
     const holding = silences
       .filter((silence) => !isAcknowledgement(silence))
       .filter(({ id = "", status }) => status?.state === "active" && !listed.has(id)).length;
     const text = holding === 1 ? "1 other silence that holds now" : `${holding} other silences that hold now`;
-    others.replaceChildren(
+    omissionNote.replaceChildren(
       "Not shown: ",
       ...(holding > 0 ? [h("a", { href: "#/silences" }, text), ", and "] : []),
       "the time intervals of the configuration.",
     );
   }
 
-  /** @param {Day} one */
-  function day(one) {
-    const time = (/** @type {number} */ ms) => (ms < one.from || ms > one.to ? `${date(ms)}, ${clock(ms)}` : clock(ms));
-    const lines = one.windows.map(({ id, from, to, comment, matchers, repeats }) =>
+  /** @param {Day} day */
+  function dayItem(day) {
+    const time = (/** @type {number} */ ms) => (ms < day.from || ms > day.to ? `${date(ms)}, ${clock(ms)}` : clock(ms));
+    const lines = day.windows.map(({ id, from, to, comment, matchers, repeats }) =>
       h(
         "li",
         {},
@@ -98,34 +98,34 @@ export async function open(place, address) {
           h("span", { class: "label" }, readMatchers(matcher).matchers.map(folded)[0] ?? matcher),
         ),
         repeats && h("span", { class: "repeats" }, "repeats"),
-        one.running
-          .filter(({ silence }) => silence.id === id && one.now > 0 && from <= Date.parse(silence.startsAt))
+        day.running
+          .filter(({ silence }) => silence.id === id && day.now > 0 && from <= Date.parse(silence.startsAt))
           .map(({ silence, next }) => h("p", { class: "actions" }, windowButtons(silence, next))),
       ),
     );
     return h(
       "li",
       {},
-      h("h2", {}, date(one.from), one.now > 0 && h("small", {}, " today")),
-      bars(one),
-      h("ul", {}, lines, one.more > 0 && h("li", {}, `and ${one.more} more`)),
+      h("h2", {}, date(day.from), day.now > 0 && h("small", {}, " today")),
+      bars(day),
+      h("ul", {}, lines, day.more > 0 && h("li", {}, `and ${day.more} more`)),
     );
   }
 }
 
 /**
  * @param {import("../common/api.js").Silence[]} silences
- * @param {import("../common/api.js").Series[]} series
+ * @param {import("../common/api.js").Series[]} allSeries
  * @returns {Window[]} the earliest first
  */
-function windowsOf(silences, series) {
-  const known = new Set(series.flatMap(({ id, silenceID }) => [id, silenceID]));
+function windowsOf(silences, allSeries) {
+  const seriesIds = new Set(allSeries.flatMap(({ id, silenceID }) => [id, silenceID]));
   const single = silences
-    .filter(({ id = "", status }) => status?.state === "pending" && !known.has(id))
-    .filter((silence) => !known.has(seriesId(silence)))
-    .map((one) => ({ ...one, matchers: one.matchers.map(fromSilence).map(writeMatcher), repeats: false }));
-  const repeated = series.flatMap((one) =>
-    one.windows.map((times) => ({ ...one, ...times, id: one.silenceID, repeats: true })),
+    .filter(({ id = "", status }) => status?.state === "pending" && !seriesIds.has(id))
+    .filter((silence) => !seriesIds.has(seriesId(silence)))
+    .map((silence) => ({ ...silence, matchers: silence.matchers.map(fromSilence).map(writeMatcher), repeats: false }));
+  const repeated = allSeries.flatMap((series) =>
+    series.windows.map((times) => ({ ...series, ...times, id: series.silenceID, repeats: true })),
   );
   return [...single, ...repeated]
     .map(({ id = "", startsAt, endsAt, comment, matchers, repeats }) => ({
@@ -136,7 +136,7 @@ function windowsOf(silences, series) {
       from: Date.parse(startsAt),
       to: Date.parse(endsAt),
     }))
-    .sort((one, other) => one.from - other.from);
+    .sort((first, second) => first.from - second.from);
 }
 
 /**
@@ -158,16 +158,20 @@ function runningWindows(silences) {
  * @param {Day} day
  */
 function bars({ from, to, windows, now }) {
-  const at = (/** @type {number} */ ms) => (100 * (Math.min(Math.max(ms, from), to) - from)) / (to - from);
+  const percentOf = (/** @type {number} */ ms) => (100 * (Math.min(Math.max(ms, from), to) - from)) / (to - from);
   /** Until when each lane is taken. */
   const lanes = [0];
-  const drawn = windows.map((one) => {
-    const free = lanes.findIndex((until) => until <= one.from);
+  const drawn = windows.map((window) => {
+    const free = lanes.findIndex((until) => until <= window.from);
     const lane = free < 0 ? lanes.length : free;
-    lanes[lane] = one.to;
-    const size = { x: `${at(one.from)}%`, width: `${Math.max(at(one.to) - at(one.from), 0.5)}%`, height: LANE - 4 };
-    const bar = draw("rect", { ...size, y: LANE * (lane + 1) - 2, rx: 3, class: one.repeats ? "again" : "once" });
-    return draw("a", { href: `#/silences/${one.id}`, tabindex: -1 }, draw("title", {}, one.comment), bar);
+    lanes[lane] = window.to;
+    const size = {
+      x: `${percentOf(window.from)}%`,
+      width: `${Math.max(percentOf(window.to) - percentOf(window.from), 0.5)}%`,
+      height: LANE - 4,
+    };
+    const bar = draw("rect", { ...size, y: LANE * (lane + 1) - 2, rx: 3, class: window.repeats ? "again" : "once" });
+    return draw("a", { href: `#/silences/${window.id}`, tabindex: -1 }, draw("title", {}, window.comment), bar);
   });
   const hours = HOURS.flatMap((hour) => {
     const x = `${hour / 0.24}%`;
@@ -176,7 +180,7 @@ function bars({ from, to, windows, now }) {
   return draw(
     "svg",
     { height: LANE * (lanes.length + 1), "aria-hidden": "true" }, // the list below says the same
-    now > 0 && draw("rect", { class: "past", width: `${at(now)}%`, height: "100%" }),
+    now > 0 && draw("rect", { class: "past", width: `${percentOf(now)}%`, height: "100%" }),
     hours,
     drawn,
   );

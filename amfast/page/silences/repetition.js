@@ -98,14 +98,19 @@ export function repetition({ amfast_repeat: repeat = "", amfast_until: lastDay =
 
   /** @param {string} reason for which the node has refused the repetition */
   function refuse(reason) {
-    const field = /time zone/.test(reason) ? zone : /last day|is left/.test(reason) ? until : days;
+    let field = days;
+    if (/time zone/.test(reason)) {
+      field = zone;
+    } else if (/last day|is left/.test(reason)) {
+      field = until;
+    }
     message.refuse(reason.replace(/^invalid silence: (amfast_repeat and amfast_until: )?/, ""), field);
   }
 
   /** @param {number} day */
   function toggle(day) {
     const chosen = weekdaysIn(days.value);
-    const names = DAYS.filter((_, one) => chosen.has(one) !== (one === day));
+    const names = DAYS.filter((_, weekday) => chosen.has(weekday) !== (weekday === day));
     days.value = names.length === DAYS.length ? "daily" : names.join().toLowerCase();
     message.clear();
     follow();
@@ -116,7 +121,8 @@ export function repetition({ amfast_repeat: repeat = "", amfast_until: lastDay =
     buttons.forEach((button, day) => {
       button.ariaPressed = String(chosen.has(day));
     });
-    overnight.textContent = !endDay.value && from.value && to.value && to.value <= from.value ? "on the next day" : "";
+    const endsNextDay = !endDay.value && from.value && to.value && to.value <= from.value;
+    overnight.textContent = endsNextDay ? "on the next day" : "";
   }
 }
 
@@ -133,14 +139,14 @@ function dayAfter(name) {
 function weekdaysIn(text) {
   const typed = text.trim().toLowerCase();
   /** @type {Set<number>} */
-  const found = new Set();
+  const weekdays = new Set();
   for (const part of (WORDS.get(typed) ?? typed.replace(/^every /, "")).split(",")) {
     const [first, last = first] = part
       .split("-")
       .map((name) => DAYS.findIndex((day) => name.trim().startsWith(day.slice(0, 2).toLowerCase())));
     for (let step = 0; first >= 0 && last >= 0 && step <= (last - first + 7) % 7; step++) {
-      found.add((first + step) % 7);
+      weekdays.add((first + step) % 7);
     }
   }
-  return found;
+  return weekdays;
 }

@@ -33,10 +33,10 @@ const WINDOWS = 5;
 const NOT_FOUND = 404;
 
 /**
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {Address} address
  */
-export async function open(place, address) {
+export async function open(container, address) {
   const heading = h("h1", {}, "Silence");
   const subject = h("div");
   const head = h("div");
@@ -44,9 +44,12 @@ export async function open(place, address) {
   const groups = h("ul", { class: "groups" });
   const more = h("p", { hidden: true }, h("a", {}, "Show all"));
   let shownId = address.id;
-  place.append(heading, subject, head, covered, groups, more);
+  container.append(heading, subject, head, covered, groups, more);
   await refresh();
-  return { title: heading.textContent ?? "", refresh: (/** @type {string} */ what) => what !== "cluster" && refresh() };
+  return {
+    title: heading.textContent ?? "",
+    refresh: (/** @type {string} */ topic) => topic !== "cluster" && refresh(),
+  };
 
   async function refresh() {
     const { silence, note } = await silenceFor(address.id, shownId);
@@ -58,15 +61,15 @@ export async function open(place, address) {
     show(subject, [parts], () => "subject", subjectOf);
     show(
       head,
-      [{ parts, rest, left: leftOf(silence), windows, next, note }],
+      [{ parts, rest, timeLeft: leftOf(silence), windows, next, note }],
       () => "head",
-      ({ left }) =>
+      ({ timeLeft }) =>
         h(
           "div",
           {},
           note && h("p", { class: "facts" }, note),
           commentOf(silence),
-          h("p", { class: "facts" }, `${authorOf(silence)} · ${silence.status?.state} · ${left}`),
+          h("p", { class: "facts" }, `${authorOf(silence)} · ${silence.status?.state} · ${timeLeft}`),
           h(
             "p",
             { class: "facts" },
@@ -85,14 +88,13 @@ export async function open(place, address) {
             ),
           ),
           linkToRest(rest),
-          user.mayChange(silence)
-            ? actions(parts, next)
-            : h("p", { class: "limits" }, user.limits("change only silences")),
+          actionsOrLimits(parts, next),
         ),
     );
     const alerts = await coveredBy(parts);
     covered.hidden = !alerts;
-    covered.textContent = `${silence.status?.state === "active" ? "Covers" : "Would cover"} ${alertCount(alerts?.count ?? 0)} now`;
+    const verb = silence.status?.state === "active" ? "Covers" : "Would cover";
+    covered.textContent = `${verb} ${alertCount(alerts?.count ?? 0)} now`;
     more.hidden = !alerts?.next;
     more.firstElementChild?.setAttribute(
       "href",
@@ -100,6 +102,17 @@ export async function open(place, address) {
     );
     show(groups, rowsOf(alerts?.groups ?? []), ({ group }) => group.id, row);
   }
+}
+
+/**
+ * @param {api.Silence[]} parts
+ * @param {string} [next] the id of the window that follows in its series
+ */
+function actionsOrLimits(parts, next) {
+  if (user.mayChange(parts[0])) {
+    return actions(parts, next);
+  }
+  return h("p", { class: "limits" }, user.limits("change only silences"));
 }
 
 /** @param {api.Silence[]} parts */
@@ -130,9 +143,9 @@ function subjectOf(parts) {
 async function coveredBy(parts) {
   const shared = sharedMatchers(parts);
   const matchers = fitsAddress(shared) ? shared : shared.filter((matcher) => !isLong(matcher));
-  const wanted = { matchers, shown: WITH_HEARTBEATS };
+  const selection = { matchers, shown: WITH_HEARTBEATS };
   if (!namesAlerts(parts[0]) && matchers === shared) {
-    const { groups, next, total } = await api.summary(wanted, { limit: MOST });
+    const { groups, next, total } = await api.summary(selection, { limit: MOST });
     return { matchers, groups, next, count: sumOf(total.alerts) };
   }
   if (parts[0].status?.state === "expired") {
@@ -140,7 +153,7 @@ async function coveredBy(parts) {
   }
   const [count, { groups, next }] = await Promise.all([
     countCovered(parts),
-    api.openGroups({ ...wanted, states: ["acknowledged", "silenced"] }, { limit: MOST, alerts: 1 }),
+    api.openGroups({ ...selection, states: ["acknowledged", "silenced"] }, { limit: MOST, alerts: 1 }),
   ]);
   return {
     matchers,
@@ -154,7 +167,7 @@ async function coveredBy(parts) {
  * The silence with an id. For a past window it is the running or next one of its series, with a note that says so.
  *
  * @param {string} id
- * @param {string} shownId of the window on the page, which stays there if its series ends and the id names nothing
+ * @param {string} shownId of the window in the web UI, which stays there if its series ends and the id names nothing
  * @returns {Promise<{ silence: import("../common/api.js").Silence, note?: string }>}
  */
 async function silenceFor(id, shownId) {
@@ -171,10 +184,11 @@ async function silenceFor(id, shownId) {
     return { silence: named ?? (await api.silence(shownId)) };
   }
   const silence = await api.silence(series.silenceID);
-  const which = silence.status?.state === "pending" ? "next" : "running";
-  const rest = series.hasEnded
-    ? "The series ends with this window"
-    : `The series goes on, and this is its ${which} window`;
+  const adjective = silence.status?.state === "pending" ? "next" : "running";
+  let rest = `The series goes on, and this is its ${adjective} window`;
+  if (series.hasEnded) {
+    rest = "The series ends with this window";
+  }
   const note = `The window of this link ${named ? leftOf(named) : "is over"}. ${rest}.`;
   return { silence, note };
 }
@@ -189,9 +203,13 @@ async function seriesOf(silence) {
   if (!annotations?.amfast_repeat || status?.state === "expired") {
     return { windows: [] };
   }
-  const [all, listed] = await Promise.all([api.series(WINDOWS), status?.state === "active" ? listedOnce() : undefined]);
-  const own = all.find(({ silenceID }) => silenceID === id) ?? all.find((one) => one.id === seriesId(silence));
+  const [allSeries, listed] = await Promise.all([
+    api.series(WINDOWS),
+    status?.state === "active" ? listedOnce() : undefined,
+  ]);
+  const ownSeries =
+    allSeries.find(({ silenceID }) => silenceID === id) ?? allSeries.find((series) => series.id === seriesId(silence));
   // A window that still runs may have other matchers than this one.
-  const windows = (own?.windows ?? []).filter(({ endsAt }) => Date.parse(endsAt) > Date.parse(silence.startsAt));
+  const windows = (ownSeries?.windows ?? []).filter(({ endsAt }) => Date.parse(endsAt) > Date.parse(silence.startsAt));
   return { windows, next: listed?.following.get(id) };
 }

@@ -25,12 +25,12 @@ const STATES = ["active", "pending", "expired"];
 const PAUSE_MS = 80;
 
 /**
- * @param {HTMLElement} place
+ * @param {HTMLElement} container
  * @param {Address} address
  */
-export async function open(place, address) {
+export async function open(container, address) {
   /** @type {Silence[]} */
-  let all = [];
+  let allSilences = [];
   /** @type {Record<string, number>} */
   let covered = {};
   /** How many alerts each silence covers of those that the search field describes. @type {Record<string, number>} */
@@ -38,7 +38,7 @@ export async function open(place, address) {
   /** The id of the next window of each series whose window runs, by the id of that. @type {Map<string, string>} */
   let following = new Map();
   let state = "active";
-  let most = FIRST;
+  let limit = FIRST;
   const field = h("input", {
     type: "search",
     placeholder: "Who, why, or an alert",
@@ -50,26 +50,27 @@ export async function open(place, address) {
   const list = h("ul", { class: "silences" });
   const acknowledgements = h("ul", { class: "acknowledgements" });
   const apart = h("section", { hidden: true }, h("h2", {}, "Acknowledgements"), acknowledgements);
-  const none = h("p", { class: "none", hidden: true });
+  const emptyNote = h("p", { class: "none", hidden: true });
   const unsearched = h("p", { class: "problem", role: "status", hidden: true });
   const [more, moreApart] = ["Show all", "Show all acknowledgements"].map((text) =>
     h("button", { class: "more", hidden: true, onclick: showAll }, text),
   );
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  let waiting;
+  let timer;
   field.addEventListener("input", () => {
     paint();
-    clearTimeout(waiting);
-    waiting = setTimeout(async () => {
-      const [text, found] = [field.value, await describedNow()];
+    clearTimeout(timer);
+    timer = setTimeout(async () => {
+      const text = field.value;
+      const counts = await describedNow();
       if (text === field.value) {
-        described = found;
+        described = counts;
         paint();
       }
     }, PAUSE_MS);
   });
   mine.addEventListener("input", paint);
-  place.append(
+  container.append(
     h("h1", {}, "Silences"),
     h(
       "form",
@@ -81,7 +82,7 @@ export async function open(place, address) {
     ),
     tabs,
     unsearched,
-    none,
+    emptyNote,
     list,
     more,
     apart,
@@ -90,28 +91,33 @@ export async function open(place, address) {
   await refresh();
   return {
     title: "Silences",
-    refresh: (/** @type {string} */ what) => (what === "minute" ? paint() : what !== "cluster" && refresh(what)),
+    refresh(/** @type {string} */ topic) {
+      if (topic === "minute") {
+        return paint();
+      }
+      return topic === "cluster" ? undefined : refresh(topic);
+    },
   };
 
-  async function refresh(what = "all") {
-    const [listed, counts, wanted] = await Promise.all([
-      what === "alerts" ? { silences: all, following } : listedOnce(),
+  async function refresh(topic = "all") {
+    const [listed, counts, describedCounts] = await Promise.all([
+      topic === "alerts" ? { silences: allSilences, following } : listedOnce(),
       api.silenced(),
       describedNow(),
     ]);
-    ({ silences: all, following } = listed);
+    ({ silences: allSilences, following } = listed);
     covered = counts;
-    described = wanted;
+    described = describedCounts;
     paint();
   }
 
   /** @returns {Promise<Record<string, number>>} */
   async function describedNow() {
-    const wanted = readSearch(field.value);
+    const selection = readSearch(field.value);
     try {
-      const found = wanted.matchers.length + wanted.words.length > 0 ? await api.silenced(wanted) : {};
+      const counts = selection.matchers.length + selection.words.length > 0 ? await api.silenced(selection) : {};
       unsearched.hidden = true;
-      return found;
+      return counts;
     } catch (error) {
       // While somebody types a regular expression, it may be invalid.
       unsearched.textContent = `The alerts were not searched: ${/** @type {Error} */ (error).message}`;
@@ -121,19 +127,19 @@ export async function open(place, address) {
   }
 
   function showAll() {
-    most = Infinity;
+    limit = Infinity;
     paint();
   }
 
-  /** @param {string} wanted */
-  function showOnly(wanted) {
-    state = wanted;
+  /** @param {string} chosenState */
+  function showOnly(chosenState) {
+    state = chosenState;
     paint();
   }
 
   function paint() {
     const words = field.value.toLowerCase().split(/\s+/).filter(Boolean);
-    const matching = byTap(state === "expired" ? [...all].reverse() : all).filter(
+    const matching = byTap(state === "expired" ? [...allSilences].reverse() : allSilences).filter(
       (parts) =>
         (hasWords(parts, words) || parts.some(({ id = "" }) => described[id])) && (!mine.checked || isMine(parts[0])),
     );
@@ -151,11 +157,12 @@ export async function open(place, address) {
     const acknowledged = inState(state).filter(([first]) => isAcknowledgement(first));
     showRows(list, silenced);
     showRows(acknowledgements, acknowledged);
-    none.textContent = words.length > 0 || mine.checked ? `No ${state} silence matches this.` : `No ${state} silences.`;
-    none.hidden = silenced.length + acknowledged.length > 0;
+    const isFiltered = words.length > 0 || mine.checked;
+    emptyNote.textContent = isFiltered ? `No ${state} silence matches this.` : `No ${state} silences.`;
+    emptyNote.hidden = silenced.length + acknowledged.length > 0;
     apart.hidden = acknowledged.length === 0;
-    more.hidden = silenced.length <= most;
-    moreApart.hidden = acknowledged.length <= most;
+    more.hidden = silenced.length <= limit;
+    moreApart.hidden = acknowledged.length <= limit;
   }
 
   /**
@@ -163,12 +170,12 @@ export async function open(place, address) {
    * @param {Silence[][]} entries
    */
   function showRows(element, entries) {
-    const rows = entries.slice(0, most).map((parts) => ({
+    const rows = entries.slice(0, limit).map((parts) => ({
       parts,
-      left: leftOf(parts[0]),
+      timeLeft: leftOf(parts[0]),
       count: parts.reduce((sum, { id = "" }) => sum + (covered[id] ?? 0), 0),
       next: following.get(parts[0].id ?? ""),
-      rest: restOf(parts[0], all),
+      rest: restOf(parts[0], allSilences),
     }));
     show(element, rows, ({ parts }) => parts[0].id ?? "", item);
   }
@@ -198,7 +205,10 @@ function textOf(silence) {
   const matchers = silence.matchers.map(fromSilence);
   // People search for `host=db1.example`, which a list of values has as `db1\.example`.
   const labels = matchers.flatMap(({ name, op, value }) => {
-    const values = op === "=~" ? value.replace(/\\(\W)/g, "$1").split("|") : op === "=" ? [value] : [];
+    if (op !== "=" && op !== "=~") {
+      return [];
+    }
+    const values = op === "=~" ? value.replace(/\\(\W)/g, "$1").split("|") : [value];
     return values.map((plain) => `${name}=${plain} ${name}="${plain}"`);
   });
   return [
@@ -217,36 +227,39 @@ export function leftOf({ startsAt, endsAt, status }) {
   if (status?.state === "expired") {
     return `ended ${formatTime(new Date(end))}`;
   }
-  return status?.state === "pending"
-    ? `begins ${formatTime(new Date(start))}, for ${writeDuration(end - start)}`
-    : `${short(end - now)} left, until ${formatTime(new Date(end))}`;
+  if (status?.state === "pending") {
+    return `begins ${formatTime(new Date(start))}, for ${writeDuration(end - start)}`;
+  }
+  return `${short(end - now)} left, until ${formatTime(new Date(end))}`;
 }
 
-/** @param {{ parts: Silence[], left: string, count: number, next?: string, rest: Silence[] }} row */
-function item({ parts, left, count, next, rest }) {
+/** @param {{ parts: Silence[], timeLeft: string, count: number, next?: string, rest: Silence[] }} row */
+function item({ parts, timeLeft, count, next, rest }) {
   const [silence] = parts;
   const state = silence.status?.state;
   const href = `#/silences/${silence.id}`;
   const isAcknowledged = isAcknowledgement(silence);
+  let title;
+  let coverage;
+  if (isAcknowledged) {
+    title = h("div", { class: "title" }, h("a", { href }, titleOf(parts, count)), labelsOf(parts));
+    coverage = `${count ? withCommas(count) : "none"} firing`;
+  } else {
+    const labels = silence.matchers.map((matcher) => h("span", { class: "label" }, folded(fromSilence(matcher))));
+    const verb = state === "active" ? "covers" : "would cover";
+    title = h("a", { href, class: "title" }, labels);
+    coverage = `${verb} ${count ? alertCount(count) : "no alerts"}`;
+  }
   return h(
     "li",
     {},
-    isAcknowledged
-      ? h("div", { class: "title" }, h("a", { href }, titleOf(parts, count)), labelsOf(parts))
-      : h(
-          "a",
-          { href, class: "title" },
-          silence.matchers.map((matcher) => h("span", { class: "label" }, folded(fromSilence(matcher)))),
-        ),
+    title,
     commentOf(silence),
     h(
       "span",
       { class: "facts" },
-      `${isAcknowledged ? "Acknowledged by " : ""}${authorOf(silence)} · ${left}`,
-      state !== "expired" &&
-        (isAcknowledged
-          ? ` · ${count ? withCommas(count) : "none"} firing`
-          : ` · ${state === "active" ? "covers" : "would cover"} ${count ? alertCount(count) : "no alerts"}`),
+      `${isAcknowledged ? "Acknowledged by " : ""}${authorOf(silence)} · ${timeLeft}`,
+      state !== "expired" && ` · ${coverage}`,
     ),
     silence.annotations?.amfast_repeat && h("span", { class: "repeats" }, repeatsOf(silence.annotations)),
     linkToRest(rest),

@@ -1,5 +1,6 @@
 /**
- * Shows the cluster: what is wrong with it, its members and those it has lost, who shares alerts and who notifies first.
+ * Shows the cluster: what is wrong with it, its members and those it has lost, who shares alerts and who notifies
+ * first.
  */
 
 import { draw, h } from "../common/dom.js";
@@ -8,7 +9,7 @@ import { withTimes } from "../history/notifications.js";
 
 /** @typedef {import("../common/api.js").Health} Health */
 /** @typedef {import("../common/api.js").Member} Member */
-/** @typedef {{ name: string, mark: string, kind: string, member?: Member, facts: string[] }} Place */
+/** @typedef {{ name: string, mark: string, kind: string, member?: Member, facts: string[] }} ShownNode */
 
 const [WIDTH, HEIGHT, RADIUS, DOT] = [340, 270, 98, 20];
 /** A larger cluster is only listed. */
@@ -24,11 +25,14 @@ const ABSENT = /** @type {Record<string, string>} */ ({
 export function findingsOf(health) {
   const { problems, unknown, warnings = [] } = health;
   const nodes = [...health.members, ...health.absent].filter(({ name }) => name);
-  const lines = (/** @type {import("../common/api.js").Finding[]} */ all, /** @type {string} */ kind) =>
-    all.map(({ text }) => {
+  const lines = (/** @type {import("../common/api.js").Finding[]} */ findings, /** @type {string} */ kind) =>
+    findings.map(({ text }) => {
       const named = nodes
         .filter((node) => shownName(node) !== node.name)
-        .reduce((so, { name, address }) => so.replaceAll(`${name} (${address})`, name).replaceAll(name, address), text);
+        .reduce(
+          (sentence, { name, address }) => sentence.replaceAll(`${name} (${address})`, name).replaceAll(name, address),
+          text,
+        );
       return h("li", { class: kind }, withTimes(named.replace(/^the /, "The ")));
     });
   const isWell = problems.length + unknown.length === 0;
@@ -47,14 +51,14 @@ export function clusterOf(health) {
   if (health.name === "") {
     return h("p", {}, "There is one node: clustering is off.");
   }
-  /** @type {Place[]} */
-  const places = [
-    ...health.members.map((member) => placeOf(member, health)),
-    ...health.absent.map((one) => ({
-      name: shownName(one),
+  /** @type {ShownNode[]} */
+  const shownNodes = [
+    ...health.members.map((member) => describeMember(member, health)),
+    ...health.absent.map((node) => ({
+      name: shownName(node),
       mark: "×",
-      kind: one.missing ? "lost" : "left",
-      facts: [`${ABSENT[one.state] ?? one.state} ${one.since}.`],
+      kind: node.missing ? "lost" : "left",
+      facts: [`${ABSENT[node.state] ?? node.state} ${node.since}.`],
     })),
   ];
   return h(
@@ -64,11 +68,11 @@ export function clusterOf(health) {
     h(
       "div",
       { class: "picture" },
-      places.length > 1 && places.length <= DRAWN && drawing(places),
+      shownNodes.length > 1 && shownNodes.length <= DRAWN && drawing(shownNodes),
       h(
         "ol",
         {},
-        places.map(({ name, mark, kind, facts }) =>
+        shownNodes.map(({ name, mark, kind, facts }) =>
           h(
             "li",
             { class: kind },
@@ -85,26 +89,31 @@ export function clusterOf(health) {
 /**
  * @param {Member} member
  * @param {Health} health
- * @returns {Place}
+ * @returns {ShownNode}
  */
-function placeOf(member, { members, problems }) {
+function describeMember(member, { members, problems }) {
   const { report, position } = member;
-  const others = members.filter((one) => one !== member);
-  const from = others.filter((one) => gets(member, one)).map(shownName);
+  const peers = members.filter((peer) => peer !== member);
+  const from = peers.filter((peer) => getsAlertsFrom(member, peer)).map(shownName);
   const wait = report ? `${report.peerWaitSeconds} s` : "its peer wait";
+  const whyNoReport = member.answer === "noAnswer" ? "Does not answer." : "Cannot say how it is.";
   const facts = [
     position === 0 ? "Notifies first." : `Notifies after ${wait}, if no node before it has.`,
-    report ? "" : member.answer === "noAnswer" ? "Does not answer." : "Cannot say how it is.",
+    report ? "" : whyNoReport,
     from.length > 0 ? `Gets alerts from ${listed(from)}.` : "",
-    ...others.map((one) => {
-      const why = report?.notSharingWith[one.name];
-      return typeof why === "string"
-        ? `Gets no alerts from ${shownName(one)}: ${why.replace("this node", shownName(member))}.`
-        : "";
+    ...peers.map((peer) => {
+      const why = report?.notSharingWith[peer.name];
+      if (typeof why !== "string") {
+        return "";
+      }
+      return `Gets no alerts from ${shownName(peer)}: ${why.replace("this node", shownName(member))}.`;
     }),
   ];
-  const isFailing = problems.some((one) => one.members.length === 1 && one.members[0] === member.name);
-  const kind = isFailing ? "failing" : report ? "working" : "unknown";
+  const isFailing = problems.some((problem) => problem.members.length === 1 && problem.members[0] === member.name);
+  let kind = report ? "working" : "unknown";
+  if (isFailing) {
+    kind = "failing";
+  }
   return { name: shownName(member), mark: `${position + 1}`, kind, member, facts };
 }
 
@@ -112,34 +121,34 @@ function placeOf(member, { members, problems }) {
  * Whether a member is known to get alerts from another one.
  *
  * @param {Member} member
- * @param {Member} other
+ * @param {Member} peer
  */
-function gets({ report }, other) {
-  return report !== null && !Object.hasOwn(report.notSharingWith, other.name);
+function getsAlertsFrom({ report }, peer) {
+  return report !== null && !Object.hasOwn(report.notSharingWith, peer.name);
 }
 
 /**
  * The nodes in a circle, numbered in the order in which they notify.
  *
- * @param {Place[]} places
+ * @param {ShownNode[]} shownNodes
  */
-function drawing(places) {
-  const points = places.map((place, at) => {
-    const angle = (2 * Math.PI * at) / places.length - Math.PI / 2;
-    return { ...place, x: WIDTH / 2 + RADIUS * Math.cos(angle), y: HEIGHT / 2 + 6 + RADIUS * Math.sin(angle) };
+function drawing(shownNodes) {
+  const points = shownNodes.map((node, index) => {
+    const angle = (2 * Math.PI * index) / shownNodes.length - Math.PI / 2;
+    return { ...node, x: WIDTH / 2 + RADIUS * Math.cos(angle), y: HEIGHT / 2 + 6 + RADIUS * Math.sin(angle) };
   });
-  const lines = points.flatMap(({ member: one, x, y }, at) =>
-    points.slice(at + 1).map(({ member: other, x: x2, y: y2 }) => {
+  const lines = points.flatMap(({ member: first, x, y }, index) =>
+    points.slice(index + 1).map(({ member: second, x: x2, y: y2 }) => {
       // Of a member without a report, only what the other one says is known.
       const shares =
-        one &&
-        other &&
-        (one.report || other.report) &&
+        first &&
+        second &&
+        (first.report || second.report) &&
         [
-          [one, other],
-          [other, one],
-        ].every(([to, from]) => !to.report || gets(to, from));
-      return one && other && draw("line", { x1: x, y1: y, x2, y2, class: shares ? "shared" : "apart" });
+          [first, second],
+          [second, first],
+        ].every(([to, from]) => !to.report || getsAlertsFrom(to, from));
+      return first && second && draw("line", { x1: x, y1: y, x2, y2, class: shares ? "shared" : "apart" });
     }),
   );
   const nodes = points.map(({ name, mark, kind, x, y }) =>

@@ -14,8 +14,8 @@ import { formatTime } from "../common/times.js";
 /** A refresh asks all nodes, so a storm of alerts causes one only this often. */
 const PAUSE_MS = 1_500;
 
-/** @param {HTMLElement} place */
-export async function open(place) {
+/** @param {HTMLElement} container */
+export async function open(container) {
   const findings = h("div");
   const cluster = h("section", { class: "cluster" });
   const receivers = h("tbody");
@@ -35,7 +35,7 @@ export async function open(place) {
   /** The name of the node whose configuration is shown. */
   let configOf = "";
   let askedMs = 0;
-  place.append(
+  container.append(
     h("h1", {}, "Status"),
     findings,
     cluster,
@@ -67,8 +67,10 @@ export async function open(place) {
   await refresh();
   return {
     title: "Status",
-    refresh: (/** @type {string} */ what) =>
-      (what === "alerts" ? performance.now() - askedMs >= PAUSE_MS : what !== "silences") && refresh(),
+    refresh(/** @type {string} */ topic) {
+      const isDue = topic === "alerts" ? performance.now() - askedMs >= PAUSE_MS : topic !== "silences";
+      return isDue ? refresh() : undefined;
+    },
   };
 
   /** @param {Event} event */
@@ -88,19 +90,28 @@ export async function open(place) {
 
   async function refresh() {
     askedMs = performance.now();
-    const [status, all, { time: _, ...health }] = await Promise.all([api.status(), api.receivers(), api.health()]);
+    const [status, allReceivers, { time: _, ...health }] = await Promise.all([
+      api.status(),
+      api.receivers(),
+      api.health(),
+    ]);
     show(findings, [health], () => "findings", findingsOf);
     show(cluster, [health], () => "cluster", clusterOf);
-    const hasOthers = status.cluster.peers?.length > 1 || all[0]?.unasked;
-    const rows = all.flatMap(({ name, integrations }) =>
-      (integrations.length > 0 ? integrations : [{}]).map((/** @type {any} */ one) => ({
+    const hasOthers = status.cluster.peers?.length > 1 || allReceivers[0]?.unasked;
+    const rows = allReceivers.flatMap(({ name, integrations }) =>
+      (integrations.length > 0 ? integrations : [{}]).map((/** @type {any} */ integration) => ({
         receiver: name,
-        ...one,
-        node: hasOthers && one.node,
+        ...integration,
+        node: hasOthers && integration.node,
       })),
     );
-    showUnasked(gaps, all[0]?.unasked ?? []);
-    show(receivers, rows, (one) => `${one.receiver}/${one.name}/${one.index}`, integration);
+    showUnasked(gaps, allReceivers[0]?.unasked ?? []);
+    show(
+      receivers,
+      rows,
+      (integration) => `${integration.receiver}/${integration.name}/${integration.index}`,
+      integrationRow,
+    );
     show(
       about,
       Object.entries(softwareOf(status, health)).filter(([, value]) => value),
@@ -162,7 +173,7 @@ function softwareOf({ versionInfo, uptime }, { members, absent }) {
  */
 function branch(route) {
   const matchers = route.matchers.length > 0 ? route.matchers.join(", ") : "everything";
-  const own = h(
+  const routeLine = h(
     "span",
     { class: route.takes ? "taken" : "" },
     h("code", {}, matchers),
@@ -171,21 +182,21 @@ function branch(route) {
     route.takes && " gets it",
     route.continue && " (the search goes on below)",
   );
-  return h("li", {}, own, route.routes.length > 0 && h("ul", {}, route.routes.map(branch)));
+  return h("li", {}, routeLine, route.routes.length > 0 && h("ul", {}, route.routes.map(branch)));
 }
 
-/** @param {any} one */
-function integration(one) {
+/** @param {any} integration */
+function integrationRow(integration) {
   return h(
     "tr",
     {},
-    h("th", { scope: "row" }, one.receiver),
-    h("td", {}, one.name && `${one.name}[${one.index}]`),
-    h("td", {}, one.name ? lastResult(one) : "notifies nobody, as it has no integrations"),
+    h("th", { scope: "row" }, integration.receiver),
+    h("td", {}, integration.name && `${integration.name}[${integration.index}]`),
+    h("td", {}, integration.name ? lastResult(integration) : "notifies nobody, as it has no integrations"),
   );
 }
 
-/** @param {any} one */
+/** @param {any} integration */
 function lastResult({
   lastNotifyAttempt,
   lastNotifyAttemptDuration,
@@ -201,11 +212,12 @@ function lastResult({
   if (!lastNotifyAttemptError && !lastNotifyAttemptDuration && !fromLog) {
     return `attempted at ${at}, without an answer so far`;
   }
-  return lastNotifyAttemptError
-    ? [
-        `failed at ${at}: `,
-        h("span", { class: "problem" }, lastNotifyAttemptError),
-        nextNotifyAttempt && `, next attempt at ${formatTime(new Date(nextNotifyAttempt))}`,
-      ]
-    : `delivered at ${at}`;
+  if (!lastNotifyAttemptError) {
+    return `delivered at ${at}`;
+  }
+  return [
+    `failed at ${at}: `,
+    h("span", { class: "problem" }, lastNotifyAttemptError),
+    nextNotifyAttempt && `, next attempt at ${formatTime(new Date(nextNotifyAttempt))}`,
+  ];
 }
