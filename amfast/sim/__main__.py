@@ -39,7 +39,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         if args[:1] == ["contract"]:
             return _contract(args[1:])
-        return _report(args[1:]) if args[:1] == ["report"] else _run(args)
+        if args[:1] == ["report"]:
+            return _report(args[1:])
+        return _run(args)
     except (AmfastError, OSError) as error:
         print(f"amfast.sim: error: {error}", file=sys.stderr)  # noqa: T201 - a command line's answer
         return 2
@@ -67,37 +69,38 @@ def _run(args: list[str]) -> int:
     parser.add_argument("--loss", type=float, metavar="P", help="share of packets lost meanwhile, 0 to 1")
     parser.add_argument("--json", action="store_true", help="print the result as JSON")
     parser.add_argument("--progress", action="store_true", help="keep a line on standard error up to date")
-    chosen = parser.parse_args(args)
-    if chosen.scenario == "list":
+    flags = parser.parse_args(args)
+    if flags.scenario == "list":
         print(names, end="")  # noqa: T201 - a command line's answer
         return 0
-    plan = _plan(chosen)
-    result = run(plan, chosen.seed, _Progress(plan) if chosen.progress else None)
-    again = f"python -m amfast.sim {chosen.scenario} --nodes {chosen.nodes} --seed {chosen.seed}"
-    again += f" --seconds {chosen.seconds:g}" + (
-        f" --loss {chosen.loss:g}" if chosen.loss is not None else ""
-    )
-    if chosen.progress:
+    plan = _plan(flags)
+    progress = _Progress(plan) if flags.progress else None
+    result = run(plan, flags.seed, progress)
+    command = f"python -m amfast.sim {flags.scenario} --nodes {flags.nodes} --seed {flags.seed}"
+    command += f" --seconds {flags.seconds:g}"
+    if flags.loss is not None:
+        command += f" --loss {flags.loss:g}"
+    if flags.progress:
         print(file=sys.stderr)  # noqa: T201 - ends the progress line
-    if chosen.json:
-        text = json.dumps({**dataclasses.asdict(result), "command": again}, indent=2)
+    if flags.json:
+        text = json.dumps({**dataclasses.asdict(result), "command": command}, indent=2)
     else:
-        text = f"{summary(result)}\n\nagain: {again}"
+        text = f"{summary(result)}\n\nagain: {command}"
     print(text)  # noqa: T201 - a command line's answer
     return 1 if result.violations else 0
 
 
-def _plan(chosen: argparse.Namespace) -> Scenario:
-    if not _NODES_MIN <= chosen.nodes <= _NODES_MAX:
-        raise AmfastError(f"--nodes must be from {_NODES_MIN} to {_NODES_MAX}, not {chosen.nodes}")
-    if not 1 <= chosen.seconds <= _SECONDS_MAX:
-        raise AmfastError(f"--seconds must be from 1 to {_SECONDS_MAX:,}, not {chosen.seconds:g}")
-    plan = scenario(chosen.scenario, chosen.nodes, chosen.seconds, chosen.seed)
-    if chosen.loss is None:
+def _plan(flags: argparse.Namespace) -> Scenario:
+    if not _NODES_MIN <= flags.nodes <= _NODES_MAX:
+        raise AmfastError(f"--nodes must be from {_NODES_MIN} to {_NODES_MAX}, not {flags.nodes}")
+    if not 1 <= flags.seconds <= _SECONDS_MAX:
+        raise AmfastError(f"--seconds must be from 1 to {_SECONDS_MAX:,}, not {flags.seconds:g}")
+    plan = scenario(flags.scenario, flags.nodes, flags.seconds, flags.seed)
+    if flags.loss is None:
         return plan
-    if not 0 <= chosen.loss < 1:
-        raise AmfastError(f"--loss must be a share from 0 to less than 1, not {chosen.loss:g}")
-    weather = LinkConditions(0.0, chosen.seconds, LinkQuality(loss=chosen.loss))
+    if not 0 <= flags.loss < 1:
+        raise AmfastError(f"--loss must be a share from 0 to less than 1, not {flags.loss:g}")
+    weather = LinkConditions(0.0, flags.seconds, LinkQuality(loss=flags.loss))
     return dataclasses.replace(plan, faults=(*plan.faults, weather))
 
 
@@ -126,23 +129,25 @@ def _report(args: list[str]) -> int:
     parser.add_argument("--plots", type=Path, metavar="DIR", help="write SVG files there")
     parser.add_argument("--json", action="store_true", help="print the data as JSON")
     parser.add_argument("--progress", action="store_true", help="name each run on standard error")
-    chosen = parser.parse_args(args)
-    sizes = _sizes(chosen.sizes)
-    if chosen.seeds < 1 or not _NODES_MIN <= chosen.nodes <= _NODES_MAX:
+    flags = parser.parse_args(args)
+    sizes = _sizes(flags.sizes)
+    if flags.seeds < 1 or not _NODES_MIN <= flags.nodes <= _NODES_MAX:
         raise AmfastError(f"--seeds must be at least 1 and --nodes from {_NODES_MIN} to {_NODES_MAX}")
-    if chosen.plots is not None:
-        chosen.plots.mkdir(parents=True, exist_ok=True)
-    data = report(sizes, chosen.seeds, chosen.nodes, _print_progress if chosen.progress else lambda _: None)
-    print(json.dumps(as_json(data), indent=2) if chosen.json else tables(data))  # noqa: T201 - a command line's answer
-    if chosen.plots is not None:
-        write(data, chosen.plots)
-    return 1 if data.violations else 0
+    if flags.plots is not None:
+        flags.plots.mkdir(parents=True, exist_ok=True)
+    progress = _print_progress if flags.progress else lambda _: None
+    curves = report(sizes, flags.seeds, flags.nodes, progress)
+    text = json.dumps(as_json(curves), indent=2) if flags.json else tables(curves)
+    print(text)  # noqa: T201 - a command line's answer
+    if flags.plots is not None:
+        write(curves, flags.plots)
+    return 1 if curves.violations else 0
 
 
 def _contract(args: list[str]) -> int:
-    printed, kept = contract(parser(_Parser).parse_args(args))
+    printed, are_promises_kept = contract(parser(_Parser).parse_args(args))
     print(printed)  # noqa: T201 - a command line's answer
-    return 0 if kept else 1
+    return 0 if are_promises_kept else 1
 
 
 def _print_progress(text: str) -> None:

@@ -30,10 +30,10 @@ class Violations:
 
 
 class FalseDeaths:
-    """Checks that no healthy node is dead to a majority for longer than ``Timing.false_death_us``.
+    """Checks that no healthy node is dead to a majority for longer than ``GossipTiming.false_death_us``.
 
     The time begins when both are true: the majority takes the node for dead, and the node is healthy
-    (``World.well_since_us``).
+    (``GossipWorld.well_since_us``).
     """
 
     def __init__(self, world: GossipWorld, violations: Violations) -> None:
@@ -81,7 +81,7 @@ class Refutations:
     If a node hears that a suspect is alive at incarnation *i*, it never takes it for dead at a lower one. A node is
     declared dead only at an incarnation at which some node has suspected it for at least four probe intervals, the
     shortest suspicion of the smallest cluster. While nothing is lost and nine tenths of all nodes are well, half of
-    them know a refutation after twice ``Timing.spread_us``.
+    them know a refutation after twice ``GossipTiming.spread_us``.
 
     There are valid exceptions. A node that has been dead for 30 s is forgotten, and may come back at any incarnation
     that a node still remembers, perhaps one that was paused. And a node that was suspected while it was down may be
@@ -132,7 +132,8 @@ class Refutations:
 
     def on_dead(self, observer: SimNode, event: Event) -> None:
         """Check that a declaration of death follows a long enough suspicion that was not refuted."""
-        target, now_us = index_of(event.name), self._world.now_us
+        target = index_of(event.name)
+        now_us = self._world.now_us
         pair = (observer.index, target)
         self._open.discard(pair)
         self._dead_since_us[pair] = now_us
@@ -141,15 +142,15 @@ class Refutations:
         entry = observer.entry(event.name)
         if entry is None:
             return
-        where = f"{observer.name} holds {event.name} dead at incarnation {entry.incarnation}"
+        declaration = f"{observer.name} holds {event.name} dead at incarnation {entry.incarnation}"
         if entry.incarnation < self._refuted.get(pair, 0):
-            self._violations.add(now_us, f"{where}, refuted at {self._refuted[pair]}")
+            self._violations.add(now_us, f"{declaration}, refuted at {self._refuted[pair]}")
         if target in self._suspected_while_down:
             return
         since_us = self._suspected_us.get((target, entry.incarnation))
         if since_us is None or now_us - since_us < self._shortest_us:
             suspected = "never" if since_us is None else f"at {since_us / MILLION:.3f}s"
-            self._violations.add(now_us, f"{where}, suspected {suspected}")
+            self._violations.add(now_us, f"{declaration}, suspected {suspected}")
 
     def on_join(self, observer: SimNode, event: Event) -> None:
         """Drop a node's refutations of a peer that rejoins, if the node had time to forget that peer."""
@@ -169,17 +170,18 @@ class Refutations:
             if since_us > due_us:
                 continue
             del self._spreading[target]
-            well = [node for node in self._world.nodes if self._well_since(node.index, since_us)]
-            if self._world.network.link.loss or 10 * len(well) < 9 * len(self._world.nodes):
+            well_nodes = [node for node in self._world.nodes if self._well_since(node.index, since_us)]
+            if self._world.network.link.loss or 10 * len(well_nodes) < 9 * len(self._world.nodes):
                 continue
             if not self._well_since(target, since_us):
                 continue
-            entries = [node.entry(name_of(target)) for node in well]
-            know = sum(entry is not None and entry.incarnation >= incarnation for entry in entries)
-            if 2 * know < len(well):
+            entries = [node.entry(name_of(target)) for node in well_nodes]
+            informed_count = sum(entry is not None and entry.incarnation >= incarnation for entry in entries)
+            if 2 * informed_count < len(well_nodes):
                 text = f"incarnation {incarnation} of node{target}, claimed at {since_us / MILLION:.3f}s"
                 self._violations.add(
-                    self._world.now_us, f"{text}, is known to {know} of {len(well)} well nodes"
+                    self._world.now_us,
+                    f"{text}, is known to {informed_count} of {len(well_nodes)} well nodes",
                 )
 
     def _well_since(self, index: int, time_us: int) -> bool:
@@ -228,23 +230,23 @@ class MembershipChecker:
         for node in self._world.running():
             self.look(node, {intern(member.name): member.incarnation for member in node.core.members()})
 
-    def look(self, observer: SimNode, now_known: dict[str, int]) -> None:
+    def look(self, observer: SimNode, incarnations: dict[str, int]) -> None:
         """Compare the incarnations that one node knows, by name, with those of the previous poll."""
         now_us = self._world.now_us
         dead = self._dead_since_us.get(observer.index, {})
         for name, before in self._seen.get(observer.index, {}).items():
-            incarnation = now_known.get(name)
+            incarnation = incarnations.get(name)
             if incarnation is None:
                 if name not in dead or now_us - dead[name] < _REAPED_AFTER_US:
                     self._violations.add(now_us, f"{observer.name} forgot {name}")
             elif incarnation < before:
                 text = f"{observer.name} saw {name} go back from incarnation {before} to {incarnation}"
                 self._violations.add(now_us, text)
-        self._seen[observer.index] = now_known
+        self._seen[observer.index] = incarnations
 
 
 class Settling:
-    """After the last fault, all nodes agree on who lives, and have all updates, within the bounds of ``Timing``."""
+    """After the last fault, nodes agree on who lives and have all updates, within the bounds of ``GossipTiming``."""
 
     def __init__(self, world: GossipWorld, violations: Violations, end_us: int) -> None:
         self.over = False
@@ -277,6 +279,6 @@ class Settling:
         if self.complete_us is None:
             self._report("updates missing", world.missing_updates(), self._complete_bound_us)
 
-    def _report(self, what: str, found: list[str], bound_us: int) -> None:
-        text = f"{what} for more than {bound_us / MILLION:.0f}s after the last fault"
-        self._violations.add(self._world.now_us, f"{text}, now {len(found)}: {', '.join(found[:5])}")
+    def _report(self, problem: str, cases: list[str], bound_us: int) -> None:
+        text = f"{problem} for more than {bound_us / MILLION:.0f}s after the last fault"
+        self._violations.add(self._world.now_us, f"{text}, now {len(cases)}: {', '.join(cases[:5])}")

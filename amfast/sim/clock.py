@@ -36,12 +36,12 @@ class Timeline:
         self.done = 0
         """The number of calls so far."""
         self._heap: list[tuple[int, int, Callable[..., object], tuple[Any, ...]]] = []
-        self._asked = 0
+        self._sequence = 0
 
     def at(self, when_us: int, call: Callable[..., object], *args: object) -> None:
         """Call a function at a time, which must not lie in the past."""
-        self._asked += 1
-        heappush(self._heap, (when_us, self._asked, call, args))
+        self._sequence += 1
+        heappush(self._heap, (when_us, self._sequence, call, args))
 
     def after(self, wait_us: int, call: Callable[..., object], *args: object) -> None:
         """Call a function after a while."""

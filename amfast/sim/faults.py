@@ -38,8 +38,9 @@ class Crash:
 
     def inject(self, world: GossipWorld) -> None:
         """Schedule the end of each process, and its restart if there is one."""
+        end_process = world.leave if self.orderly else world.crash
         for index in self.nodes:
-            world.timeline.at(seconds(self.at_s), world.leave if self.orderly else world.crash, index)
+            world.timeline.at(seconds(self.at_s), end_process, index)
             if self.back_s is not None:
                 world.timeline.at(seconds(self.back_s), world.start, index)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from math import ceil
 from statistics import median
 
 from amfast._ext.gossip.swim import Event
@@ -65,12 +66,14 @@ class Deaths:
             return
         self.false_deaths += 1
         self.false_names.add(event.name)
-        well = self._world.well_since_us
-        self.false_deaths_of_well += well(target) is not None and well(observer.index) is not None
+        well_since_us = self._world.well_since_us
+        self.false_deaths_of_well += (
+            well_since_us(target) is not None and well_since_us(observer.index) is not None
+        )
 
     def detections(self) -> list[Detection]:
         """Return the crashes that every node that ran throughout has detected. Restarted nodes are left out."""
-        found = []
+        detections = []
         for target, (crashed_us, life) in self._crashes.items():
             declared = self._declared[target]
             nodes = [node for node in self._world.running() if node.up_since_us <= crashed_us]
@@ -83,8 +86,8 @@ class Deaths:
             first, half, everybody = _marks(
                 [declared[node.index] for node in nodes], crashed_us, (0.0, 0.5, 1.0)
             )
-            found.append(Detection(target, first, half, everybody))
-        return found
+            detections.append(Detection(target, first, half, everybody))
+        return detections
 
 
 class Updates:
@@ -93,37 +96,35 @@ class Updates:
     def __init__(self, world: GossipWorld) -> None:
         self._world = world
         self._issued_us: dict[str, int] = {}
-        self._had_us: dict[str, dict[int, int]] = {}
+        self._arrivals_us: dict[str, dict[int, int]] = {}
         world.update_watchers.append(self._on_update)
         world.news_watchers.append(self._on_news)
 
     def _on_update(self, node: SimNode, key: str) -> None:
         self._issued_us[key] = self._world.now_us
-        self._had_us[key] = {node.index: self._world.now_us}
+        self._arrivals_us[key] = {node.index: self._world.now_us}
 
     def _on_news(self, node: SimNode, key: str) -> None:
-        self._had_us[key].setdefault(node.index, self._world.now_us)
+        self._arrivals_us[key].setdefault(node.index, self._world.now_us)
 
     def spreads(self) -> list[Spread]:
         """Return the spread of each update that has reached all nodes that have run since it was written."""
-        found = []
+        spreads = []
         for key, issued_us in self._issued_us.items():
-            had = self._had_us[key]
+            arrivals_us = self._arrivals_us[key]
             nodes = [node for node in self._world.running() if node.up_since_us <= issued_us]
-            if nodes and all(node.index in had for node in nodes):
-                marks = _marks([had[node.index] for node in nodes], issued_us, (0.5, 0.99, 1.0))
-                found.append(Spread(key, *marks))
-        return found
+            if nodes and all(node.index in arrivals_us for node in nodes):
+                marks = _marks([arrivals_us[node.index] for node in nodes], issued_us, (0.5, 0.99, 1.0))
+                spreads.append(Spread(key, *marks))
+        return spreads
 
 
 def _marks(times_us: list[int], since_us: int, shares: Iterable[float]) -> list[float]:
     """Return the seconds until each share of the nodes was reached."""
     times_us.sort()
     last = len(times_us) - 1
-    return [
-        (times_us[min(last, max(0, -int(-share * len(times_us) // 1) - 1))] - since_us) / MILLION
-        for share in shares
-    ]
+    ranks = (min(last, max(0, ceil(share * len(times_us)) - 1)) for share in shares)
+    return [(times_us[rank] - since_us) / MILLION for rank in ranks]
 
 
 def middle(values: Iterable[float]) -> float | None:

@@ -45,7 +45,7 @@ class SizeRow:
     """Updates that all nodes had within the time for gossip. The others waited for a push/pull."""
     ticking_half_s: float | None
     ticking_all_s: float | None
-    """These are the times until half and all of the nodes had an update, with ``Timing.idle_ticks``."""
+    """These are the times until half and all of the nodes had an update, with ``GossipTiming.idle_ticks``."""
     death_first_s: float | None
     death_all_s: float | None
     deaths: int
@@ -113,8 +113,8 @@ def _size_row(nodes: int, runs: _Runs) -> SizeRow:
     results = list(runs.of(busy))
     ticking = runs.of(lambda seed: busy(seed, GossipTiming(idle_ticks=True)))
     ticking_spreads = [spread for result in ticking for spread in result.spreads]
-    still = list(runs.of(lambda _: Scenario("at rest", nodes, _SIZE_RUN_S, update_every_s=_NO_UPDATES)))
-    node_seconds = sum(result.virtual_s for result in still) * nodes
+    at_rest = list(runs.of(lambda _: Scenario("at rest", nodes, _SIZE_RUN_S, update_every_s=_NO_UPDATES)))
+    node_seconds = sum(result.virtual_s for result in at_rest) * nodes
     spreads = [spread for result in results for spread in result.spreads]
     deaths = [death for result in results for death in result.detections]
     bound_s = _TIMING.spread_us(nodes) / 1e6
@@ -130,9 +130,9 @@ def _size_row(nodes: int, runs: _Runs) -> SizeRow:
         death_first_s=middle(death.first_s for death in deaths),
         death_all_s=middle(death.all_s for death in deaths),
         deaths=len(deaths),
-        packets=sum(result.packets for result in still) / node_seconds,
-        packet_bytes=sum(result.packet_bytes for result in still) / node_seconds,
-        stream_bytes=sum(result.stream_bytes for result in still) / node_seconds,
+        packets=sum(result.packets for result in at_rest) / node_seconds,
+        packet_bytes=sum(result.packet_bytes for result in at_rest) / node_seconds,
+        stream_bytes=sum(result.stream_bytes for result in at_rest) / node_seconds,
     )
 
 
@@ -144,8 +144,8 @@ def _lossy(nodes: int, share: float) -> Callable[[int], Scenario]:
 
 def _slow(nodes: int, share: float) -> Callable[[int], Scenario]:
     def make(seed: int) -> Scenario:
-        chosen = tuple(sorted(stream(seed, "slow").sample(range(nodes), round(share * nodes))))
-        faults: tuple[Fault, ...] = (Slow(chosen, 0.0, _FALSE_RUN_S, run_s_max=0.5, stall_s_max=5.0),)
+        slow_nodes = tuple(sorted(stream(seed, "slow").sample(range(nodes), round(share * nodes))))
+        faults: tuple[Fault, ...] = (Slow(slow_nodes, 0.0, _FALSE_RUN_S, run_s_max=0.5, stall_s_max=5.0),)
         return Scenario(f"{share:.0%} slow", nodes, _FALSE_RUN_S, faults, update_every_s=_NO_UPDATES)
 
     return make
@@ -162,7 +162,7 @@ def _false_row(share: float, make: Callable[[int], Scenario], runs: _Runs) -> Fa
     )
 
 
-def tables(data: CurveData) -> str:
+def tables(curves: CurveData) -> str:
     """Return the tables of the report."""
     sizes = [
         ("nodes", "half", "99%", "all", "by gossip", "half*", "all*", "death", "all", "packets", "UDP", "TCP")
@@ -182,23 +182,23 @@ def tables(data: CurveData) -> str:
             number(row.packet_bytes, 0),
             number(row.stream_bytes, 0),
         )
-        for row in data.sizes
+        for row in curves.sizes
     ]
     parts = [
-        f"By size ({data.seeds} seeds; seconds to half, 99 %, all; at rest packets and bytes per node and second)",
+        f"By size ({curves.seeds} seeds; seconds to half, 99 %, all; at rest packets and bytes per node and second)",
         aligned(sizes),
         "* woken at every gossip tick, as memberlist is",
     ]
-    for what, rows in (("loss", data.loss), ("slow nodes", data.slow)):
+    for fault_name, rows in (("loss", curves.loss), ("slow nodes", curves.slow)):
         parts += [
-            f"\nBy {what} ({data.nodes_for_faults} nodes, {data.seeds} seeds; per node and hour)",
-            aligned(_false_table(what, rows)),
+            f"\nBy {fault_name} ({curves.nodes_for_faults} nodes, {curves.seeds} seeds; per node and hour)",
+            aligned(_false_table(fault_name, rows)),
         ]
-    return "\n".join([*parts, f"\nviolations  {data.violations}"])
+    return "\n".join([*parts, f"\nviolations  {curves.violations}"])
 
 
-def _false_table(what: str, rows: Sequence[FalseRow]) -> list[tuple[str, ...]]:
-    head = (what, "suspicions", "false deaths", "of untroubled")
+def _false_table(fault_name: str, rows: Sequence[FalseRow]) -> list[tuple[str, ...]]:
+    head = (fault_name, "suspicions", "false deaths", "of untroubled")
     body = [
         (f"{row.share:.0%}", number(row.suspicions), number(row.deaths, 3), number(row.deaths_of_well, 3))
         for row in rows
@@ -206,7 +206,7 @@ def _false_table(what: str, rows: Sequence[FalseRow]) -> list[tuple[str, ...]]:
     return [head, *body]
 
 
-def plots(data: CurveData) -> dict[str, str]:
+def plots(curves: CurveData) -> dict[str, str]:
     """Return the text of each SVG file by its name."""
     return {
         "gossip-updates.svg": chart(
@@ -214,11 +214,11 @@ def plots(data: CurveData) -> dict[str, str]:
             "nodes",
             "seconds (median)",
             [
-                _curve("half", data.sizes, lambda row: row.update_half_s),
-                _curve("99 %", data.sizes, lambda row: row.update_most_s),
-                _curve("all", data.sizes, lambda row: row.update_all_s),
-                _curve("half, ticking", data.sizes, lambda row: row.ticking_half_s),
-                _curve("all, ticking", data.sizes, lambda row: row.ticking_all_s),
+                _curve("half", curves.sizes, lambda row: row.update_half_s),
+                _curve("99 %", curves.sizes, lambda row: row.update_most_s),
+                _curve("all", curves.sizes, lambda row: row.update_all_s),
+                _curve("half, ticking", curves.sizes, lambda row: row.ticking_half_s),
+                _curve("all, ticking", curves.sizes, lambda row: row.ticking_all_s),
             ],
             log_x=True,
         ),
@@ -227,10 +227,12 @@ def plots(data: CurveData) -> dict[str, str]:
             "nodes",
             "seconds (median)",
             [
-                _curve("first node", data.sizes, lambda row: row.death_first_s),
-                _curve("all nodes", data.sizes, lambda row: row.death_all_s),
+                _curve("first node", curves.sizes, lambda row: row.death_first_s),
+                _curve("all nodes", curves.sizes, lambda row: row.death_all_s),
                 Curve(
-                    "expected", [(row.nodes, expected_death_s(row.nodes)) for row in data.sizes], dashed=True
+                    "expected",
+                    [(row.nodes, expected_death_s(row.nodes)) for row in curves.sizes],
+                    dashed=True,
                 ),
             ],
             log_x=True,
@@ -240,16 +242,16 @@ def plots(data: CurveData) -> dict[str, str]:
             "nodes",
             "payload bytes per node and second",
             [
-                _curve("UDP", data.sizes, lambda row: row.packet_bytes),
-                _curve("TCP (push/pull)", data.sizes, lambda row: row.stream_bytes),
+                _curve("UDP", curves.sizes, lambda row: row.packet_bytes),
+                _curve("TCP (push/pull)", curves.sizes, lambda row: row.stream_bytes),
             ],
             log_x=True,
         ),
         "gossip-loss.svg": _false_chart(
-            "False deaths when packets are lost", "packets lost, %", data.loss, split=False
+            "False deaths when packets are lost", "packets lost, %", curves.loss, split=False
         ),
         "gossip-slow.svg": _false_chart(
-            "False deaths when nodes stall", "stalling nodes, %", data.slow, split=True
+            "False deaths when nodes stall", "stalling nodes, %", curves.slow, split=True
         ),
     }
 
@@ -275,16 +277,16 @@ def _false_chart(title: str, x_label: str, rows: Sequence[FalseRow], *, split: b
     return chart(title, x_label, "false deaths per node and hour", lines)
 
 
-def write(data: CurveData, folder: Path) -> list[Path]:
+def write(curves: CurveData, folder: Path) -> list[Path]:
     """Write the plots. Raises OSError."""
     folder.mkdir(parents=True, exist_ok=True)
     paths = []
-    for name, text in plots(data).items():
+    for name, text in plots(curves).items():
         paths.append(folder / name)
         paths[-1].write_text(text)
     return paths
 
 
-def as_json(data: CurveData) -> dict[str, object]:
+def as_json(curves: CurveData) -> dict[str, object]:
     """Return the report as values for JSON."""
-    return asdict(data)
+    return asdict(curves)

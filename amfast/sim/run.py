@@ -61,9 +61,10 @@ def run(
     violations = Violations()
     false_deaths = FalseDeaths(world, violations)
     refutations = Refutations(world, violations)
-    memories = MembershipChecker(world, violations)
+    membership = MembershipChecker(world, violations)
     settling = Settling(world, violations, seconds(scenario.duration_s))
-    deaths, updates = Deaths(world), Updates(world)
+    deaths = Deaths(world)
+    updates = Updates(world)
     _begin(world, scenario)
     look_every = max(1, scenario.nodes**2 // _LOOKS_A_SECOND)
     while not settling.over:
@@ -72,7 +73,7 @@ def run(
         refutations.poll()
         settling.poll()
         if settling.over or world.now_us // _POLL_US % look_every == 0:
-            memories.poll()
+            membership.poll()
         if progress is not None:
             progress(world)
     return _result(scenario, seed, world, violations, deaths, updates, settling)
@@ -86,8 +87,8 @@ def _begin(world: GossipWorld, scenario: Scenario) -> None:
             world.timeline.at(int(world.random.random() * seconds(scenario.join_s)), world.start, index)
     for fault in scenario.faults:
         fault.inject(world)
-    for i in range(1, int(scenario.duration_s / scenario.update_every_s)):
-        world.timeline.at(seconds(i * scenario.update_every_s), _write, world, i)
+    for count in range(1, int(scenario.duration_s / scenario.update_every_s)):
+        world.timeline.at(seconds(count * scenario.update_every_s), _write, world, count)
 
 
 def _write(world: GossipWorld, count: int) -> None:

@@ -35,13 +35,13 @@ class Scenario:
 Maker = Callable[[int, float, Random], Scenario]
 
 
-def _some(nodes: int, share: float, random: Random) -> tuple[int, ...]:
+def _draw_nodes(nodes: int, share: float, random: Random) -> tuple[int, ...]:
     """Draw a share of the nodes: at least one, and never all."""
     return tuple(sorted(random.sample(range(nodes), max(1, min(nodes - 1, round(nodes * share))))))
 
 
-def _rest(nodes: int, others: tuple[int, ...]) -> tuple[int, ...]:
-    return tuple(sorted(set(range(nodes)) - set(others)))
+def _rest(nodes: int, excluded: tuple[int, ...]) -> tuple[int, ...]:
+    return tuple(sorted(set(range(nodes)) - set(excluded)))
 
 
 def _steady(nodes: int, duration_s: float, _: Random) -> Scenario:
@@ -61,7 +61,9 @@ def _kill(nodes: int, duration_s: float, random: Random) -> Scenario:
 
 def _kill_many(nodes: int, duration_s: float, random: Random) -> Scenario:
     """A third of the nodes crash in the same moment."""
-    return Scenario("kill-many", nodes, duration_s, (Crash(_some(nodes, 1 / 3, random), duration_s / 4),))
+    return Scenario(
+        "kill-many", nodes, duration_s, (Crash(_draw_nodes(nodes, 1 / 3, random), duration_s / 4),)
+    )
 
 
 def _loss(percent: int) -> Maker:
@@ -75,20 +77,20 @@ def _loss(percent: int) -> Maker:
 
 def _slow_nodes(nodes: int, duration_s: float, random: Random) -> Scenario:
     """A tenth of the nodes stall for up to two seconds again and again."""
-    fault = Slow(_some(nodes, 0.1, random), duration_s / 8, duration_s * 7 / 8)
+    fault = Slow(_draw_nodes(nodes, 0.1, random), duration_s / 8, duration_s * 7 / 8)
     return Scenario("slow-nodes", nodes, duration_s, (fault,))
 
 
 def _partition(nodes: int, duration_s: float, random: Random) -> Scenario:
     """A third of the nodes is cut off from the rest, for half the time."""
-    minority = _some(nodes, 1 / 3, random)
+    minority = _draw_nodes(nodes, 1 / 3, random)
     fault = Cut(minority, _rest(nodes, minority), duration_s / 4, duration_s * 3 / 4)
     return Scenario("partition", nodes, duration_s, (fault,))
 
 
 def _one_way_partition(nodes: int, duration_s: float, random: Random) -> Scenario:
     """One node hears everybody and is heard by nobody, for half the time."""
-    mute = _some(nodes, 0.0, random)
+    mute = _draw_nodes(nodes, 0.0, random)
     fault = Cut(mute, _rest(nodes, mute), duration_s / 4, duration_s * 3 / 4, one_way=True)
     return Scenario("one-way-partition", nodes, duration_s, (fault,))
 
@@ -98,13 +100,13 @@ def _flapping_link(nodes: int, duration_s: float, random: Random) -> Scenario:
     left, right = random.sample(range(nodes), 2)
     period_s = 3.0
     times = range(1, int(duration_s / period_s) - 1, 2)
-    faults = tuple(Cut((left,), (right,), period_s * i, period_s * (i + 1)) for i in times)
+    faults = tuple(Cut((left,), (right,), period_s * turn, period_s * (turn + 1)) for turn in times)
     return Scenario("flapping-link", nodes, duration_s, faults)
 
 
 def _pause(nodes: int, duration_s: float, random: Random) -> Scenario:
     """A tenth of the nodes stands still, half of them keeping their input: first briefly, then until declared dead."""
-    keeps, loses = _some(nodes, 0.05, random), _some(nodes, 0.05, random)
+    keeps, loses = _draw_nodes(nodes, 0.05, random), _draw_nodes(nodes, 0.05, random)
     spans = ((duration_s / 8, duration_s / 8 + 3), (duration_s / 4, duration_s * 3 / 4))
     faults = [Pause(keeps, start, end) for start, end in spans]
     faults += [Pause(loses, start, end, keep=False) for start, end in spans]
@@ -116,8 +118,8 @@ def _restart_wave(nodes: int, duration_s: float, random: Random) -> Scenario:
     gap_s = duration_s * 0.9 / nodes
     order = random.sample(range(nodes), nodes)
     faults = tuple(
-        Crash((index,), gap_s * i, gap_s * i + min(5.0, duration_s * 0.05), orderly=i % 2 == 0)
-        for i, index in enumerate(order)
+        Crash((index,), gap_s * turn, gap_s * turn + min(5.0, duration_s * 0.05), orderly=turn % 2 == 0)
+        for turn, index in enumerate(order)
     )
     return Scenario("restart-wave", nodes, duration_s, faults)
 
@@ -129,7 +131,7 @@ def _clock_skew(nodes: int, duration_s: float, _: Random) -> Scenario:
 
 def _heal_and_check(nodes: int, duration_s: float, random: Random) -> Scenario:
     """Two halves, each losing a node and both written to, come together again."""
-    left = _some(nodes, 0.5, random)
+    left = _draw_nodes(nodes, 0.5, random)
     right = _rest(nodes, left)
     cut = Cut(left, right, duration_s / 8, duration_s)
     killed = Crash((left[0], right[0]), duration_s / 2)
@@ -166,21 +168,22 @@ def _weather(random: Random) -> LinkQuality:
 
 
 def _drawn_fault(nodes: int, start_s: float, end_s: float, random: Random) -> Fault:
-    some = _some(nodes, random.choice((0.0, 0.1, 0.3)), random)
+    victims = _draw_nodes(nodes, random.choice((0.0, 0.1, 0.3)), random)
     match random.randrange(6):
         case 0:
-            return Crash(some, start_s, random.choice((None, end_s)), orderly=random.random() < 0.5)  # noqa: PLR2004
+            return Crash(victims, start_s, random.choice((None, end_s)), orderly=random.random() < 0.5)  # noqa: PLR2004
         case 1:
-            return Crash(some, start_s, end_s)
+            return Crash(victims, start_s, end_s)
         case 2:
-            return Pause(some, start_s, end_s, keep=random.random() < 0.5)  # noqa: PLR2004
+            return Pause(victims, start_s, end_s, keep=random.random() < 0.5)  # noqa: PLR2004
         case 3:
-            return Slow(some, start_s, end_s, random.uniform(0.1, 3), random.uniform(0.1, 5))
+            return Slow(victims, start_s, end_s, random.uniform(0.1, 3), random.uniform(0.1, 5))
         case 4:
-            return Cut(some, _rest(nodes, some), start_s, end_s, one_way=random.random() < 0.5)  # noqa: PLR2004
+            return Cut(victims, _rest(nodes, victims), start_s, end_s, one_way=random.random() < 0.5)  # noqa: PLR2004
         case _:
-            other = _some(nodes, random.uniform(0, 0.5), random)
-            return Cut(some, tuple(set(other) - set(some)), start_s, end_s, one_way=random.random() < 0.5)  # noqa: PLR2004
+            far_side = _draw_nodes(nodes, random.uniform(0, 0.5), random)
+            one_way = random.random() < 0.5  # noqa: PLR2004
+            return Cut(victims, tuple(set(far_side) - set(victims)), start_s, end_s, one_way=one_way)
 
 
 SCENARIOS: dict[str, Maker] = {

@@ -40,8 +40,10 @@ class SimExchange:
     def _connect(self, retry_us: int) -> None:
         if not self._open:
             return
-        network, here, there = self._network, self._source, self._target.index
-        if network.passes(here, there, b"") and network.passes(there, here, b""):
+        network = self._network
+        source = self._source
+        target = self._target.index
+        if network.passes(source, target, b"") and network.passes(target, source, b""):
             network.timeline.after(network.delay_us() + network.delay_us(), self._connected)
         else:
             network.timeline.after(retry_us, self._connect, 2 * retry_us)

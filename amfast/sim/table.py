@@ -25,7 +25,8 @@ def summary(result: GossipResult) -> str:
     """Return the result of one run as a table, followed by its violations."""
     node_seconds = result.nodes * result.virtual_s
     sent_bytes = result.packet_bytes + result.stream_bytes
-    found, spread = result.detections, result.spreads
+    deaths = result.detections
+    spreads = result.spreads
     rows = [
         ("scenario", f"{result.scenario}, {result.nodes} nodes, seed {result.seed}"),
         ("virtual time", f"{result.virtual_s:.0f} s"),
@@ -35,10 +36,16 @@ def summary(result: GossipResult) -> str:
         ("packets", f"{result.packets}, {result.packets / node_seconds:.2f} per node and second"),
         ("streams", f"{result.streams}, {result.streams / node_seconds:.3f} per node and second"),
         ("bytes", f"{sent_bytes}, {sent_bytes / node_seconds:.0f} per node and second"),
-        ("deaths noticed", f"{len(found)}"),
-        ("  first, half, all (median s)", _medians([(d.first_s, d.half_s, d.all_s) for d in found])),
-        ("updates everywhere", f"{len(spread)}"),
-        ("  half, 99 %, all (median s)", _medians([(s.half_s, s.most_s, s.all_s) for s in spread])),
+        ("deaths noticed", f"{len(deaths)}"),
+        (
+            "  first, half, all (median s)",
+            _medians([(death.first_s, death.half_s, death.all_s) for death in deaths]),
+        ),
+        ("updates everywhere", f"{len(spreads)}"),
+        (
+            "  half, 99 %, all (median s)",
+            _medians([(spread.half_s, spread.most_s, spread.all_s) for spread in spreads]),
+        ),
         ("suspicions of running nodes", f"{result.suspicions}"),
         ("false deaths", f"{result.false_deaths}, of {result.false_names} nodes"),
         ("  among the untroubled", f"{result.false_deaths_of_well}"),

@@ -17,7 +17,7 @@ _SEEN_BY_SOMEBODY = 20
 
 @dataclass(frozen=True, slots=True)
 class GossipTiming:
-    """Alertmanager's defaults. Bounds are for clusters of ``n`` nodes.
+    """Alertmanager's defaults. Each bound is for a cluster with the given number of nodes.
 
     See docs/development/alertmanager/gossip.md, Intervals and limits.
     """
@@ -36,32 +36,35 @@ class GossipTiming:
     The core asks for no such wake-up, so after an idle time its first packet does not wait for the next tick.
     """
 
-    def suspicion_us(self, n: int) -> tuple[int, int]:
+    def suspicion_us(self, nodes: int) -> tuple[int, int]:
         """Return the shortest and the longest duration of a suspicion."""
-        return suspicion_span_us(n, self.probe_interval_us)
+        return suspicion_span_us(nodes, self.probe_interval_us)
 
-    def push_pull_us(self, n: int) -> int:
-        """Return the push/pull interval, which grows with the cluster (docs/development/alertmanager/gossip.md, Push and pull)."""
+    def push_pull_us(self, nodes: int) -> int:
+        """Return the push/pull interval, which grows with the cluster.
+
+        See docs/development/alertmanager/gossip.md, Push and pull.
+        """
         times = 1
-        while _SCALE_FROM << (times - 1) < n:
+        while _SCALE_FROM << (times - 1) < nodes:
             times += 1
         return times * self.push_pull_interval_us
 
-    def spread_us(self, n: int) -> int:
+    def spread_us(self, nodes: int) -> int:
         """Return the time for gossip to reach all nodes: two full sets of transmissions, one in each tick."""
-        return 2 * retransmits(_MULTIPLIER, n) * self.gossip_interval_us
+        return 2 * retransmits(_MULTIPLIER, nodes) * self.gossip_interval_us
 
-    def false_death_us(self, n: int) -> int:
+    def false_death_us(self, nodes: int) -> int:
         """Return how long a majority may take a live, reachable node for dead.
 
         Each node that does so dials it within ``reconnect interval + TCP timeout``, and it dials a peer itself within
         the scaled ``push/pull interval``. Either way it learns of its death and refutes it. The refutation takes
         ``spread`` to reach all nodes, as the death did before.
         """
-        rejoin_us = self.reconnect_interval_us + self.tcp_timeout_us + self.push_pull_us(n)
-        return rejoin_us + 2 * self.spread_us(n)
+        rejoin_us = self.reconnect_interval_us + self.tcp_timeout_us + self.push_pull_us(nodes)
+        return rejoin_us + 2 * self.spread_us(nodes)
 
-    def detection_us(self, n: int) -> int:
+    def detection_us(self, nodes: int) -> int:
         """Return the time in which all nodes have detected a death.
 
         All nodes may start at the highest health score, and take 8 + 7 + ... + 1 probe intervals until it is 0 again.
@@ -70,21 +73,21 @@ class GossipTiming:
         """
         recovery = (SCORE_MAX + 1) * (SCORE_MAX + 2) // 2
         probes_us = (recovery + _SEEN_BY_SOMEBODY) * self.probe_interval_us
-        return probes_us + self.suspicion_us(n)[1] + self.spread_us(n)
+        return probes_us + self.suspicion_us(nodes)[1] + self.spread_us(nodes)
 
-    def agreed_us(self, n: int) -> int:
+    def agreed_us(self, nodes: int) -> int:
         """Return the time after the last fault in which all nodes agree on who lives.
 
         It is ``detection + false death``: real deaths are detected, and false ones are refuted.
         """
-        return self.detection_us(n) + self.false_death_us(n)
+        return self.detection_us(nodes) + self.false_death_us(nodes)
 
-    def complete_us(self, n: int) -> int:
+    def complete_us(self, nodes: int) -> int:
         """Return the time after the last fault in which all nodes have every user update.
 
         Only push/pull is sure to bring what gossip missed. In each round of exchanges with random partners the nodes
         with an update double, and towards the end the share without it is squared. That takes log2 n rounds and three
         more, after all nodes agree on who lives.
         """
-        rounds = n.bit_length() + 3
-        return self.agreed_us(n) + rounds * self.push_pull_us(n)
+        rounds = nodes.bit_length() + 3
+        return self.agreed_us(nodes) + rounds * self.push_pull_us(nodes)

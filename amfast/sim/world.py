@@ -82,7 +82,7 @@ class GossipWorld:
 
         Each node merges the full member list. Its queue is then drained by pings, whose answers are discarded.
         """
-        everybody = [Member(name_of(i), ip_of(i), PORT, ALIVE, 1) for i in range(len(self.nodes))]
+        everybody = [Member(name_of(index), ip_of(index), PORT, ALIVE, 1) for index in range(len(self.nodes))]
         phases = stream(self.random.getrandbits(64), "phases")
         for node in self.nodes:
             node.start(phases.randrange(self.timing.probe_interval_us))
@@ -182,7 +182,10 @@ class GossipWorld:
             reachable = 2 * self.network.barred(index) < len(self.nodes)
             if reachable != self._reachable[index]:
                 self._reachable[index] = reachable
-                (self.relieve if reachable else self.trouble)(index)
+                if reachable:
+                    self.relieve(index)
+                else:
+                    self.trouble(index)
 
     # The true state
 
@@ -207,17 +210,20 @@ class GossipWorld:
         names = {node.name for node in running}
         if any(node.core.alive_count() != len(running) for node in running):
             return False
-        return all({m.name for m in node.core.members() if m.state == ALIVE} == names for node in running)
+        return all(
+            {member.name for member in node.core.members() if member.state == ALIVE} == names
+            for node in running
+        )
 
     def disagreements(self) -> list[str]:
         """Return a text for each wrong belief of a running node about who lives."""
         running = {node.name for node in self.running()}
-        found = []
+        wrong_beliefs = []
         for node in self.running():
             alive = {member.name for member in node.core.members() if member.state == ALIVE}
-            found += [f"{node.name} misses {name}" for name in sorted(running - alive)]
-            found += [f"{node.name} believes in {name}" for name in sorted(alive - running)]
-        return found
+            wrong_beliefs += [f"{node.name} misses {name}" for name in sorted(running - alive)]
+            wrong_beliefs += [f"{node.name} believes in {name}" for name in sorted(alive - running)]
+        return wrong_beliefs
 
     def missing_updates(self) -> list[str]:
         """Return a text for each update that a running node lacks although another has it.
@@ -225,9 +231,9 @@ class GossipWorld:
         An update that only crashed nodes had is lost, which is no violation.
         """
         running = self.running()
-        known = {key for node in running for key in node.state.values}
+        all_keys = {key for node in running for key in node.state.values}
         return [
-            f"{key} at {node.name}" for node in running for key in sorted(known - node.state.values.keys())
+            f"{key} at {node.name}" for node in running for key in sorted(all_keys - node.state.values.keys())
         ]
 
     def run_for(self, duration_us: int) -> None:

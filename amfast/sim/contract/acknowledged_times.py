@@ -16,12 +16,13 @@ class AcknowledgedTimes:
         self._ends_us: set[int] = set()
 
     def note(self, now_us: int, ends_us: int, *, is_active: bool) -> None:
-        """Take what one node has of one acknowledgement."""
+        """Record an acknowledgement as one node has it now."""
         self._ends_us.add(ends_us)
         if is_active:
             goes_on = self.spans and now_us <= self.spans[-1][1]
-            self.spans.append((self.spans.pop()[0] if goes_on else now_us, now_us + _POLLED_US))
+            began_us = self.spans.pop()[0] if goes_on else now_us
+            self.spans.append((began_us, now_us + _POLLED_US))
 
     def has_end_between(self, after_us: int, until_us: int) -> bool:
-        """Whether one has ended in a period, which is a reason to notify again."""
+        """Whether an acknowledgement has ended in a period, which is a reason to notify again."""
         return any(after_us < end_us <= until_us for end_us in self._ends_us)

@@ -48,7 +48,8 @@ class AgreementChecker:
     def merge_all(self) -> None:
         """Merge the states of all nodes forwards, backwards and twice. All results must be equal."""
         blobs = self._blobs()
-        logs, silences = [one for one, _ in blobs], [one for _, one in blobs]
+        logs = [blob for blob, _ in blobs]
+        silences = [blob for _, blob in blobs]
         results = {
             self._merged(logs, silences),
             self._merged(logs[::-1], silences[::-1]),
@@ -65,7 +66,9 @@ class AgreementChecker:
         now_ns = self._clock.now_ns()
         return (
             frozenset(entry for entry in decode_entries(log_blob) if entry.expires_at_ns > now_ns),
-            frozenset(str(one) for one in decode_silences(silences) if one.expires_at_ns > now_ns),
+            frozenset(
+                str(silence) for silence in decode_silences(silences) if silence.expires_at_ns > now_ns
+            ),
         )
 
     def _merged(self, logs: Iterable[bytes], silences: Iterable[bytes]) -> States:

@@ -19,7 +19,7 @@ _POLLED_S = 2
 
 
 @dataclass(slots=True)
-class _Known:
+class _AlertKnowledge:
     """What a node knows of an alert, and since when."""
 
     is_over: bool
@@ -39,7 +39,7 @@ class StaleNewsChecker:
         self._world = world
         self._violations = violations
         self._polls = 0
-        self._known: list[dict[int, _Known]] = [{} for _ in world.nodes]
+        self._knowledge: list[dict[int, _AlertKnowledge]] = [{} for _ in world.nodes]
         """For each node, what it knows, by the fingerprint of the alert."""
         self._lives = [0] * len(world.nodes)
         self._stale_us = round((world.promises.flush_s + 2 * _POLLED_S) * MILLION)
@@ -53,13 +53,15 @@ class StaleNewsChecker:
         for node in self._world.nodes:
             if self._lives[node.index] != node.lives:
                 self._lives[node.index] = node.lives
-                self._known[node.index].clear()
+                self._knowledge[node.index].clear()
             if node.serving:
-                self._look(node)
+                self._read_node(node)
 
-    def _look(self, node: ContractNode) -> None:
-        now_ns, now_us, before = node.now_ns(), self._world.now_us, self._known[node.index]
-        all_known = self._known[node.index] = {}  # Alerts that the node has removed are no longer known.
+    def _read_node(self, node: ContractNode) -> None:
+        now_ns = node.now_ns()
+        now_us = self._world.now_us
+        before = self._knowledge[node.index]
+        current = self._knowledge[node.index] = {}  # Alerts that the node has removed are no longer known.
         silencing = node.app.silences.silencing
         for stored in node.app.store:
             fingerprint = stored.fingerprint
@@ -68,29 +70,35 @@ class StaleNewsChecker:
             is_silenced = not node.app.silences.kinds.are_acknowledgements(
                 silencing(stored.labels, stored.key)
             )
-            known = before.get(fingerprint) or _Known(is_over, now_us, is_silenced, now_us, stored.ends_at_ns)
-            all_known[fingerprint] = known
+            knowledge = before.get(fingerprint) or _AlertKnowledge(
+                is_over, now_us, is_silenced, now_us, stored.ends_at_ns
+            )
+            current[fingerprint] = knowledge
             # An alert may also have expired and been repeated between two looks.
-            if known.is_over != is_over or known.ends_ns <= now_ns < stored.ends_at_ns:
-                known.is_over, known.over_us = is_over, now_us
-            known.ends_ns = stored.ends_at_ns
-            if known.is_silenced != is_silenced:
-                known.is_silenced, known.silenced_us = is_silenced, now_us
+            if knowledge.is_over != is_over or knowledge.ends_ns <= now_ns < stored.ends_at_ns:
+                knowledge.is_over = is_over
+                knowledge.over_us = now_us
+            knowledge.ends_ns = stored.ends_at_ns
+            if knowledge.is_silenced != is_silenced:
+                knowledge.is_silenced = is_silenced
+                knowledge.silenced_us = now_us
 
     def on_notification(self, notification: ReceivedNotification) -> None:
         """Compare a notification with what its node knows."""
         node = self._world.nodes[notification.node]
         if node.serving:
-            self._look(node)
+            self._read_node(node)
         for fingerprint in sorted(notification.firing | notification.resolved):
-            known = self._known[notification.node].get(int(fingerprint, 16))
-            if known is None:
+            knowledge = self._knowledge[notification.node].get(int(fingerprint, 16))
+            if knowledge is None:
                 continue
             fires = fingerprint in notification.firing
-            if known.is_over == fires:
-                self._compare(notification, known.over_us, f"{fingerprint} {'fires' if fires else 'is over'}")
-            if known.is_silenced:
-                self._compare(notification, known.silenced_us, f"{fingerprint} is not silenced")
+            if knowledge.is_over == fires:
+                self._compare(
+                    notification, knowledge.over_us, f"{fingerprint} {'fires' if fires else 'is over'}"
+                )
+            if knowledge.is_silenced:
+                self._compare(notification, knowledge.silenced_us, f"{fingerprint} is not silenced")
 
     def _compare(self, notification: ReceivedNotification, since_us: int, claim: str) -> None:
         if notification.time_us - since_us > self._stale_us:
@@ -101,7 +109,7 @@ class StaleNewsChecker:
 
 
 @dataclass(slots=True)
-class _Last:
+class _LastReason:
     notification: ReceivedNotification
     since_us: int
     """The reason was first notified at this time."""
@@ -125,13 +133,13 @@ class RepeatedNotifications:
 
     def __init__(self, world: ContractWorld, violations: Violations, skew_s: float) -> None:
         self.reasons = self.copies = self.worst = 0
-        self._met = 0
+        self._meetings = 0
         """This counts how often the turns of two nodes coincided without any fault."""
         self._world = world
         self._violations = violations
         self._skew_us = round(skew_s * MILLION)
         self._met_us = COLLISION_NS // 1000 + round(world.promises.usual_answer_s * MILLION)
-        self._last: dict[tuple[str, str], _Last] = {}
+        self._last: dict[tuple[str, str], _LastReason] = {}
         self._firing: dict[str, frozenset[str]] = defaultdict(frozenset)
         """For each receiver, the alerts that fire as far as it knows."""
         self._nobody_us = 0
@@ -159,53 +167,65 @@ class RepeatedNotifications:
         fired = self._firing[notification.receiver]
         self._firing[notification.receiver] = (fired | notification.firing) - notification.resolved
         last = self._last.get(key)
-        before = () if last is None else (last.notification, *last.crossed)
+        predecessors = () if last is None else (last.notification, *last.crossed)
         logged = self._world.receivers[notification.receiver].logged
         crossed = tuple(
             earlier
-            for earlier in before
+            for earlier in predecessors
             if earlier.number not in logged
             or (earlier.node != notification.node and notification.time_us - earlier.time_us < self._met_us)
         )
-        if last is None or any(self._is_news(earlier, notification, fired) for earlier in before):
+        if last is None or any(self._is_news(earlier, notification, fired) for earlier in predecessors):
             self.reasons += 1
-            self._last[key] = _Last(notification, notification.time_us, self._world.starts, crossed=crossed)
+            self._last[key] = _LastReason(
+                notification, notification.time_us, self._world.starts, crossed=crossed
+            )
             return
         self.copies += 1
         doubtful = self._is_doubtful(notification)
         last.doubtful += doubtful
         alerts = notification.firing | notification.resolved
-        last.copies.update(() if doubtful else alerts)
-        copies, allowed = (
-            (last.doubtful, self._allowed_in_doubt(last, notification))
-            if doubtful
-            else (min(last.copies[alert] for alert in alerts), self._allowed(last, notification))
-        )
+        if doubtful:
+            copies = last.doubtful
+            allowed = self._allowed_in_doubt(last, notification)
+        else:
+            last.copies.update(alerts)
+            copies = min(last.copies[alert] for alert in alerts)
+            allowed = self._allowed(last, notification)
         self.worst = max(self.worst, copies)
-        last.notification, last.crossed = notification, crossed
+        last.notification = notification
+        last.crossed = crossed
         if copies > allowed:
-            what = f"node{notification.node} notifies {notification.receiver} of {notification.group}"
-            what += f" for {notification.reason!r}"
-            self._violations.add(notification.time_us, f"{what}: copy {copies}, allowed are {allowed}")
+            text = f"node{notification.node} notifies {notification.receiver} of {notification.group}"
+            text += f" for {notification.reason!r}"
+            self._violations.add(notification.time_us, f"{text}: copy {copies}, allowed are {allowed}")
 
     def _is_news(
         self, last: ReceivedNotification, notification: ReceivedNotification, fired: frozenset[str]
     ) -> bool:
         repeat_us = round(self._world.promises.repeat_interval_s * MILLION) - self._skew_us
+        has_new_firing = not notification.firing <= last.firing
+        resolves_group = not notification.firing and not last.firing.isdisjoint(notification.resolved)
+        resolutions = notification.resolved
+        if not notification.firing:
+            # Without a firing alert, only resolutions of what the receiver took for firing are news.
+            resolutions = resolutions & fired
+        has_new_resolution = not resolutions <= last.resolved
+        is_repeat_due = notification.time_us - last.time_us >= repeat_us
         return (
-            not notification.firing <= last.firing
-            or (not notification.firing and not last.firing.isdisjoint(notification.resolved))
-            or not (notification.resolved if notification.firing else notification.resolved & fired)
-            <= last.resolved
-            or notification.time_us - last.time_us >= repeat_us
+            has_new_firing
+            or resolves_group
+            or has_new_resolution
+            or is_repeat_due
             or any(
-                self._world.acknowledged[one].has_end_between(last.time_us, notification.time_us)
-                for one in notification.firing
+                self._world.acknowledged[fingerprint].has_end_between(last.time_us, notification.time_us)
+                for fingerprint in notification.firing
             )
         )
 
-    def _allowed(self, last: _Last, notification: ReceivedNotification) -> int:
-        world, promises = self._world, self._world.promises
+    def _allowed(self, last: _LastReason, notification: ReceivedNotification) -> int:
+        world = self._world
+        promises = self._world.promises
         calm_us = world.troubles.calm_since_us()
         # If a node died before it logged a notification, or if the log is lost, others may notify the same at any later
         # time.
@@ -215,9 +235,9 @@ class RepeatedNotifications:
         if is_logged and calm_us is not None and notification.time_us - calm_us > promises.quiet_s * MILLION:
             if not is_recent:
                 return 0
-            self._met += 1
-            meetings = 1 + self.reasons // _REASONS_A_MEETING
-            return promises.copies_meeting if self._met <= meetings * promises.copies_meeting else 0
+            self._meetings += 1
+            allowed_meetings = (1 + self.reasons // _REASONS_A_MEETING) * promises.copies_meeting
+            return promises.copies_meeting if self._meetings <= allowed_meetings else 0
         # Entries that replace one from the future get nearly its time, and so they seem to have crossed.
         return promises.copies_handover + world.starts - last.starts + (last.since_us < self._ahead_us)
 
@@ -227,7 +247,7 @@ class RepeatedNotifications:
         window_us = 2 * self._world.promises.flush_s * MILLION
         return unconfirmed_us is not None and notification.time_us - unconfirmed_us < window_us
 
-    def _allowed_in_doubt(self, last: _Last, notification: ReceivedNotification) -> int:
+    def _allowed_in_doubt(self, last: _LastReason, notification: ReceivedNotification) -> int:
         promises = self._world.promises
         flushes = 2 + int((notification.time_us - last.since_us) / MILLION / promises.group_interval_s)
         return promises.nodes * promises.attempts * flushes

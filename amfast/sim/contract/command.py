@@ -14,42 +14,50 @@ from amfast.sim.contract.report import as_json, markdown, text
 from amfast.sim.contract.run import ContractResult, run
 
 
-def parser(make: type[argparse.ArgumentParser]) -> argparse.ArgumentParser:
+def parser(parser_class: type[argparse.ArgumentParser]) -> argparse.ArgumentParser:
     """Return the parser of the command's arguments."""
     classes = "".join(f"  {name:12} {faults[0].__doc__}\n" for name, faults in FAULTS.items() if faults)
-    made = make(
+    contract_parser = parser_class(
         prog="python -m amfast.sim contract",
         description="Run clusters of 2 to 9 whole nodes under faults, and check what they notify.",
         epilog=f"faults:\n{classes}  calm         None.\n  chaos        All but fallbacks, balancer and oncall.\n",
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    made.add_argument("faults", nargs="?", default="all", help="a class of the list below, or 'all' of them")
-    made.add_argument("--seeds", type=int, default=1, metavar="N", help="runs of each class (default 1)")
-    made.add_argument("--first", type=int, default=1, metavar="S", help="the first seed (default 1)")
-    made.add_argument(
+    contract_parser.add_argument(
+        "faults", nargs="?", default="all", help="a class of the list below, or 'all' of them"
+    )
+    contract_parser.add_argument(
+        "--seeds", type=int, default=1, metavar="N", help="runs of each class (default 1)"
+    )
+    contract_parser.add_argument(
+        "--first", type=int, default=1, metavar="S", help="the first seed (default 1)"
+    )
+    contract_parser.add_argument(
         "--history", action="store_true", help="also check the history against what was received"
     )
-    made.add_argument("--json", action="store_true", help="print every run as JSON")
-    made.add_argument("--markdown", action="store_true", help="print the table as Markdown")
-    made.add_argument("--progress", action="store_true", help="name each run on standard error")
-    return made
+    contract_parser.add_argument("--json", action="store_true", help="print every run as JSON")
+    contract_parser.add_argument("--markdown", action="store_true", help="print the table as Markdown")
+    contract_parser.add_argument("--progress", action="store_true", help="name each run on standard error")
+    return contract_parser
 
 
-def contract(chosen: argparse.Namespace) -> tuple[str, bool]:
+def contract(flags: argparse.Namespace) -> tuple[str, bool]:
     """Run the chosen classes. Return the text to print, and whether all promises were kept. Raises AmfastError."""
-    if chosen.seeds < 1:
-        raise AmfastError(f"--seeds must be at least 1, not {chosen.seeds}")
+    if flags.seeds < 1:
+        raise AmfastError(f"--seeds must be at least 1, not {flags.seeds}")
     results = []
-    for faults in NAMES if chosen.faults == "all" else (chosen.faults,):
-        for seed in range(chosen.first, chosen.first + chosen.seeds):
+    fault_classes = NAMES if flags.faults == "all" else (flags.faults,)
+    for faults in fault_classes:
+        for seed in range(flags.first, flags.first + flags.seeds):
             with tempfile.TemporaryDirectory(prefix="amfast-") as folder:
-                results.append(run(faults, seed, history_folder=Path(folder) if chosen.history else None))
-            if chosen.progress:
+                history_folder = Path(folder) if flags.history else None
+                results.append(run(faults, seed, history_folder=history_folder))
+            if flags.progress:
                 _print_progress(results[-1])
-    if chosen.json:
+    if flags.json:
         printed = json.dumps(as_json(results), indent=2)
     else:
-        printed = markdown(results) if chosen.markdown else text(results)
+        printed = markdown(results) if flags.markdown else text(results)
     return printed, not any(result.violations for result in results)
 
 

@@ -53,4 +53,6 @@ def extra_text(promises: Promises) -> str:
     if promises.min_age_s:
         return f"receivers: {{{LEAD}: {{min_age: {promises.min_age_s:g}s}}}}"
     after_s = promises.fallback_after_s
-    return f"receivers: {{page: {{fallback: {FALLBACK}, fallback_after: {after_s:g}s}}}}" if after_s else ""
+    if after_s:
+        return f"receivers: {{page: {{fallback: {FALLBACK}, fallback_after: {after_s:g}s}}}}"
+    return ""

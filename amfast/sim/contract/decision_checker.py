@@ -22,7 +22,7 @@ _SLACK_S: Final = 5.0
 
 
 class DecisionChecker:
-    """Also writes into the world when alerts are acknowledged, which the other checkers need."""
+    """Checks acknowledgements and series. It also records in the world when alerts are acknowledged, for others."""
 
     def __init__(self, world: ContractWorld, violations: Violations, people: People) -> None:
         self._world = world
@@ -32,7 +32,7 @@ class DecisionChecker:
         """The alerts that each acknowledgement covered when it was last seen active."""
         self._fired_s: dict[str, list[float]] = defaultdict(list)
         """By fingerprint, the times of the polls at which an alert fired."""
-        self._known: dict[tuple[int, int, str], tuple[float, Silence]] = {}
+        self._seen_silences: dict[tuple[int, int, str], tuple[float, Silence]] = {}
         """By node, process and id: since when the process has a silence, and its last value."""
         self._judged: set[str] = set()
         world.notification_watchers.insert(0, lambda _notification: self.poll())
@@ -53,16 +53,18 @@ class DecisionChecker:
 
     def _since_s(self, node: ContractNode, silence: Silence) -> float:
         key = node.index, node.lives, silence.id
-        since_s, before = self._known.get(key, (self._world.now_s, silence))
-        self._known[key] = since_s, silence
+        since_s, before = self._seen_silences.get(key, (self._world.now_s, silence))
+        self._seen_silences[key] = since_s, silence
         # Of two nodes that end it on both sides of a partition, the later one wins.
         if silence.state(node.now_ns()) != "expired" and silence.ends_at_ns > before.ends_at_ns:
             self._add(silence.id, f"node{node.index} has made {silence.id} longer")
         return since_s
 
     def _look_at_acknowledgement(self, node: ContractNode, silence: Silence) -> None:
-        world, since_s = self._world, self._since_s(node, silence)
-        named, ends_s = silence.named_alerts or (), (silence.ends_at_ns - START_NS) / NS
+        world = self._world
+        since_s = self._since_s(node, silence)
+        named = silence.named_alerts or ()
+        ends_s = (silence.ends_at_ns - START_NS) / NS
         rules = [rule for rule in world.rules() if int(rule.fingerprint, 16) in named]
         is_active = silence.state(node.now_ns()) == "active"
         if is_active:
@@ -72,7 +74,9 @@ class DecisionChecker:
                 world.now_us, round(ends_s * MILLION), is_active=is_active
             )
         if is_active:
-            fired_s = max((time for one in rules for time in self._fired_s[one.fingerprint][-1:]), default=0)
+            fired_s = max(
+                (time for rule in rules for time in self._fired_s[rule.fingerprint][-1:]), default=0
+            )
             # A process that has just started may have the alert from its disk, until the resolution is sent again.
             limit_s = world.promises.received_s + LINGER_S + 2 * CHECK_INTERVAL_S + _SLACK_S
             if world.now_s - max(fired_s, since_s) > limit_s:
@@ -86,8 +90,10 @@ class DecisionChecker:
         """A node may have missed the first report of an alert, but not its repeats."""
         received_s = self._world.promises.received_s + CHECK_INTERVAL_S + _SLACK_S
         for rule in rules:
-            times_s = [one for one in self._fired_s[rule.fingerprint] if ends_s - LINGER_S < one < ends_s]
-            if len({int(one) for one in times_s}) > 2 * received_s:
+            times_s = [
+                time_s for time_s in self._fired_s[rule.fingerprint] if ends_s - LINGER_S < time_s < ends_s
+            ]
+            if len({int(time_s) for time_s in times_s}) > 2 * received_s:
                 self._add(silence_id, f"{silence_id} was ended while {rule.labels['alertname']} fired")
         self._judged.add(silence_id)
 
@@ -104,23 +110,23 @@ class DecisionChecker:
         """Check that each series has the one next window that its last change calls for, on every node."""
         for plan in self._people.plans:
             days = 2 if plan.change == "skip the next" else 1
-            expected = (
-                []
-                if plan.change.startswith("expire")
-                else [(plan.next_id, plan.first.starts_at_ns + days * DAY_NS, plan.change == "edit the next")]
-            )
+            expected = []
+            if not plan.change.startswith("expire"):
+                is_edited = plan.change == "edit the next"
+                expected.append((plan.next_id, plan.first.starts_at_ns + days * DAY_NS, is_edited))
             for node in self._world.nodes:
                 coming = [
-                    (one.id, one.starts_at_ns, one.comment == EDITED)
-                    for one in node.app.silences.list()
-                    if one.annotations.get(SERIES) == plan.first.id and one.state(node.now_ns()) != "expired"
+                    (window.id, window.starts_at_ns, window.comment == EDITED)
+                    for window in node.app.silences.list()
+                    if window.annotations.get(SERIES) == plan.first.id
+                    and window.state(node.now_ns()) != "expired"
                 ]
                 if len(coming) > 1 or (coming != expected and not plan.may_be_lost):
                     self._add(
                         plan.first.id, f"node{node.index} has the windows {coming} after {plan.change!r}"
                     )
 
-    def _add(self, about: str, text: str) -> None:
-        if about not in self._judged:
-            self._judged.add(about)
+    def _add(self, silence_id: str, text: str) -> None:
+        if silence_id not in self._judged:
+            self._judged.add(silence_id)
             self._violations.add(self._world.now_us, text)

@@ -19,7 +19,7 @@ from amfast.storage.snapshot import SnapshotFile
 from amfast.virtual.disk import Loss, VirtualDisk
 from amfast.virtual.loop import ProcessClock, VirtualProcess, WallClock
 
-_LOOK_S = 10
+_READ_EVERY_S = 10
 _CLOSE_S = 0.001
 
 log = logging.getLogger("amfast.sim")
@@ -35,7 +35,7 @@ class DiskChecker:
         self._world = world
         self._violations = violations
         self._polls = 0
-        self._settled: dict[int, tuple[bytes, bytes]] = {}
+        self._written: dict[int, tuple[bytes, bytes]] = {}
         """For each node, the silences and the log that were on disk for certain."""
         self._firing: dict[int, dict[int, int]] = {}
         """For each node, its firing alerts, and since when they fire."""
@@ -51,29 +51,34 @@ class DiskChecker:
     def poll(self) -> None:
         """Record the state of all nodes from time to time."""
         self._polls += 1
-        if self._polls % _LOOK_S == 0:
+        if self._polls % _READ_EVERY_S == 0:
             for node in self._world.nodes:
                 if node.serving:
-                    self._look(node)
+                    self._read_node(node)
 
-    def _look(self, node: ContractNode) -> None:
-        app, now_us = node.app, self._world.now_us
-        silences, entries = self._settled.get(node.index, (b"", b""))
-        if _is_settled(app.silences):
+    def _read_node(self, node: ContractNode) -> None:
+        app = node.app
+        now_us = self._world.now_us
+        silences, entries = self._written.get(node.index, (b"", b""))
+        if _is_written(app.silences):
             silences = app.silences.marshal()
-        if _is_settled(app.nflog):
+        if _is_written(app.nflog):
             entries = app.nflog.marshal()
-        self._settled[node.index] = silences, entries
+        self._written[node.index] = silences, entries
         before = self._firing.get(node.index, {})
-        self._firing[node.index] = {one: before.get(one, now_us) for one in _firing(node)}
+        self._firing[node.index] = {
+            fingerprint: before.get(fingerprint, now_us) for fingerprint in _firing(node)
+        }
 
     def on_end(self, node: ContractNode) -> None:
         """Record what the next process must find, before a process ends or begins to stop."""
         if node.serving:
-            self._look(node)
+            self._read_node(node)
             limit_us = self._world.now_us - round(self._world.promises.saved_s * MILLION)
-            known = self._firing[node.index]
-            self._alerts[node.index] = {one for one, since_us in known.items() if since_us <= limit_us}
+            firing_since_us = self._firing[node.index]
+            self._alerts[node.index] = {
+                fingerprint for fingerprint, since_us in firing_since_us.items() if since_us <= limit_us
+            }
             self._timers[node.index] = {}
 
     def on_stopped(self, node: ContractNode, timers: dict[GroupName, int]) -> None:
@@ -84,21 +89,21 @@ class DiskChecker:
     def on_loss(self, node: ContractNode, loss: Loss) -> None:
         """Check what a new process would read from a disk after a crash."""
         if loss == "everything":
-            for known in (self._settled, self._alerts, self._timers):
-                known.pop(node.index, None)
+            for expectations in (self._written, self._alerts, self._timers):
+                expectations.pop(node.index, None)
             return
-        settled = self._settled.get(node.index)
-        if settled is None:
+        written = self._written.get(node.index)
+        if written is None:
             return
         silences, entries = self._read(node)
         now_ns = node.now_ns()
-        versions = {one.id: one.updated_at_ns for one in decode_silences(silences)}
-        for silence in decode_silences(settled[0]):
+        versions = {silence.id: silence.updated_at_ns for silence in decode_silences(silences)}
+        for silence in decode_silences(written[0]):
             is_there = versions.get(silence.id, 0) >= silence.updated_at_ns
             if not is_there and silence.expires_at_ns > now_ns:
                 self._forgotten(node, f"silence {silence.id}")
-        stamps = {(one.group_key, one.receiver): one.timestamp_ns for one in decode_entries(entries)}
-        for entry in decode_entries(settled[1]):
+        stamps = {(entry.group_key, entry.receiver): entry.timestamp_ns for entry in decode_entries(entries)}
+        for entry in decode_entries(written[1]):
             is_there = stamps.get((entry.group_key, entry.receiver), 0) >= entry.timestamp_ns
             if not is_there and entry.expires_at_ns > now_ns:
                 self._forgotten(node, f"that it notified {entry.receiver} of {entry.group_key.decode()}")
@@ -123,7 +128,9 @@ class DiskChecker:
         self._compare_timers(node, self._timers.pop(node.index, {}))
 
     def _compare_timers(self, node: ContractNode, before: dict[GroupName, int]) -> None:
-        promises, now_ns, timers = self._world.promises, node.now_ns(), dict(node.app.timers())
+        promises = self._world.promises
+        now_ns = node.now_ns()
+        timers = dict(node.app.timers())
         runs_us = self._world.now_us - node.started_us
         ready_ns = now_ns + round(promises.start_delay_s * 10**9) - runs_us * 1000
         longest_ns = now_ns + round(max(promises.group_wait_s, promises.group_interval_s) * 10**9)
@@ -139,11 +146,11 @@ class DiskChecker:
                     self._world.now_us, f"node{node.index} has moved the timer of {name} by {moved_s:.3f} s"
                 )
 
-    def _forgotten(self, node: ContractNode, what: str) -> None:
-        self._violations.add(self._world.now_us, f"node{node.index} has forgotten {what}")
+    def _forgotten(self, node: ContractNode, description: str) -> None:
+        self._violations.add(self._world.now_us, f"node{node.index} has forgotten {description}")
 
 
-def _is_settled(state: Silences | NotificationLog) -> bool:
+def _is_written(state: Silences | NotificationLog) -> bool:
     return isinstance(state.persistence, Journal) and state.persistence.is_written
 
 

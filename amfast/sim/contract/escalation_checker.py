@@ -31,19 +31,18 @@ class MissedEscalations(MissedNotifications):
         return LEAD
 
     def _clear_since_us(self, rule: Rule) -> int | None:
-        since_us, promises = super()._clear_since_us(rule), self._world.promises
+        since_us = super()._clear_since_us(rule)
+        promises = self._world.promises
         if since_us is None or rule.labels["severity"] == "info":
             return None
+        if not rule.fires:
+            return since_us
         # After a mute the age counts from the next flush. An alert that is old enough may wait for another.
-        return (
-            since_us + round((promises.min_age_s + 2 * promises.flush_s) * MILLION)
-            if rule.fires
-            else since_us
-        )
+        return since_us + round((promises.min_age_s + 2 * promises.flush_s) * MILLION)
 
 
 @dataclass(slots=True)
-class _Seen:
+class _AlertView:
     """What one process knows of an alert that fires. Times are seconds of the simulation."""
 
     starts_s: float
@@ -69,16 +68,16 @@ class EscalationChecker:
         promises = world.promises
         self._world = world
         self._violations = violations
-        self._seen: dict[tuple[int, int, str], _Seen] = {}
+        self._views: dict[tuple[int, int, str], _AlertView] = {}
         """By node, process and fingerprint."""
-        self._before: dict[tuple[int, int, str], _Seen] = {}
+        self._earlier_views: dict[tuple[int, int, str], _AlertView] = {}
         """The same for the time before the alert fired anew. A flush under way may still have that."""
         self._firing_s: dict[tuple[str, str], float] = {}
         """By receiver and fingerprint, the last notification that has the alert as firing."""
         self._silenced_s: dict[tuple[int, str], float] = {}
         """By node and fingerprint, when the alert was last silenced, even if it did not fire then."""
         self._resolved_s: dict[tuple[str, str], float] = {}
-        """The same for the last notification that has the alert as resolved."""
+        """By receiver and fingerprint, the last notification that has the alert as resolved."""
         self._incidents_s: dict[str, tuple[float, float]] = {}
         """By fingerprint, when any node first had the alert in its present incident, and when any last had it."""
         self._groups: dict[str, bytes] = {}
@@ -91,68 +90,77 @@ class EscalationChecker:
         """Read the alerts of every node, and check that nothing is overdue."""
         for node in self._world.nodes:
             if node.serving:
-                self._look(node)
+                self._read_node(node)
 
-    def _look(self, node: ContractNode) -> None:
+    def _read_node(self, node: ContractNode) -> None:
         for stored in node.app.store:
             labels = stored.labels
             if node.app.silences.silencing(labels, stored.key):
                 self._silenced_s[node.index, f"{stored.fingerprint:016x}"] = self._world.now_s
             if stored.ends_at_ns > node.now_ns() and labels["severity"] != "info":
-                seen = self._note(node, stored)
-                is_open = not seen.is_judged and seen.silenced_s[1] < self._world.now_s
+                view = self._note(node, stored)
+                is_open = not view.is_judged and view.silenced_s[1] < self._world.now_s
                 if is_open and labels["severity"] != "warning":  # Those may be inhibited.
-                    self._check_overdue(node, f"{stored.fingerprint:016x}", seen)
+                    self._check_overdue(node, f"{stored.fingerprint:016x}", view)
 
-    def _note(self, node: ContractNode, stored: StoredAlert) -> _Seen:
-        world, silences, fingerprint = self._world, node.app.silences, f"{stored.fingerprint:016x}"
-        key, now_s = (node.index, node.lives, fingerprint), world.now_s
-        starts_s, seen = (stored.starts_at_ns - START_NS) / 1e9, self._seen.get(key)
-        if seen is None or seen.starts_s != starts_s or now_s - seen.seen_s > _POLLED_S:
-            if seen is not None:
-                self._before[key] = seen
+    def _note(self, node: ContractNode, stored: StoredAlert) -> _AlertView:
+        world = self._world
+        silences = node.app.silences
+        fingerprint = f"{stored.fingerprint:016x}"
+        key = (node.index, node.lives, fingerprint)
+        now_s = world.now_s
+        starts_s = (stored.starts_at_ns - START_NS) / 1e9
+        view = self._views.get(key)
+        if view is None or view.starts_s != starts_s or now_s - view.seen_s > _POLLED_S:
+            if view is not None:
+                self._earlier_views[key] = view
             ready_s = node.started_us / MILLION + world.promises.ready_s
-            seen = self._seen[key] = _Seen(starts_s, max(now_s, ready_s), now_s, stored.labels[GROUPED_BY])
-        seen.seen_s = now_s
+            view = self._views[key] = _AlertView(
+                starts_s, max(now_s, ready_s), now_s, stored.labels[GROUPED_BY]
+            )
+        view.seen_s = now_s
         began_s, fired_s = self._incidents_s.get(fingerprint, (now_s, now_s))
         goes_on = now_s - fired_s < QUIET_S + 2 * _POLLED_S or stored.is_restored
-        self._incidents_s[fingerprint] = began_s if goes_on else now_s, now_s
+        if not goes_on:
+            began_s = now_s
+        self._incidents_s[fingerprint] = began_s, now_s
         if stored.is_restored:  # It is not notified if a peer's entry is newer.
-            seen.since_s = max(seen.since_s, now_s + world.promises.flush_s)
+            view.since_s = max(view.since_s, now_s + world.promises.flush_s)
         if silencing := silences.silencing(stored.labels, stored.key):
-            goes_on = now_s - seen.silenced_s[1] <= _POLLED_S
-            seen.silenced_s = (seen.silenced_s[0] if goes_on else now_s, now_s)
-            seen.acknowledgements = silencing if silences.kinds.are_acknowledgements(silencing) else ()
-        if (group := self._groups.get(fingerprint)) and (
-            entry := node.app.nflog.peek((group, LEAD, "webhook", 0))
-        ):
-            seen.is_logged |= alert_hash(stored.labels) in entry.firing
-        return seen
+            goes_on = now_s - view.silenced_s[1] <= _POLLED_S
+            silenced_from_s = view.silenced_s[0] if goes_on else now_s
+            view.silenced_s = (silenced_from_s, now_s)
+            view.acknowledgements = silencing if silences.kinds.are_acknowledgements(silencing) else ()
+        group = self._groups.get(fingerprint)
+        if group and (entry := node.app.nflog.peek((group, LEAD, "webhook", 0))):
+            view.is_logged |= alert_hash(stored.labels) in entry.firing
+        return view
 
-    def _check_overdue(self, node: ContractNode, fingerprint: str, seen: _Seen) -> None:
-        promises, now_s = self._world.promises, self._world.now_s
+    def _check_overdue(self, node: ContractNode, fingerprint: str, view: _AlertView) -> None:
+        promises = self._world.promises
+        now_s = self._world.now_s
         unmuted_s = self._silenced_s.get((node.index, fingerprint), -math.inf)
-        counted_s = max(seen.first_s, unmuted_s + promises.flush_s + promises.wait_s)
+        counted_s = max(view.first_s, unmuted_s + promises.flush_s + promises.wait_s)
         due_s = (
-            max(counted_s + promises.min_age_s, seen.since_s)
+            max(counted_s + promises.min_age_s, view.since_s)
             + _PROMETHEUS_WRONG_S
             + promises.min_age_s / SPACINGS
         )
-        if now_s > due_s and not seen.is_logged and self._has_escalated(seen.group, due_s - promises.flush_s):
+        if now_s > due_s and not view.is_logged and self._has_escalated(view.group, due_s - promises.flush_s):
             due_s += promises.flush_s
-        is_escalated = seen.is_logged or self._firing_s.get((LEAD, fingerprint), -1.0) > seen.starts_s
+        is_escalated = view.is_logged or self._firing_s.get((LEAD, fingerprint), -1.0) > view.starts_s
         if not is_escalated and now_s > due_s + self._turn_s:
-            seen.is_judged = True
+            view.is_judged = True
             self._add(f"node{node.index} has not escalated {fingerprint}, which was due at {due_s:.0f}s")
-        if seen.acknowledgements and now_s > max(unmuted_s, seen.since_s) + promises.flush_s + self._turn_s:
-            ended = filter(None, map(node.app.silences.get, seen.acknowledgements))
+        if view.acknowledgements and now_s > max(unmuted_s, view.since_s) + promises.flush_s + self._turn_s:
+            ended = filter(None, map(node.app.silences.get, view.acknowledgements))
             ends_ns = [
                 silence.ends_at_ns
                 for silence in ended
                 if not silence.is_undone and int(fingerprint, 16) in (silence.named_alerts or ())
             ]
             ended_s = (max(ends_ns, default=0) - START_NS) / 1e9
-            seen.acknowledgements = ()
+            view.acknowledgements = ()
             if self._firing_s.get(("page", fingerprint), -1.0) < ended_s - promises.answer_s:
                 self._add(
                     f"node{node.index} has not paged for {fingerprint}, acknowledged until {ended_s:.0f}s"
@@ -160,7 +168,7 @@ class EscalationChecker:
 
     def _has_escalated(self, group: str, since_s: float) -> bool:
         """Whether the lead has taken some alert of a group for firing since a time."""
-        groups = {fingerprint: seen.group for (_, _, fingerprint), seen in self._seen.items()}
+        groups = {fingerprint: view.group for (_, _, fingerprint), view in self._views.items()}
         return any(
             groups.get(fingerprint) == group
             and not fired_s < self._resolved_s.get((LEAD, fingerprint), -1.0) < since_s
@@ -170,9 +178,10 @@ class EscalationChecker:
 
     def on_notification(self, notification: ReceivedNotification) -> None:
         """Check that the notification is not early, and that more than acknowledged alerts have caused it."""
-        node, now_s = self._world.nodes[notification.node], self._world.now_s
+        node = self._world.nodes[notification.node]
+        now_s = self._world.now_s
         if node.serving and notification.receiver != "log":
-            self._look(node)
+            self._read_node(node)
             self._check_acknowledged(node, notification)
             if notification.receiver == LEAD:
                 self._check_lead(node, notification)
@@ -184,13 +193,14 @@ class EscalationChecker:
             self._groups.update(dict.fromkeys(notification.firing, notification.group.encode()))
 
     def _check_acknowledged(self, node: ContractNode, notification: ReceivedNotification) -> None:
-        now_s, stale_s = self._world.now_s, self._world.promises.flush_s
+        now_s = self._world.now_s
+        stale_s = self._world.promises.flush_s
         acknowledged = {
-            one
-            for one in notification.firing
-            if (seen := self._seen.get((node.index, node.lives, one)))
-            and seen.silenced_s[0] < now_s - stale_s
-            and seen.silenced_s[1] == now_s
+            fingerprint
+            for fingerprint in notification.firing
+            if (view := self._views.get((node.index, node.lives, fingerprint)))
+            and view.silenced_s[0] < now_s - stale_s
+            and view.silenced_s[1] == now_s
         }
         is_news = notification.receiver == LEAD and any(
             (LEAD, fingerprint) not in self._firing_s for fingerprint in acknowledged
@@ -205,16 +215,19 @@ class EscalationChecker:
             self._add(f"node{node.index} notifies {notification.receiver} because of acknowledged alerts")
 
     def _check_lead(self, node: ContractNode, notification: ReceivedNotification) -> None:
-        promises, now_s = self._world.promises, self._world.now_s
+        promises = self._world.promises
+        now_s = self._world.now_s
         for fingerprint in sorted(notification.firing):
             key = node.index, node.lives, fingerprint
-            known = [one for one in (self._seen.get(key), self._before.get(key)) if one is not None]
-            known = [one for one in known if now_s - one.seen_s <= promises.flush_s]
-            if known and not any(
-                one.is_logged or self._earliest_s(fingerprint, one) <= now_s for one in known
+            views = [
+                view for view in (self._views.get(key), self._earlier_views.get(key)) if view is not None
+            ]
+            views = [view for view in views if now_s - view.seen_s <= promises.flush_s]
+            if views and not any(
+                view.is_logged or self._earliest_s(fingerprint, view) <= now_s for view in views
             ):
                 self._add(
-                    f"node{node.index} escalates {fingerprint} before {self._earliest_s(fingerprint, known[0]):.0f}s"
+                    f"node{node.index} escalates {fingerprint} before {self._earliest_s(fingerprint, views[0]):.0f}s"
                 )
         calm_us = self._world.troubles.calm_since_us()
         for fingerprint in sorted(notification.resolved):
@@ -228,12 +241,18 @@ class EscalationChecker:
             if not is_known:
                 self._add(f"node{node.index} resolves {fingerprint}, of which the lead was not notified")
 
-    def _earliest_s(self, fingerprint: str, seen: _Seen) -> float:
-        """The age counts from the incident, without a silence so long that a flush must have seen it."""
-        promises, (began_s, ended_s) = self._world.promises, seen.silenced_s
+    def _earliest_s(self, fingerprint: str, view: _AlertView) -> float:
+        """Return when an alert may escalate at the earliest.
+
+        Its age counts from the start of the incident, but not during a silence so long that a flush must have seen it.
+        """
+        promises = self._world.promises
+        began_s, ended_s = view.silenced_s
         earliest_s = self._incidents_s[fingerprint][0] - _POLLED_S + promises.min_age_s
-        seen_from_s = max(began_s, seen.since_s) + promises.flush_s + self._turn_s
-        return earliest_s + max(ended_s - seen_from_s, 0) if seen_from_s < earliest_s else earliest_s
+        seen_from_s = max(began_s, view.since_s) + promises.flush_s + self._turn_s
+        if seen_from_s < earliest_s:
+            earliest_s += max(ended_s - seen_from_s, 0)
+        return earliest_s
 
     def _add(self, text: str) -> None:
         self._violations.add(self._world.now_us, text)

@@ -23,14 +23,15 @@ class MissedFallbacks(MissedNotifications):
 
     def on_notification(self, notification: ReceivedNotification) -> None:
         """Also check that the fallback learns of a firing alert only while ``page`` is in trouble."""
-        world, promises = self._world, self._world.promises
+        world = self._world
+        promises = self._world.promises
         if notification.receiver == FALLBACK and any(
-            (FALLBACK, one) not in self._last for one in notification.firing
+            (FALLBACK, fingerprint) not in self._last for fingerprint in notification.firing
         ):
             troubles = [("receiver", "page"), *(("out", node.index, "page") for node in world.nodes)]
             recent_us = world.now_us - (promises.flush_s + promises.answer_s) * MILLION
-            well_us = [world.troubles.well_since_us(*one) for one in troubles]
-            if all(one is not None and one < recent_us for one in well_us):
+            well_us = [world.troubles.well_since_us(*trouble) for trouble in troubles]
+            if all(since_us is not None and since_us < recent_us for since_us in well_us):
                 self._violations.add(
                     world.now_us, f"node{notification.node} notifies the fallback needlessly"
                 )

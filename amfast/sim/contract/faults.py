@@ -32,12 +32,18 @@ def _crash(world: ContractWorld, random: Random, lasts_s: float) -> None:
 
 def _loss(random: Random) -> Loss:
     drawn = random.random()
-    return "nothing" if drawn < _KEEPS_ALL else "unsynced" if drawn < _KEEPS_DISK else "everything"
+    if drawn < _KEEPS_ALL:
+        return "nothing"
+    if drawn < _KEEPS_DISK:
+        return "unsynced"
+    return "everything"
 
 
 def _crash_writing(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """End a process in the middle of a change to its disk. Sometimes what was not synced is lost."""
-    index, calls, loss = random.randrange(world.promises.nodes), random.randrange(_CALLS_MAX), _loss(random)
+    index = random.randrange(world.promises.nodes)
+    calls = random.randrange(_CALLS_MAX)
+    loss = _loss(random)
     end_s = world.now_s + lasts_s
 
     def start_again() -> None:
@@ -74,9 +80,9 @@ def _blackout(world: ContractWorld, random: Random, lasts_s: float) -> None:
 
 def _upgrade(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Restart one node after the other."""
-    each_s = lasts_s / world.promises.nodes
+    turn_s = lasts_s / world.promises.nodes
     for turn, index in enumerate(random.sample(range(world.promises.nodes), world.promises.nodes)):
-        world.later(turn * each_s, world.restart, index, random.random() * each_s / 4)
+        world.later(turn * turn_s, world.restart, index, random.random() * turn_s / 4)
 
 
 def _reload(world: ContractWorld, random: Random, _lasts_s: float) -> None:
@@ -150,7 +156,8 @@ def _trouble(world: ContractWorld, random: Random, mode: Mode, lasts_s: float) -
 
 def _unreachable(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Keep some nodes from reaching a receiver."""
-    name, nodes = random.choice(RECEIVERS), world.promises.nodes
+    name = random.choice(RECEIVERS)
+    nodes = world.promises.nodes
     for index in random.sample(range(nodes), random.randint(1, nodes - 1)):
         if world.troubles.well_since_us("out", index, name) is not None:
             world.later(lasts_s, world.cut_off(name, index))
@@ -158,7 +165,8 @@ def _unreachable(world: ContractWorld, random: Random, lasts_s: float) -> None:
 
 def _deaf(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Keep a Prometheus from reaching some nodes."""
-    sender, nodes = random.randrange(len(world.senders)), world.promises.nodes
+    sender = random.randrange(len(world.senders))
+    nodes = world.promises.nodes
     for index in random.sample(range(nodes), random.randint(1, nodes - 1)):
         if world.troubles.well_since_us("heard", sender, index) is not None:
             world.later(lasts_s, world.deafen(sender, index))
@@ -167,11 +175,11 @@ def _deaf(world: ContractWorld, random: Random, lasts_s: float) -> None:
 def _old_folder(world: ContractWorld, random: Random, lasts_s: float) -> None:
     """Send each request to one node only, among partitions, wrong clocks and restarts, also on an old data folder."""
     node = random.choice(world.nodes)
-    old = node.machine.copy()
+    old_files = node.machine.copy()
 
     def go_back() -> None:
         world.crash(node.index, "everything")
-        node.machine.names = old.names
+        node.machine.names = old_files.names
         node.machine.sync()
         world.later(random.random() * lasts_s / 4, world.start, node.index)
 
@@ -217,7 +225,8 @@ _LASTS_S_MAX = 240.0
 def plan(world: ContractWorld, name: str, end_s: float, random: Random) -> None:
     """Draw faults of a class. All of them are over at ``end_s``."""
     faults = CHAOS if name == "chaos" else FAULTS[name]
-    at_s, world.faults_end_s = _FIRST_S, end_s
+    at_s = _FIRST_S
+    world.faults_end_s = end_s
     while faults and at_s < end_s - 1:
         lasts_s = min(5 + random.random() * _LASTS_S_MAX, end_s - at_s)
         fault = random.choice(faults)

@@ -49,9 +49,9 @@ class HistoryChecker:
     def _on_loss(self, node: ContractNode, loss: Loss) -> None:
         slowest_s = self._world.promises.flush_s  # A notification is recorded when its answer has come.
         since_us = 0 if loss == "everything" else self._world.now_us - (_UNWRITTEN_S + slowest_s) * MILLION
-        for one in self._world.notifications:
-            if one.node == node.index and one.time_us >= since_us:
-                self._forgotten.add((one.receiver, one.number))
+        for notification in self._world.notifications:
+            if notification.node == node.index and notification.time_us >= since_us:
+                self._forgotten.add((notification.receiver, notification.number))
         if loss == "everything" and node.history_folder is not None:
             shutil.rmtree(node.history_folder)
             node.history_folder.mkdir()
@@ -65,13 +65,14 @@ class HistoryChecker:
         """Ask all nodes about the time up to now, and let time pass until they have answered."""
         world = self._world
         due = Counter(
-            _sent(one)
-            for one in world.notifications
-            if one.number in world.receivers[one.receiver].logged
-            and (one.receiver, one.number) not in self._forgotten
+            _sent(notification)
+            for notification in world.notifications
+            if notification.number in world.receivers[notification.receiver].logged
+            and (notification.receiver, notification.number) not in self._forgotten
         )
         world.run_until(world.now_s + 1)
-        until_ns, end_s = max(node.now_ns() for node in world.nodes), world.now_s + _ASKING_S_MAX
+        until_ns = max(node.now_ns() for node in world.nodes)
+        end_s = world.now_s + _ASKING_S_MAX
         world.run_until(world.now_s + 2 * LOOK_S)
         answers: dict[int, list[Any]] = {}
         nodes = [node for node in world.nodes if node.serving][:3]
@@ -100,7 +101,9 @@ class HistoryChecker:
 
     async def _read(self, node: ContractNode, question: HistoryQuery, answers: dict[int, list[Any]]) -> None:
         """Read all pages. An answer that lacks no member goes into ``answers``."""
-        history, entries, is_complete = node.app.answers.history, [], True
+        history = node.app.answers.history
+        entries = []
+        is_complete = True
         while history is not None:
             try:
                 page = json.loads(await history.answer(question))
@@ -116,30 +119,37 @@ class HistoryChecker:
             answers[node.index] = entries
 
     def _check_true(self, index: int, entries: list[Any]) -> None:
-        real: dict[_Sent, list[ReceivedNotification]] = defaultdict(list)
-        for one in self._world.notifications:
-            real[_sent(one)].append(one)
-        for sent in Counter(map(_recorded, _notified(entries))) - Counter({it: len(real[it]) for it in real}):
+        received: dict[_Sent, list[ReceivedNotification]] = defaultdict(list)
+        for notification in self._world.notifications:
+            received[_sent(notification)].append(notification)
+        received_counts = Counter({sent: len(notifications) for sent, notifications in received.items()})
+        for sent in Counter(map(_recorded, _notified(entries))) - received_counts:
             self._fail(f"the history at node{index} has the notification {sent} more often than it was sent")
         for entry in _notified(entries):
             shown = {(alert["fingerprint"], alert["state"] == "firing") for alert in entry["alerts"]}
             if not any(
-                shown <= {(it, True) for it in one.firing} | {(it, False) for it in one.resolved}
-                for one in real[_recorded(entry)]
+                shown
+                <= {(fingerprint, True) for fingerprint in notification.firing}
+                | {(fingerprint, False) for fingerprint in notification.resolved}
+                for notification in received[_recorded(entry)]
             ):
                 self._fail(
                     f"the history at node{index} has other alerts at {entry['at']} than the receiver got"
                 )
 
     def _check_once(self, index: int, entries: list[Any]) -> None:
-        silences = Counter((one["silence"]["id"], one["at"]) for one in entries if one["event"] == "silence")
+        silences = Counter(
+            (entry["silence"]["id"], entry["at"]) for entry in entries if entry["event"] == "silence"
+        )
         for (silence, at), count in silences.items():
             if count > 1:
                 self._fail(f"the history at node{index} has the change of {silence} at {at} {count} times")
         last: dict[tuple[str, str, str], tuple[int, str]] = {}
         for entry in entries:
             at_ns = parse_rfc3339(entry["at"]).ns
-            for alert in entry["alerts"] if entry["event"] in ("fired", "ended") else ():
+            if entry["event"] not in ("fired", "ended"):
+                continue
+            for alert in entry["alerts"]:
                 event = entry["event"], alert["fingerprint"], alert.get("startsAt") or alert["endsAt"]
                 later_ns, node = last.get(event, (0, entry["node"]))
                 if node != entry["node"] and later_ns - at_ns < _SAME_MOMENT_NS:
@@ -150,8 +160,14 @@ class HistoryChecker:
         self._violations.add(self._world.now_us, text)
 
 
-def _sent(one: ReceivedNotification) -> _Sent:
-    return name_of(one.node), one.receiver, one.group, len(one.firing), len(one.resolved)
+def _sent(notification: ReceivedNotification) -> _Sent:
+    return (
+        name_of(notification.node),
+        notification.receiver,
+        notification.group,
+        len(notification.firing),
+        len(notification.resolved),
+    )
 
 
 def _notified(entries: list[Any]) -> list[Any]:

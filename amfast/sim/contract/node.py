@@ -80,7 +80,8 @@ class ContractNode:
 
     def start(self) -> None:
         """Start a process. It joins the others, and then serves."""
-        context, loop = self._context, self._context.loop
+        context = self._context
+        loop = self._context.loop
         self.lives += 1
         self.started_us = loop.now_us
         self.process = process = VirtualProcess(loop)
@@ -168,8 +169,9 @@ class ContractNode:
 
     def options(self) -> Options:
         """Return the flags with which a process starts."""
-        promises, timing = self._context.promises, self._context.promises.timing
-        others = [index for index in range(promises.nodes) if index != self.index]
+        promises = self._context.promises
+        timing = self._context.promises.timing
+        peers = [index for index in range(promises.nodes) if index != self.index]
         return Options(
             web_listen_address=(),
             storage_path=str(self.history_folder or Options().storage_path),
@@ -179,7 +181,7 @@ class ContractNode:
             dispatch_start_delay_s=promises.start_delay_s,
             cluster_listen_address=f"{address_of(self.index)}:{PORT}",
             cluster_peer_name=name_of(self.index),
-            cluster_peer=tuple(f"{address_of(index)}:{PORT}" for index in others),
+            cluster_peer=tuple(f"{address_of(index)}:{PORT}" for index in peers),
             cluster_peer_timeout_s=promises.peer_timeout_s,
             cluster_settle_timeout_s=promises.settle_timeout_s,
             cluster_gossip_interval_s=timing.gossip_interval_us / MILLION,

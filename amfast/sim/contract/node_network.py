@@ -28,7 +28,8 @@ class Port:
 
     def open(self, process: VirtualProcess) -> None:
         """Give the address to a new process. It accepts traffic once that process calls :meth:`listen`."""
-        self._process, self._handler = process, None
+        self._process = process
+        self._handler = None
 
     # Called by the network
 

@@ -63,14 +63,14 @@ class MissedNotifications:
     def _on_loss(self, node: ContractNode, loss: Loss) -> None:
         """Note the notifications of a node that loses its folder before any peer is sure to have had them."""
         world = self._world
-        pairs = [sorted((node.index, other.index)) for other in world.nodes if other is not node]
+        pairs = [sorted((node.index, peer.index)) for peer in world.nodes if peer is not node]
         reached = [world.troubles.well_since_us("gossip", *pair) for pair in pairs]
         since_us = min((us for us in reached if us is not None), default=world.now_us)
         if loss == "everything" and world.now_us - since_us < world.promises.equal_s * MILLION:
             self._forgotten.update(
-                one.number
-                for _, one in self._last.values()
-                if one.node == node.index and one.time_us <= since_us
+                notification.number
+                for _, notification in self._last.values()
+                if notification.node == node.index and notification.time_us <= since_us
             )
 
     def poll(self) -> None:
@@ -86,9 +86,9 @@ class MissedNotifications:
             self._deaf_us = world.now_us
         for sender in world.senders:
             for rule in sender.rules:
-                self._look(sender, rule)
+                self._check_rule(sender, rule)
 
-    def _look(self, sender: Prometheus, rule: Rule) -> None:
+    def _check_rule(self, sender: Prometheus, rule: Rule) -> None:
         now_us = self._world.now_us
         receiver = self._receiver_of(rule)
         clear_us = self._clear_since_us(rule)
@@ -138,16 +138,19 @@ class MissedNotifications:
 
     def _is_wrong(self, receiver: str, rule: Rule) -> bool:
         last = self._last.get((receiver, rule.fingerprint))
-        if last is not None and last[1].number not in self._world.receivers[receiver].logged:
+        if last is None:
+            return rule.fires
+        was_firing, notification = last
+        if notification.number not in self._world.receivers[receiver].logged:
             return False  # The node died before the answer, so the log still has the previous notification.
-        if last is not None and last[1].number in self._forgotten:
+        if notification.number in self._forgotten:
             return False
         if rule.fires:
-            return last is None or not last[0]
-        if last is None or not last[0]:
+            return not was_firing
+        if not was_firing:
             return False
         # Resolutions are not promised while no node runs, or while nodes receive different alerts.
-        return last[1].time_us > max(self._nobody_us, self._deaf_us)
+        return notification.time_us > max(self._nobody_us, self._deaf_us)
 
     def _knows_of_mute(self, rule: Rule, witness_us: int) -> bool:
         """Return whether a node has run since before the alert was muted. It must then notify the resolution."""
@@ -177,8 +180,11 @@ class MissedNotifications:
         """Return the recent periods in which the alert was muted."""
         margin_s = self._world.promises.corrected_s
         spans = [*self._world.muted[rule.fingerprint], *self._world.acknowledged[rule.fingerprint].spans]
-        for source in self._sources(rule):
-            spans += [(round(source.fired_s * MILLION), round(source.changed_s * MILLION))] * source.known
+        spans += [
+            (round(source.fired_s * MILLION), round(source.changed_s * MILLION))
+            for source in self._sources(rule)
+            if source.has_fired
+        ]
         from_us = round((rule.changed_s - margin_s) * MILLION)
         return [(start_us, end_us) for start_us, end_us in spans if end_us >= from_us]
 
@@ -188,21 +194,23 @@ class MissedNotifications:
             return []
         service = rule.labels["service"]
         return [
-            other
-            for other in self._world.rules()
-            if other.labels["severity"] == "critical" and other.labels["service"] == service
+            source
+            for source in self._world.rules()
+            if source.labels["severity"] == "critical" and source.labels["service"] == service
         ]
 
     def _witness_since_us(self, sender: int, receiver: str, *, is_resolved: bool) -> int | None:
         world = self._world
         # A node whose clock is behind may not see the resolution yet, and notify that the alert fires.
         clocks = [("behind", node.index) for node in world.nodes] if is_resolved else []
-        well_us = [world.troubles.well_since_us(*one) for one in (("receiver", receiver), *clocks)]
+        well_us = [world.troubles.well_since_us(*trouble) for trouble in (("receiver", receiver), *clocks)]
         if None in well_us:
             return None
-        found = [self._since_us(node.index, sender, receiver) for node in world.nodes if node.serving]
-        times_us = [time_us for time_us in found if time_us is not None]
-        return max(min(times_us), *(us for us in well_us if us is not None)) if times_us else None
+        candidates_us = [self._since_us(node.index, sender, receiver) for node in world.nodes if node.serving]
+        times_us = [time_us for time_us in candidates_us if time_us is not None]
+        if not times_us:
+            return None
+        return max(min(times_us), *(us for us in well_us if us is not None))
 
     def _since_us(self, index: int, sender: int, receiver: str) -> int | None:
         """Return since when a node qualifies as a witness, or None if it does not."""
@@ -211,12 +219,12 @@ class MissedNotifications:
             ("heard", sender, index),
             ("out", index, receiver),
         ]
-        for other in range(world.promises.nodes):
+        for peer in range(world.promises.nodes):
             # A node that does not receive the alert may notify it as resolved, and this node must learn of that.
-            received_us = world.troubles.well_since_us("heard", sender, other)
+            received_us = world.troubles.well_since_us("heard", sender, peer)
             recent_us = world.now_us - 2 * self._bound_us
-            if other != index and (received_us is None or received_us > recent_us):
-                reasons += [("gossip", *sorted((index, other))), ("weather",)]
+            if peer != index and (received_us is None or received_us > recent_us):
+                reasons += [("gossip", *sorted((index, peer))), ("weather",)]
         times_us = [world.troubles.well_since_us(*reason) for reason in reasons]
         node_us = world.troubles.well_since_us("node", index)
         if node_us is None or None in times_us:

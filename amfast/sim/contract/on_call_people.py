@@ -73,40 +73,45 @@ class People:
         return self._random.choice(serving) if serving else None
 
     def _acknowledge(self) -> None:
-        random, node = self._random, self._node()
+        random = self._random
+        node = self._node()
         firing = [rule for rule in self._world.rules() if rule.fires]
         if node is None or node.process is None or not firing:
             return
         name = random.choice(("alertname", "alertname", "service"))
-        wanted = AlertFilter((Matcher(MatchType.EQUAL, name, random.choice(firing).labels[name]),))
+        alert_filter = AlertFilter((Matcher(MatchType.EQUAL, name, random.choice(firing).labels[name]),))
         at_most_s = random.choice((60, 200, 600, 7200))
-        self._world.note(f"acknowledge {wanted.matchers[0]} at {node.index} for {at_most_s}")
+        self._world.note(f"acknowledge {alert_filter.matchers[0]} at {node.index} for {at_most_s}")
 
         async def acknowledge() -> None:
             silences = node.app.silences
             earlier = silences.active(tuple(silences.kinds.acknowledgements))
             with suppress(OnlyMuted):
-                for made in await node.app.on_call.acknowledge(wanted, "operator", "", at_most_s * NS):
-                    self.deadlines_ns[made.silence.id] = made.silence.ends_at_ns
+                for acknowledgement in await node.app.on_call.acknowledge(
+                    alert_filter, "operator", "", at_most_s * NS
+                ):
+                    self.deadlines_ns[acknowledgement.silence.id] = acknowledgement.silence.ends_at_ns
             self.taken_back.update(set(earlier).difference(silences.active(earlier)))
 
         node.process.spawn(acknowledge())
         if random.random() < _TAKEN_BACK:
-            self._world.later(random.random() * 300, self._take_back, wanted)
+            self._world.later(random.random() * 300, self._take_back, alert_filter)
 
-    def _take_back(self, wanted: AlertFilter) -> None:
+    def _take_back(self, alert_filter: AlertFilter) -> None:
         if (node := self._node()) is None or node.process is None:
             return
-        self._world.note(f"take back {wanted.matchers[0]} at {node.index}")
+        self._world.note(f"take back {alert_filter.matchers[0]} at {node.index}")
 
         async def take_back() -> None:
-            ended = await node.app.on_call.unacknowledge(wanted)
-            self.taken_back.update(one.silence.id for one in ended)
+            ended = await node.app.on_call.unacknowledge(alert_filter)
+            self.taken_back.update(acknowledgement.silence.id for acknowledgement in ended)
 
         node.process.spawn(take_back())
 
     def _plan(self, end_s: float) -> None:
-        world, random, node = self._world, self._random, self._node()
+        world = self._world
+        random = self._random
+        node = self._node()
         if node is None or node.process is None:
             return
         starts_ns = START_NS + (int(world.now_s) // 60 + random.randint(1, 4)) * 60 * NS
@@ -115,25 +120,28 @@ class People:
         annotations = {REPEAT: repeat, UNTIL: format_ms(Time(starts_ns + 9 * DAY_NS))[:10]}
         rule = random.choice(world.rules())
         matchers = (MatcherSpec(0, "alertname", rule.labels["alertname"]),)
-        wish = Silence(
+        draft = Silence(
             "", (matchers,), starts_ns, ends_ns, 0, "operator", f"plan {len(self.plans)}", annotations
         )
         world.note(f"plan {repeat} for {rule.labels['alertname']} at {node.index}")
-        first = node.app.silences.get(node.process.run(node.app.on_call.series_edits.set, wish))
+        first = node.app.silences.get(node.process.run(node.app.on_call.series_edits.set, draft))
         assert first is not None  # noqa: S101 - it was just stored
         day = next(parse_schedule(repeat, annotations[UNTIL]).windows(ends_ns + NS)).day
         plan = SeriesPlan(first, window_id(first.id, day.isoformat()), first)
         self.plans.append(plan)
         world.muted[rule.fingerprint].append(((starts_ns - START_NS) // 1000, (ends_ns - START_NS) // 1000))
         change = random.choice(_CHANGES)
-        last_s = min((ends_ns - START_NS) / NS - 5, end_s) if change == "expire the first" else end_s
+        last_s = end_s
+        if change == "expire the first":
+            last_s = min((ends_ns - START_NS) / NS - 5, end_s)
         world.at(random.uniform(world.now_s, last_s), self._change, plan, change)
 
     def _change(self, plan: SeriesPlan, change: Change) -> None:
         if change == "nothing" or (node := self._node()) is None or node.process is None:
             return
         silences = node.app.silences
-        silence = silences.get(plan.first.id if change in ("expire the first", "finish") else plan.next_id)
+        silence_id = plan.first.id if change in ("expire the first", "finish") else plan.next_id
+        silence = silences.get(silence_id)
         if silence is None:
             return
         self._world.note(f"{change} of {plan.first.id} at {node.index}")
@@ -141,18 +149,17 @@ class People:
         if change == "edit the next":
             node.process.run(edits.set, replace(silence, comment=EDITED))
         elif change in ("expire the series", "finish", "skip the next"):
-            act = {"expire the series": edits.end, "finish": edits.finish, "skip the next": edits.skip}[
-                change
-            ]
+            actions = {"expire the series": edits.end, "finish": edits.finish, "skip the next": edits.skip}
             try:
-                node.process.run(act, plan.first.id)
+                node.process.run(actions[change], plan.first.id)
             except SilenceRefused:
                 return
         else:
             node.process.run(silences.expire, silence.id)
-        plan.change, plan.latest = change, silences.get(silence.id) or silence
+        plan.change = change
+        plan.latest = silences.get(silence.id) or silence
 
     def _on_crash(self, _node: ContractNode, _loss: Loss) -> None:
         serving = [node.app.silences for node in self._world.nodes if node.serving]
         for plan in self.plans:
-            plan.may_be_lost |= not any(one.get(plan.latest.id) == plan.latest for one in serving)
+            plan.may_be_lost |= not any(silences.get(plan.latest.id) == plan.latest for silences in serving)

@@ -29,7 +29,7 @@ class Rule:
     fires: bool = False
     changed_s: float = 0.0
     """Prometheus last saw the alert fire or resolve at this time."""
-    known: bool = False
+    has_fired: bool = False
     sent_s: float = -1e9
     fired_s: float = 0.0
 
@@ -62,7 +62,9 @@ class Prometheus:
         for rule in self.rules:
             holds = rule.holds(now_s)
             if holds != rule.fires:
-                rule.fires, rule.changed_s, rule.known = holds, now_s, True
+                rule.fires = holds
+                rule.changed_s = now_s
+                rule.has_fired = True
                 rule.sent_s = -1e9
                 if holds:
                     rule.fired_s = now_s
@@ -73,16 +75,17 @@ class Prometheus:
             self._send(self.index, json.dumps([self._alert(rule, now_s) for rule in due]).encode())
 
     def _is_due(self, rule: Rule, now_s: float) -> bool:
-        if not rule.known or (not rule.fires and now_s - rule.changed_s > RESOLVED_KEPT_S):
+        if not rule.has_fired or (not rule.fires and now_s - rule.changed_s > RESOLVED_KEPT_S):
             return False
         return rule.sent_s + self._resend_s < now_s
 
     def _alert(self, rule: Rule, now_s: float) -> dict[str, object]:
         valid_s = RESENT_WITHIN * max(self.evaluation_s, self._resend_s)
+        ends_s = now_s + valid_s if rule.fires else rule.changed_s
         return {
             "labels": rule.labels,
             "startsAt": self._text(rule.fired_s),
-            "endsAt": self._text(now_s + valid_s if rule.fires else rule.changed_s),
+            "endsAt": self._text(ends_s),
             "generatorURL": f"http://prometheus{self.index}/graph",
         }
 

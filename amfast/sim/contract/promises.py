@@ -1,4 +1,4 @@
-"""The promises of docs/guarantees.md, as formulas of the flags and the configuration. Times are seconds.
+"""The promises of docs/development/formulas.md, as formulas of the flags and the configuration. Times are seconds.
 
 The checkers hold the simulated nodes to these.
 """

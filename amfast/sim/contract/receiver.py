@@ -68,7 +68,8 @@ class SimReceiver:
             await asyncio.Event().wait()
         if self.mode == "refuses":
             raise HttpError("cannot connect: refused")
-        mode, work_s = self.mode, self._random.random() * _WORK_S_MAX
+        mode = self.mode
+        work_s = self._random.random() * _WORK_S_MAX
         if mode == "fails":
             await asyncio.sleep(work_s)
             return _UNAVAILABLE
@@ -79,9 +80,8 @@ class SimReceiver:
         await asyncio.sleep(self.late_s if mode == "late" else work_s)
         if mode == "denies":
             return _UNAVAILABLE
-        self.logged.add(
-            notification.number
-        )  # The sender still runs, or its end would have cancelled this task.
+        # The sender still runs, or its end would have cancelled this task.
+        self.logged.add(notification.number)
         return _OK
 
     def _read(self, node: int, body: bytes) -> ReceivedNotification:

@@ -59,7 +59,7 @@ def text(results: Sequence[ContractResult]) -> str:
 
 
 def markdown(results: Sequence[ContractResult]) -> str:
-    """Return the table for docs/guarantees.md."""
+    """Return the table for docs/development/simulator.md."""
     lines = ["| " + " | ".join(row) + " |" for row in (HEAD, ("---",) * len(HEAD), *rows(results))]
     return "\n".join([*lines, *violations(results)])
 
@@ -67,9 +67,9 @@ def markdown(results: Sequence[ContractResult]) -> str:
 def violations(results: Iterable[ContractResult]) -> list[str]:
     """Return the violations, each with the command that repeats it."""
     return [
-        f"VIOLATION at {found}\n  again: {again(result)}"
+        f"VIOLATION at {violation}\n  again: {again(result)}"
         for result in results
-        for found in result.violation_texts
+        for violation in result.violation_texts
     ]
 
 

@@ -82,7 +82,7 @@ def run(
         world = ContractWorld(promises, seed)
         try:
             watch(world)
-            defects.found = world.failures
+            defects.lines = world.failures
             return _Run(world, faults, seed, history_folder).result()
         finally:
             world.close()
@@ -96,27 +96,27 @@ class _Run:
         self._faults = faults
         self._seed = seed
         self._violations = Violations()
-        self._copies = RepeatedNotifications(
-            world, self._violations, 2 * world.promises.skew_s if faults in _SKEWED else 0.0
-        )
-        self._knowledge = StaleNewsChecker(world, self._violations)
+        skew_s = 2 * world.promises.skew_s if faults in _SKEWED else 0.0
+        self._copies = RepeatedNotifications(world, self._violations, skew_s)
+        self._stale_news = StaleNewsChecker(world, self._violations)
         self._misses = MissedNotifications(world, self._violations)
-        self._fallbacks = (
-            MissedFallbacks(world, self._violations) if world.promises.fallback_after_s else None
-        )
-        self._kept = DiskChecker(world, self._violations)
+        self._fallbacks: MissedFallbacks | None = None
+        if world.promises.fallback_after_s:
+            self._fallbacks = MissedFallbacks(world, self._violations)
+        self._disks = DiskChecker(world, self._violations)
         self._agreement = AgreementChecker(world, self._violations)
-        self._history = (
-            None if history_folder is None else HistoryChecker(world, self._violations, history_folder)
-        )
+        self._history: HistoryChecker | None = None
+        if history_folder is not None:
+            self._history = HistoryChecker(world, self._violations, history_folder)
         self._balancer: Balancer | None = None
-        self._on_call = (
-            OnCallRun(world, self._violations, stream(seed, ON_CALL), FAULTS_S) if faults == ON_CALL else None
-        )
+        self._on_call: OnCallRun | None = None
+        if faults == ON_CALL:
+            self._on_call = OnCallRun(world, self._violations, stream(seed, ON_CALL), FAULTS_S)
 
     def result(self) -> ContractResult:
         """Run to the end."""
-        world, promises = self._world, self._world.promises
+        world = self._world
+        promises = self._world.promises
         faults_end_s = FAULTS_S
         calm_s = promises.quiet_s + promises.corrected_s
         random = stream(self._seed, f"world {self._faults}")
@@ -152,16 +152,17 @@ class _Run:
             if self._on_call is not None:
                 self._on_call.poll()
             self._copies.poll()
-            self._knowledge.poll()
+            self._stale_news.poll()
             self._misses.poll()
             if self._fallbacks is not None:
                 self._fallbacks.poll()
-            self._kept.poll()
+            self._disks.poll()
             if mended_s is not None:
                 self._agreement.poll(mended_s)
 
     def _finish(self) -> ContractResult:
-        world, violations = self._world, self._violations
+        world = self._world
+        violations = self._violations
         self._agreement.finish()
         if self._on_call is not None:
             self._on_call.finish()

@@ -132,7 +132,8 @@ class ContractWorld:
         def disarm() -> None:
             disk.cut = None
 
-        disk.cut, disk.calls_left = cut, calls
+        disk.cut = cut
+        disk.calls_left = calls
         return disarm
 
     def restart(self, index: int, pause_s: float) -> None:
@@ -174,7 +175,7 @@ class ContractWorld:
         """Stop gossip from one node to another. Returns a function that ends this."""
         self.note(f"cut {list(sources)} to {list(targets)}")
         mend = self.network.cut(sources, targets)
-        pairs = [("gossip", *sorted((one, other))) for one in sources for other in targets]
+        pairs = [("gossip", *sorted((source, target))) for source in sources for target in targets]
         for pair in pairs:
             self.troubles.begin(*pair)
 
@@ -235,7 +236,8 @@ class ContractWorld:
         """Change what a receiver does. Returns a function that ends this."""
         self.note(f"{name} {mode} {late_s}")
         receiver = self.receivers[name]
-        receiver.mode, receiver.late_s = mode, late_s
+        receiver.mode = mode
+        receiver.late_s = late_s
         self.troubles.begin("receiver", name)
 
         def end() -> None:
