@@ -1,1 +1,6 @@
-"""``amfast-load`` sends alerts to any Alertmanager as Prometheus servers do, and measures the answers."""
+"""``amfast-load`` sends alerts to any Alertmanager as Prometheus servers do, and measures the answers.
+
+Begin with ``command.py``. The flags become a ``Plan``, which ``run.py`` carries out: ``sender.py`` decides what is sent
+and when, ``client.py`` sends it, ``tally.py`` counts the answers, and ``report.py`` writes them up. ``pairs.py``
+compares two servers under the same load. ``outage/`` is a command of its own, which judges notifications.
+"""

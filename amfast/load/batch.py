@@ -33,13 +33,13 @@ class Batch:
         self._pieces: list[bytes] = []
         self.alerts = 0
         """The number of alerts."""
-        last = b"["
+        tail = b"["
         for alert in alerts:
-            at = alert.index(_ENDS_AT) + len(_ENDS_AT)
-            self._pieces.append(last + alert[:at])
-            last = alert[at + STAMP_BYTES :] + b","
+            stamp_offset = alert.index(_ENDS_AT) + len(_ENDS_AT)
+            self._pieces.append(tail + alert[:stamp_offset])
+            tail = alert[stamp_offset + STAMP_BYTES :] + b","
             self.alerts += 1
-        self._pieces.append((last[:-1] if self.alerts else last) + b"]")
+        self._pieces.append(tail.removesuffix(b",") + b"]")
 
     def body(self, ends_at: str) -> bytes:
         """The JSON in which all alerts end at a time. ``ends_at`` comes from :func:`stamp`."""

@@ -15,7 +15,7 @@ _TEXT_BYTES_MAX: Final = 200
 _BAD_REQUEST: Final = 400
 _HEAD_BYTES_MAX: Final = 4096
 _CHECK_S: Final = 1.0
-_PAD: Final = memoryview(bytearray(256 * 1024))
+_READ_BUFFER: Final = memoryview(bytearray(256 * 1024))
 """All connections read into this buffer. What was read is used at once, and the buffer fits into a cache."""
 
 
@@ -94,14 +94,14 @@ class LoadConnection(asyncio.BufferedProtocol):
         self._end(LoadAnswer(0, self._size, self._elapsed_ns(), f"connection lost: {reason}"))
 
     def get_buffer(self, _sizehint: int) -> memoryview:
-        return _PAD
+        return _READ_BUFFER
 
     def buffer_updated(self, nbytes: int) -> None:
         self._size += nbytes
         if len(self._beginning) < _HEAD_BYTES_MAX:
-            self._beginning += _PAD[: min(nbytes, _HEAD_BYTES_MAX)]
+            self._beginning += _READ_BUFFER[: min(nbytes, _HEAD_BYTES_MAX)]
         try:
-            self._parser.feed_data(_PAD[:nbytes])
+            self._parser.feed_data(_READ_BUFFER[:nbytes])
         except httptools.HttpParserError as error:
             self._end(LoadAnswer(0, self._size, self._elapsed_ns(), f"not HTTP: {error}"))
             self.close()

@@ -21,20 +21,20 @@ from amfast.model.errors import AmfastError
 
 def run(args: Sequence[str]) -> int:
     """Run the load test. Gives 1 if requests failed. Raises AmfastError and OSError."""
-    asked = parse(args)
-    if isinstance(asked, OutageSettings):
-        return outage.run(asked)
-    progress = ProgressDisplay(sys.stderr, quiet=asked.quiet)
-    if asked.report is not None:
-        make_folder(asked.report)  # fails now, not after an hour
-    if asked.versus is not None:
-        return _compare(asked, asked.versus, progress)
-    found = in_loop(_single_run(asked.plan, progress))
+    options = parse(args)
+    if isinstance(options, OutageSettings):
+        return outage.run(options)
+    progress = ProgressDisplay(sys.stderr, quiet=options.quiet)
+    if options.report is not None:
+        make_folder(options.report)  # fails now, not after an hour
+    if options.versus is not None:
+        return _compare(options, options.versus, progress)
+    measured_run = in_loop(_single_run(options.plan, progress))
     progress.end()
-    show(report.markdown(found))
-    if asked.report is not None:
-        report.write(found, asked.report)
-    return 1 if found.outcome.tally.problems else 0
+    show(report.markdown(measured_run))
+    if options.report is not None:
+        report.write(measured_run, options.report)
+    return 1 if measured_run.outcome.tally.problems else 0
 
 
 async def _single_run(plan: Plan, progress: ProgressDisplay) -> MeasuredRun:
@@ -44,20 +44,23 @@ async def _single_run(plan: Plan, progress: ProgressDisplay) -> MeasuredRun:
     return await measured(run.go, pid, 0.0)
 
 
-def _compare(asked: LoadOptions, versus: ServerComparison, progress: ProgressDisplay) -> int:
+def _compare(options: LoadOptions, versus: ServerComparison, progress: ProgressDisplay) -> int:
     pairs.use_core(versus)
-    found = in_loop(_turns(asked.plan, versus, progress))
+    run_pairs = in_loop(_turns(options.plan, versus, progress))
     progress.end()
-    if not found:
+    if not run_pairs:
         raise AmfastError("stopped before the first pair was done: there is nothing to compare")
-    text = pairs.markdown(found, versus)
+    text = pairs.markdown(run_pairs, versus)
     show(text)
-    if asked.report is not None:
-        plot = pairs.plot(found)
+    if options.report is not None:
+        plot = pairs.plot(run_pairs)
         links = "".join(f"\n![{name}]({name})\n" for name in plot)
-        data = json.dumps(pairs.comparison(found, versus), indent=2) + "\n"
-        report.save({"report.md": text + links, "report.json": data, **plot}, asked.report)
-    return 1 if any(one.outcome.tally.problems for pair in found for one in (pair.first, pair.against)) else 0
+        report_json = json.dumps(pairs.comparison(run_pairs, versus), indent=2) + "\n"
+        report.save({"report.md": text + links, "report.json": report_json, **plot}, options.report)
+    has_problems = any(
+        turn.outcome.tally.problems for pair in run_pairs for turn in (pair.first, pair.against)
+    )
+    return 1 if has_problems else 0
 
 
 async def _turns(plan: Plan, versus: ServerComparison, progress: ProgressDisplay) -> list[pairs.RunPair]:

@@ -1,4 +1,4 @@
-"""What each command of ``amfast-load`` needs around its work: a loop, signals, and places for its output."""
+"""What each command of ``amfast-load`` needs around its work: a loop, signals, and a folder for its report."""
 
 from __future__ import annotations
 

@@ -41,7 +41,8 @@ class ServerComparison:
     pairs: int
     cores: tuple[int, int] | None
     """The cores for the servers, and for this process."""
-    settle_s: float
+    pause_s: float
+    """The value of ``--settle``: how long a server is left alone before its memory is read."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,35 +59,34 @@ def parse(args: Sequence[str]) -> LoadOptions | OutageSettings:
     """Read the flags. Raises AmfastError with one line for an error, and SystemExit after ``--help``."""
     if args and args[0] == "outage":
         return parse_outage(args[1:])
-    chosen = _parser().parse_args(args)
-    duration_s: float | None = chosen.duration
-    if duration_s is None and chosen.rounds is None:
+    flags = _parser().parse_args(args)
+    duration_s: float | None = flags.duration
+    if duration_s is None and flags.rounds is None:
         duration_s = _DURATION_DEFAULT_S
-    token = client_token(chosen.token_file)
+    token = client_token(flags.token_file)
+    addresses = flags.target or ["127.0.0.1:9093"]
     plan = Plan(
-        targets=tuple(
-            replace(parse_target(text), token=token) for text in chosen.target or ["127.0.0.1:9093"]
-        ),
-        alerts=chosen.alerts,
-        labels=chosen.labels,
-        annotations=chosen.annotations,
-        senders=chosen.senders,
-        batch=chosen.batch,
-        interval_s=chosen.interval,
-        churn=chosen.churn,
+        targets=tuple(replace(parse_target(text), token=token) for text in addresses),
+        alerts=flags.alerts,
+        labels=flags.labels,
+        annotations=flags.annotations,
+        senders=flags.senders,
+        batch=flags.batch,
+        interval_s=flags.interval,
+        churn=flags.churn,
         duration_s=duration_s,
-        rounds=chosen.rounds,
-        connections=chosen.connections,
-        pollers=chosen.pollers,
-        poll_rate=chosen.poll_rate,
-        poll_path=chosen.poll_path,
-        pages=chosen.pages,
-        silences=chosen.silences,
-        seed=chosen.seed,
-        timeout_s=chosen.timeout,
+        rounds=flags.rounds,
+        connections=flags.connections,
+        pollers=flags.pollers,
+        poll_rate=flags.poll_rate,
+        poll_path=flags.poll_path,
+        pages=flags.pages,
+        silences=flags.silences,
+        seed=flags.seed,
+        timeout_s=flags.timeout,
     )
     _check(plan)
-    return LoadOptions(plan, _versus(chosen), chosen.report, chosen.quiet)
+    return LoadOptions(plan, _versus(flags), flags.report, flags.quiet)
 
 
 def _check(plan: Plan) -> None:
@@ -108,27 +108,28 @@ def _check(plan: Plan) -> None:
         raise AmfastError("--poll-path must not have spaces: write %20")
 
 
-def _versus(chosen: argparse.Namespace) -> ServerComparison | None:
-    if chosen.against is None:
+def _versus(flags: argparse.Namespace) -> ServerComparison | None:
+    if flags.against is None:
         for name in ("server", "cores", "pairs"):
-            if getattr(chosen, name) is not None:
+            if getattr(flags, name) is not None:
                 raise AmfastError(f"--{name} is for comparing two servers: name the other one with --against")
         return None
-    if len(chosen.target or []) > 1 or (chosen.server is not None and chosen.target):
+    if len(flags.target or []) > 1 or (flags.server is not None and flags.target):
         raise AmfastError(
             "--against compares one server with another: name the first by one --target or --server"
         )
-    first = chosen.server or (chosen.target or ["127.0.0.1:9093"])[0]
-    for flag, what in (("--server" if chosen.server else "--target", first), ("--against", chosen.against)):
-        if "{port}" in what:
+    first = flags.server or (flags.target or ["127.0.0.1:9093"])[0]
+    first_flag = "--server" if flags.server else "--target"
+    for flag, command_or_address in ((first_flag, first), ("--against", flags.against)):
+        if "{port}" in command_or_address:
             continue
         try:
-            parse_target(what, flag)
+            parse_target(command_or_address, flag)
         except AmfastError as error:
             if flag == "--target":
                 raise
             raise AmfastError(f"{error}; or a command, with {{port}} where the port goes") from None
-    return ServerComparison(first, chosen.against, chosen.pairs or 3, chosen.cores, chosen.settle)
+    return ServerComparison(first, flags.against, flags.pairs or 3, flags.cores, flags.settle)
 
 
 def _parser() -> Parser:
@@ -159,7 +160,8 @@ _TARGET_HELP: Final = (
 
 
 def _flags() -> list[Row]:
-    count, rate = whole(1, 1000), number(0.001)
+    count = whole(1, 1000)
+    rate = number(0.001)
     return [
         ("alerts", whole(0, _ALERTS_MAX), 1000, "N", "alerts that fire (default 1000)"),
         ("labels", whole(LABELS_MIN, 1000), 10, "N", "labels of each (default 10)"),

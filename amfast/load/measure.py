@@ -36,17 +36,17 @@ class MeasuredRun:
     @property
     def cpu_us_per_alert(self) -> float | None:
         alerts = self.outcome.tally.alerts
-        return self.cost.cpu_us / alerts if self.cost is not None and alerts else None
+        if self.cost is None or not alerts:
+            return None
+        return self.cost.cpu_us / alerts
 
     @property
     def bytes_per_alert(self) -> float | None:
         """The growth of the process's memory, divided by the firing alerts."""
         alerts = self.outcome.plan.alerts
-        return (
-            (self.cost.rss_after - self.cost.rss_before) / alerts
-            if self.cost is not None and alerts
-            else None
-        )
+        if self.cost is None or not alerts:
+            return None
+        return (self.cost.rss_after - self.cost.rss_before) / alerts
 
     def post_ms(self, percent: float) -> float | None:
         """A percentile of the latency of all POSTs."""
@@ -66,15 +66,15 @@ def is_post(kind: RequestTally) -> bool:
     return kind.posted > 0
 
 
-async def measured(go: Callable[[], Awaitable[LoadOutcome]], pid: int | None, settle_s: float) -> MeasuredRun:
-    """Run, and look at the process before and after. Memory is read after a pause, when it has settled."""
+async def measured(go: Callable[[], Awaitable[LoadOutcome]], pid: int | None, pause_s: float) -> MeasuredRun:
+    """Run, and look at the process before and after. Memory is read after a pause, when it has stopped changing."""
     if pid is None:
         return MeasuredRun(await go(), None)
     rss_before = rss_bytes(pid)
     before_ns = cpu_ns(pid)
     outcome = await go()
     cpu_us = (cpu_ns(pid) - before_ns) / 1000
-    await asyncio.sleep(settle_s)
+    await asyncio.sleep(pause_s)
     rss_after = rss_bytes(pid)
     if not rss_after:  # the process has ended, so its figures are gone
         return MeasuredRun(outcome, None)

@@ -1,4 +1,4 @@
-"""Acts as an open page of amfast. It listens to the node's events, and asks for its first screen after each change."""
+"""Acts as a tab with the web UI. It listens to the node's events, and asks for its first screen after each change."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ SCREEN: Final = "/api/v2/alerts/groups/summary?incidents=true&limit=50&live=true
 AGAIN_S: Final = 5.0
 """Seconds until it listens again to a node that went away, or that has no events."""
 BUSY: Final = 503
-"""The status if too many clients ask at the same time, as all pages do after a change."""
+"""The status if too many clients ask at the same time, as all tabs do after a change."""
 AGAIN_BUSY_S: Final = 0.1
-"""Seconds until the first of these pages asks again. The others follow one by one."""
+"""Seconds until the first of these tabs asks again. The others follow one by one."""
 _CHANGE: Final = re.compile(rb"data: (?:alerts|silences)\n")
 _STATUS: Final = re.compile(rb"HTTP/1\.[01] ([0-9]{3})")
 _OK: Final = 200
 
 
 class Listener(asyncio.Protocol):
-    """One stream of events. ``changed`` is set when the page should fetch its data again, and when the stream ends."""
+    """One stream of events. ``changed`` is set when the tab should fetch its data again, and when the stream ends."""
 
     def __init__(self, target: Target, begun: Callable[[LoadAnswer], None]) -> None:
         self.target = target
@@ -50,7 +50,8 @@ class Listener(asyncio.Protocol):
     # Called by asyncio
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self.is_open, self._has_begun = True, False
+        self.is_open = True
+        self._has_begun = False
         self._transport = cast("asyncio.Transport", transport)
         self._transport.write(self.target.get(EVENTS, "text/event-stream"))
         self._asked_ns = time.perf_counter_ns()
@@ -58,8 +59,8 @@ class Listener(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         if not self._has_begun:
             self._has_begun = True
-            found = _STATUS.match(data)
-            status = int(found[1]) if found else 0
+            status_line = _STATUS.match(data)
+            status = int(status_line[1]) if status_line else 0
             problem = "" if status == _OK else "no stream of events: --pages are for amfast"
             if status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
                 problem = "no stream of events: --pages need a token that may read"
@@ -70,5 +71,6 @@ class Listener(asyncio.Protocol):
             self.changed.set()
 
     def connection_lost(self, _exc: Exception | None) -> None:
-        self.is_open, self._transport = False, None
+        self.is_open = False
+        self._transport = None
         self.changed.set()

@@ -25,12 +25,12 @@ from amfast.svg import Bar, bars
 
 Measure = Callable[[MeasuredRun], float | None]
 MEASURES: Final[dict[str, Measure]] = {
-    "CPU time of the server, µs an alert": lambda one: one.cpu_us_per_alert,
-    "POST p50, ms": lambda one: one.post_ms(50.0),
-    "POST p99, ms": lambda one: one.post_ms(99.0),
-    "GET p50, ms": lambda one: one.get_ms(50.0),
-    "GET p99, ms": lambda one: one.get_ms(99.0),
-    "memory growth, bytes an alert": lambda one: one.bytes_per_alert,
+    "CPU time of the server, µs an alert": lambda run: run.cpu_us_per_alert,
+    "POST p50, ms": lambda run: run.post_ms(50.0),
+    "POST p99, ms": lambda run: run.post_ms(99.0),
+    "GET p50, ms": lambda run: run.get_ms(50.0),
+    "GET p99, ms": lambda run: run.get_ms(99.0),
+    "memory growth, bytes an alert": lambda run: run.bytes_per_alert,
 }
 """The figures that are compared. A lower one is better for all of them."""
 
@@ -62,7 +62,7 @@ class PairRunner:
     def __init__(self, plan: Plan, versus: ServerComparison, run: Callable[[Plan, str], LoadRun]) -> None:
         self._plan = plan
         self._versus = versus
-        self._make = run
+        self._new_run = run
         self._running: LoadRun | None = None
         self._stopped = False
 
@@ -77,17 +77,17 @@ class PairRunner:
 
         The order changes from pair to pair. Raises AmfastError if a server cannot be reached or started.
         """
-        versus, pairs = self._versus, list[RunPair]()
+        versus = self._versus
+        pairs = list[RunPair]()
         for number in range(versus.pairs):
             order = [versus.server, versus.against]
             if number % 2:
                 order.reverse()
             runs = []
-            for what in order:
-                label = (
-                    f"pair {number + 1} of {versus.pairs}, {'first' if what is versus.server else 'against'}"
-                )
-                runs.append(await self._one(what, label))
+            for command_or_address in order:
+                role = "first" if command_or_address is versus.server else "against"
+                label = f"pair {number + 1} of {versus.pairs}, {role}"
+                runs.append(await self._run_turn(command_or_address, label))
                 if self._stopped:
                     return pairs
             if number % 2:
@@ -95,24 +95,27 @@ class PairRunner:
             pairs.append(RunPair(*runs))
         return pairs
 
-    async def _one(self, what: str, label: str) -> MeasuredRun:
-        async with _server(what, self._versus.cores) as (target, pid):
-            await asyncio.sleep(self._versus.settle_s)
+    async def _run_turn(self, command_or_address: str, label: str) -> MeasuredRun:
+        async with _server(command_or_address, self._versus.cores) as (target, pid):
+            await asyncio.sleep(self._versus.pause_s)
             signed_in = replace(target, token=self._plan.targets[0].token)
-            self._running = run = self._make(replace(self._plan, targets=(signed_in,)), label)
+            self._running = run = self._new_run(replace(self._plan, targets=(signed_in,)), label)
             if self._stopped:
                 run.stop()
-            return await measured(run.go, pid, self._versus.settle_s)
+            return await measured(run.go, pid, self._versus.pause_s)
 
 
 @asynccontextmanager
-async def _server(what: str, cores: tuple[int, int] | None) -> AsyncIterator[tuple[Target, int | None]]:
+async def _server(
+    command_or_address: str, cores: tuple[int, int] | None
+) -> AsyncIterator[tuple[Target, int | None]]:
     """A server that is started here, or a running one."""
-    if "{port}" in what:
-        async with ServerProcess(what, cores[0] if cores else None) as server:
+    if "{port}" in command_or_address:
+        core = cores[0] if cores else None
+        async with ServerProcess(command_or_address, core) as server:
             yield server.target, server.pid
     else:
-        target = parse_target(what)
+        target = parse_target(command_or_address)
         yield target, server_pid(target)
 
 
@@ -129,22 +132,26 @@ def use_core(versus: ServerComparison) -> None:
 
 def rows(pairs: Sequence[RunPair]) -> list[PairedFigure]:
     """One row for each figure that both servers have."""
-    found = []
+    figures = []
     for name, measure in MEASURES.items():
         values = [(measure(pair.first), measure(pair.against)) for pair in pairs]
-        known = [(a, b) for a, b in values if a is not None and b is not None and a > 0 and b > 0]
-        if known:
-            ratios = [b / a for a, b in known]
-            first, against = (statistics.median(column) for column in zip(*known, strict=True))
-            found.append(
+        comparable = [
+            (first, against)
+            for first, against in values
+            if first is not None and against is not None and first > 0 and against > 0
+        ]
+        if comparable:
+            ratios = [against / first for first, against in comparable]
+            first, against = (statistics.median(column) for column in zip(*comparable, strict=True))
+            figures.append(
                 PairedFigure(name, first, against, statistics.median(ratios), min(ratios), max(ratios))
             )
-    return found
+    return figures
 
 
 def markdown(pairs: Sequence[RunPair], versus: ServerComparison) -> str:
     """The comparison as Markdown."""
-    problems = sum(one.outcome.tally.problems for pair in pairs for one in (pair.first, pair.against))
+    problems = sum(run.outcome.tally.problems for pair in pairs for run in (pair.first, pair.against))
     lines = [
         "# Two servers in turns",
         "",
@@ -186,9 +193,9 @@ def comparison(pairs: Sequence[RunPair], versus: ServerComparison) -> dict[str, 
 
 def plot(pairs: Sequence[RunPair]) -> dict[str, str]:
     """The ratios as an SVG file."""
-    found = [Bar(row.name.partition(",")[0], row.ratio, row.ratio_min, row.ratio_max) for row in rows(pairs)]
-    return (
-        {"ratios.svg": bars("Against to first: above 1 the first is cheaper", "ratio", found)}
-        if found
-        else {}
-    )
+    ratio_bars = [
+        Bar(row.name.partition(",")[0], row.ratio, row.ratio_min, row.ratio_max) for row in rows(pairs)
+    ]
+    if not ratio_bars:
+        return {}
+    return {"ratios.svg": bars("Against to first: above 1 the first is cheaper", "ratio", ratio_bars)}

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 class SlotChange:
     """In one slot, the alert ``resolved``, which had fired since ``start_ns``, was replaced by ``begun``."""
 
-    place: int
+    slot: int
     resolved: int
     start_ns: int
     begun: int
@@ -25,24 +25,25 @@ class Population:
         self._starts_ns: dict[int, int] = {}
         self._due = 0.0
 
-    def number(self, place: int) -> int:
+    def number(self, slot: int) -> int:
         """The alert in a slot."""
         rounds, rest = divmod(self._replaced, self.size)
-        return place + self.size * (rounds + (place < rest))
+        return slot + self.size * (rounds + (slot < rest))
 
-    def start_ns(self, place: int) -> int:
+    def start_ns(self, slot: int) -> int:
         """When the alert in a slot began to fire, in nanoseconds since 1970."""
-        return self._starts_ns.get(place, self._first_start_ns)
+        return self._starts_ns.get(slot, self._first_start_ns)
 
     def replace(self, count: int, now_ns: int) -> list[SlotChange]:
         """Resolve the alerts that have fired longest, and let others fire, at most one for each slot."""
         changes = []
         for _ in range(min(count, self.size)):
-            place = self._replaced % self.size
-            resolved, start_ns = self.number(place), self.start_ns(place)
+            slot = self._replaced % self.size
+            resolved = self.number(slot)
+            start_ns = self.start_ns(slot)
             self._replaced += 1
-            self._starts_ns[place] = now_ns
-            changes.append(SlotChange(place, resolved, start_ns, self.number(place)))
+            self._starts_ns[slot] = now_ns
+            changes.append(SlotChange(slot, resolved, start_ns, self.number(slot)))
         return changes
 
     def churn(self, per_second: float, seconds: float, now_ns: int) -> list[SlotChange]:

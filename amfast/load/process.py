@@ -80,7 +80,9 @@ def pid_of(target: Target) -> int | None:
     if not target.host.startswith("127.") and target.host not in ("localhost", "::1"):
         return None
     inodes = {f"socket:[{inode}]" for inode in _listeners(target)}
-    for folder in Path("/proc").glob("[0-9]*") if inodes else ():
+    if not inodes:
+        return None
+    for folder in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
             for handle in (folder / "fd").iterdir():
                 with contextlib.suppress(OSError):
@@ -115,12 +117,12 @@ def on_core(core: int | None) -> Iterator[None]:
     if core is None:
         yield
         return
-    own = os.sched_getaffinity(0)
+    previous_cores = os.sched_getaffinity(0)
     os.sched_setaffinity(0, {core})
     try:
         yield
     finally:
-        os.sched_setaffinity(0, own)
+        os.sched_setaffinity(0, previous_cores)
 
 
 class ServerProcess:
@@ -188,9 +190,9 @@ class ServerProcess:
             ended = child.poll() is not None
             if ended or time.monotonic() > deadline_s:
                 log = (self._folder / "log").read_bytes()[-_TAIL_BYTES:].decode(errors="replace").strip()
-                last = log.splitlines()[-1] if log else "no output"
-                what = "ended" if ended else f"is not ready on {self.target} after {_START_S:g} s"
-                raise AmfastError(f"{self._command.split()[0]} {what}: {last}")
+                last_line = log.splitlines()[-1] if log else "no output"
+                problem = "ended" if ended else f"is not ready on {self.target} after {_START_S:g} s"
+                raise AmfastError(f"{self._command.split()[0]} {problem}: {last_line}")
             await asyncio.sleep(0.05)
 
 

@@ -43,9 +43,9 @@ class ProgressDisplay:
         latency = ""
         if second.p50_ms is not None and second.p99_ms is not None:
             latency = f"  POST p50 {second.p50_ms:.2f} ms, p99 {second.p99_ms:.2f} ms"
-        before = f"{self.label}: " if self.label else ""
+        prefix = f"{self.label}: " if self.label else ""
         return (
-            f"{before}{second.at_s:.0f} s  {tally.alerts:,} alerts, {rate:,.0f}/s{latency}  "
+            f"{prefix}{second.at_s:.0f} s  {tally.alerts:,} alerts, {rate:,.0f}/s{latency}  "
             f"{second.requests:,} requests  {tally.problems:,} problems"
         )
 

@@ -21,6 +21,14 @@ def as_json(measured: MeasuredRun) -> dict[str, Any]:
     """Everything about a run, ready for ``json.dumps``."""
     outcome = measured.outcome
     cost = measured.cost
+    server = None
+    if cost is not None:
+        server = {
+            "cpu_s": round(cost.cpu_us / 1e6, 6),
+            "cpu_us_per_alert": _rounded(measured.cpu_us_per_alert),
+            "rss_before_bytes": cost.rss_before,
+            "rss_after_bytes": cost.rss_after,
+        }
     return {
         "program": f"amfast-load {__version__}",
         "began": datetime.fromtimestamp(outcome.began_ns / 1e9, UTC).isoformat(timespec="seconds"),
@@ -32,14 +40,7 @@ def as_json(measured: MeasuredRun) -> dict[str, Any]:
         "alerts_per_s": round(measured.alerts_per_s, 1),
         "problems": outcome.tally.problems,
         "kinds": _kinds(outcome.tally),
-        "server": None
-        if cost is None
-        else {
-            "cpu_s": round(cost.cpu_us / 1e6, 6),
-            "cpu_us_per_alert": _rounded(measured.cpu_us_per_alert),
-            "rss_before_bytes": cost.rss_before,
-            "rss_after_bytes": cost.rss_after,
-        },
+        "server": server,
         "per_second": [asdict(second) for second in outcome.tally.seconds],
     }
 
@@ -98,7 +99,9 @@ def markdown(measured: MeasuredRun) -> str:
 
 
 def _head(measured: MeasuredRun) -> list[str]:
-    outcome, cost, plan = measured.outcome, measured.cost, measured.outcome.plan
+    outcome = measured.outcome
+    cost = measured.cost
+    plan = measured.outcome.plan
     began = datetime.fromtimestamp(outcome.began_ns / 1e9, UTC)
     end = ", stopped before its end" if outcome.stopped else ""
     taken = f"{outcome.tally.alerts:,} alerts taken, {measured.alerts_per_s:,.0f} a second"
@@ -111,17 +114,17 @@ def _head(measured: MeasuredRun) -> list[str]:
         per_alert = measured.cpu_us_per_alert
         part = f", {per_alert:.2f} µs an alert" if per_alert is not None else ""
         memory = f"{cost.rss_before / 2**20:.1f} MiB before, {cost.rss_after / 2**20:.1f} MiB after"
-        spent = f"{cost.cpu_us / 1e6:.2f} s of processor time{part}"
+        spent = f"{cost.cpu_us / 1e6:.2f} s of CPU time{part}"
         lines += ["", f"Server: {spent}; resident memory {memory}."]
     return lines
 
 
 def _plan_text(plan: Plan) -> str:
-    to = ", ".join(str(target) for target in plan.targets)
+    targets = ", ".join(str(target) for target in plan.targets)
     pace = f"every {plan.interval_s:g} s" if plan.interval_s else "as fast as possible"
     text = (
         f"{plan.alerts:,} alerts of {plan.labels} labels and {plan.annotations} annotations from {plan.senders} "
-        f"sender(s) to {to}, {pace}, at most {plan.batch} in a request"
+        f"sender(s) to {targets}, {pace}, at most {plan.batch} in a request"
     )
     if plan.churn:
         text += f", {plan.churn:g} resolved and {plan.churn:g} new each second"
@@ -156,7 +159,8 @@ def plots(tally: Tally) -> dict[str, str]:
 
 
 def _rates(seconds: list[Second]) -> list[tuple[float, float]]:
-    points, before_s = [], 0.0
+    points = []
+    before_s = 0.0
     for second in seconds:
         if second.at_s - before_s > 0.1:  # noqa: PLR2004 - what is left at the end says little about a rate
             points.append((second.at_s, second.alerts / (second.at_s - before_s)))

@@ -51,14 +51,14 @@ class LoadRun:
         self._tick = tick
         self._stop = asyncio.Event()
         self._waiting: set[asyncio.Future[None]] = set()
-        self._early = False
+        self._stopped_early = False
         self._senders: list[LoadSender] = []
         self._connections: list[LoadConnection] = []
         self._listeners: list[Listener] = []
 
     def stop(self) -> None:
         """Finish the running requests and end."""
-        self._early = True
+        self._stopped_early = True
         self._finish()
 
     def _finish(self) -> None:
@@ -77,33 +77,35 @@ class LoadRun:
         population = Population(plan.alerts, began_ns)
         await self._reach()
         await silence(plan, plan.targets[0])
-        self._senders = [LoadSender(i, plan, population) for i in range(plan.senders if plan.alerts else 0)]
+        sender_count = plan.senders if plan.alerts else 0
+        self._senders = [LoadSender(index, plan, population) for index in range(sender_count)]
         for sender in self._senders:
             await sender.prepare()
         began_s = time.monotonic()
         lanes = [lane for sender in self._senders for lane in sender.lanes(self._stop)]
-        timer = (
-            asyncio.get_running_loop().call_later(plan.duration_s, self._finish) if plan.duration_s else None
-        )
+        timer = None
+        if plan.duration_s:
+            timer = asyncio.get_running_loop().call_later(plan.duration_s, self._finish)
         sending = [asyncio.create_task(self._send(lane)) for lane in lanes]
-        others = [asyncio.create_task(self._poll(i)) for i in range(plan.pollers)]
-        others += [asyncio.create_task(self._page(i)) for i in range(plan.pages)]
+        background = [asyncio.create_task(self._poll(index)) for index in range(plan.pollers)]
+        background += [asyncio.create_task(self._page(index)) for index in range(plan.pages)]
         if plan.churn and self._senders:
-            others.append(asyncio.create_task(self._churn(population)))
+            background.append(asyncio.create_task(self._churn(population)))
         ticker = asyncio.create_task(self._report_progress(began_s))
-        await _all(sending or others)
+        # The senders decide when the run ends. Without any, the readers go on until they are stopped.
+        await _all(sending or background)
         self._finish()
         if timer is not None:
             timer.cancel()
         ticker.cancel()
-        await _all(others)
+        await _all(background)
         seconds = time.monotonic() - began_s
         for connection in self._connections:
             connection.close()
         for listener in self._listeners:
             listener.close()
         self._tick(self.tally.tick(seconds), self.tally)
-        return LoadOutcome(plan, began_ns, seconds, self.tally, self._early)
+        return LoadOutcome(plan, began_ns, seconds, self.tally, self._stopped_early)
 
     async def _reach(self) -> None:
         """Connect to every target once, before anything is sent."""
@@ -184,7 +186,7 @@ class LoadRun:
             due_s += period_s * max(1, ceil((now_s - due_s) / period_s))
 
     async def _page(self, index: int) -> None:
-        """Act as an open page until the end."""
+        """Act as a tab with the web UI until the end."""
         target = self._plan.targets[index % len(self._plan.targets)]
         connection = self._connect(target)
         request = (target.get(SCREEN, encoding="gzip, deflate, br"),)
@@ -214,7 +216,8 @@ class LoadRun:
         last_s = loop.time()
         while not self._stop.is_set():
             await self._pause(TICK_S)
-            now_s, now_ns = loop.time(), time.time_ns()
+            now_s = loop.time()
+            now_ns = time.time_ns()
             changes = population.churn(self._plan.churn, now_s - last_s, now_ns)
             last_s = now_s
             if changes:

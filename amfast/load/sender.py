@@ -62,7 +62,8 @@ class LoadSender:
         """The connections. Each batch belongs to one of them."""
         count = min(self._plan.connections, len(self.batches))
         return [
-            SenderConnection(self, range(i, len(self.batches), count), self._plan, stop) for i in range(count)
+            SenderConnection(self, range(offset, len(self.batches), count), self._plan, stop)
+            for offset in range(count)
         ]
 
     def changed(self, changes: Sequence[SlotChange], now_ns: int, now_s: float) -> None:
@@ -71,8 +72,8 @@ class LoadSender:
         later = stamp(now_ns + self._plan.validity_ns)
         began = stamp(now_ns - self._late_ns)
         size = self._plan.batch
-        for i in range(0, len(changes), size):
-            part = changes[i : i + size]
+        for offset in range(0, len(changes), size):
+            part = changes[offset : offset + size]
             resolved = Batch(
                 self._json(change.resolved, stamp(change.start_ns - self._late_ns), now) for change in part
             )
@@ -82,14 +83,14 @@ class LoadSender:
                 Job(CHURN, begun.body(later), len(part)),
             )
             self._resolved.append(_Resolved(now_s + RESOLVED_S, Job(RESOLVED, resolved.body(now), len(part))))
-        self._dirty.update(change.place // size for change in changes)
+        self._dirty.update(change.slot // size for change in changes)
         self._wake.set()
 
     def repeat_resolved(self, now_s: float) -> None:
         """Resend the alerts that were resolved in the last quarter of an hour."""
         while self._resolved and self._resolved[0].until_s < now_s:
             self._resolved.popleft()
-        self._urgent += (item.job for item in self._resolved)
+        self._urgent += (resolved.job for resolved in self._resolved)
 
     def urgent(self) -> Job | None:
         """The next request that goes before all others."""
@@ -117,11 +118,12 @@ class LoadSender:
         self._wake.set()
 
     def _build(self, index: int) -> Batch:
-        population, first = self._population, index * self._plan.batch
-        places = range(first, min(first + self._plan.batch, population.size))
+        population = self._population
+        first = index * self._plan.batch
+        slots = range(first, min(first + self._plan.batch, population.size))
         return Batch(
-            self._json(population.number(place), stamp(population.start_ns(place) - self._late_ns), stamp(0))
-            for place in places
+            self._json(population.number(slot), stamp(population.start_ns(slot) - self._late_ns), stamp(0))
+            for slot in slots
         )
 
     def _json(self, number: int, starts_at: str, ends_at: str) -> bytes:
@@ -168,7 +170,8 @@ class SenderConnection:
         return self._began_s + (self._round - 1 + share) * self._plan.interval_s
 
     def _next(self) -> Job:
-        job = self._sender.current(self._indexes[self._position], AGAIN if self._round else NEW)
+        kind = AGAIN if self._round else NEW
+        job = self._sender.current(self._indexes[self._position], kind)
         self._position += 1
         if self._position == len(self._indexes):
             self._position = 0

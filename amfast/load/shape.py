@@ -75,7 +75,8 @@ class AlertShape:
 
     def labels_of(self, number: int) -> dict[str, str]:
         """The labels of an alert, sorted by name. No two alerts have the same."""
-        cluster, team = number % CLUSTERS, number // CLUSTERS % TEAMS
+        cluster = number % CLUSTERS
+        team = number // CLUSTERS % TEAMS
         name = number // (CLUSTERS * TEAMS) % ALERTNAMES
         all_labels = {
             "alertname": f"ServiceObjectiveMissed{name:02d}",
@@ -89,11 +90,12 @@ class AlertShape:
             "container": "server",
             "prometheus": "monitoring/main",
         }
-        chosen = list(all_labels.items())[: self.labels]
-        chosen += [
-            (f"label_{i:03d}", f"value {i} of {number % 100}") for i in range(len(chosen), self.labels)
+        pairs = list(all_labels.items())[: self.labels]
+        pairs += [
+            (f"label_{index:03d}", f"value {index} of {number % 100}")
+            for index in range(len(pairs), self.labels)
         ]
-        return dict(sorted(chosen))
+        return dict(sorted(pairs))
 
     def annotations_of(self, number: int) -> dict[str, str]:
         """The annotations of an alert, in the order of their names."""
@@ -103,9 +105,11 @@ class AlertShape:
             "description": f"{100 + number % 900} {text}.",
             "runbook_url": f"https://runbooks.example/objectives/{number % ALERTNAMES}?from=alert&mode=short",
         }
-        chosen = list(all_annotations.items())[: self.annotations]
-        chosen += [(f"note_{i:03d}", f"note {i} of {number % 100}") for i in range(3, self.annotations)]
-        return dict(sorted(chosen))
+        pairs = list(all_annotations.items())[: self.annotations]
+        pairs += [
+            (f"note_{index:03d}", f"note {index} of {number % 100}") for index in range(3, self.annotations)
+        ]
+        return dict(sorted(pairs))
 
     def json_of(self, number: int, starts_at: str, ends_at: str, url: str) -> bytes:
         """The JSON of an alert from the Prometheus at ``url``."""
@@ -118,9 +122,9 @@ def alert_json(
     labels: dict[str, str], annotations: dict[str, str], starts_at: str, ends_at: str, generator_url: str
 ) -> bytes:
     """The JSON of an alert, with Prometheus' order of keys, and without annotations if there are none."""
-    first = f'"annotations":{_object(annotations)},' if annotations else ""
+    annotations_field = f'"annotations":{_object(annotations)},' if annotations else ""
     return (
-        f'{{{first}"endsAt":"{ends_at}","startsAt":"{starts_at}","generatorURL":{go_json(generator_url)},'
+        f'{{{annotations_field}"endsAt":"{ends_at}","startsAt":"{starts_at}","generatorURL":{go_json(generator_url)},'
         f'"labels":{_object(labels)}}}'
     ).encode()
 

@@ -61,5 +61,5 @@ def expression(number: int, plan: Plan) -> str:
     """The beginning of an address, its end, or two addresses. Like most people, it leaves most dots unescaped."""
     first = number * plan.alerts // plan.silences
     address, _, port = instance_of(first).partition(":")
-    other = instance_of(first + 1).partition(":")[0]
-    return (f"{address}.*", f".*{address}:{port}", f"({address}|{other}):[0-9]+")[number % 3]
+    next_address = instance_of(first + 1).partition(":")[0]
+    return (f"{address}.*", f".*{address}:{port}", f"({address}|{next_address}):[0-9]+")[number % 3]

@@ -52,7 +52,9 @@ class RequestTally:
     def percentiles_ms(self) -> dict[str, float]:
         """Milliseconds by the name of the percentile; empty if there was no answer."""
         ordered = sorted(self.latencies_us)
-        return {name: percentile(ordered, p) / 1000 for name, p in PERCENTILES.items()} if ordered else {}
+        if not ordered:
+            return {}
+        return {name: percentile(ordered, percent) / 1000 for name, percent in PERCENTILES.items()}
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,7 +107,10 @@ class Tally:
     def tick(self, at_s: float) -> Second:
         """End the present second, ``at_s`` seconds after the beginning of the run."""
         ordered = sorted(self._new_us)
-        p50, p99 = (percentile(ordered, p) / 1000 if ordered else None for p in (50.0, 99.0))
+        p50 = p99 = None
+        if ordered:
+            p50 = percentile(ordered, 50.0) / 1000
+            p99 = percentile(ordered, 99.0) / 1000
         second = Second(at_s, self.alerts - self._alerts_before, self._requests, p50, p99)
         self.seconds.append(second)
         self._new_us = array("I")

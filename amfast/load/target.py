@@ -35,8 +35,8 @@ class Target:
 
     def get(self, path: str, accept: str = "application/json", encoding: str = "") -> bytes:
         """A whole GET request. ``encoding`` is the value of Accept-Encoding."""
-        more = f"Accept-Encoding: {encoding}\r\n" if encoding else ""
-        return self._head("GET", path) + f"Accept: {accept}\r\n{more}\r\n".encode()
+        encoding_header = f"Accept-Encoding: {encoding}\r\n" if encoding else ""
+        return self._head("GET", path) + f"Accept: {accept}\r\n{encoding_header}\r\n".encode()
 
     def _head(self, method: str, path: str) -> bytes:
         host = str(self).removesuffix(self.prefix)
@@ -52,9 +52,9 @@ POST_TAIL: Final = b"\r\nContent-Type: application/json\r\n\r\n"
 
 def parse_target(text: str, flag: str = "--target") -> Target:
     """Read ``host:port`` or ``http://host:port/prefix``. Raises AmfastError, which names the flag."""
-    found = _ADDRESS.fullmatch(text)
-    if found is None or not 0 < int(found[2]) <= _PORT_MAX:
+    match = _ADDRESS.fullmatch(text)
+    if match is None or not 0 < int(match[2]) <= _PORT_MAX:
         raise AmfastError(
             f"{flag} {text!r} is no address: write host:port, or http://host:port/prefix behind a route prefix"
         )
-    return Target(found[1].strip("[]"), int(found[2]), (found[3] or "").rstrip("/"))
+    return Target(match[1].strip("[]"), int(match[2]), (match[3] or "").rstrip("/"))

@@ -1,1 +1,6 @@
-"""``amfast-load outage`` plays an outage, and says whether everybody was notified, once and in time."""
+"""``amfast-load outage`` plays an outage, and says whether everybody was notified, once and in time.
+
+Begin with ``command.py``. ``preparation.py`` checks the nodes, ``play.py`` sends the alerts phase by phase, and
+``receiver.py`` is the webhook. ``ledger.py`` judges what arrives there by the arithmetic of ``alerts.py``, which shares
+no code with a node.
+"""

@@ -29,7 +29,7 @@ def group_of(number: int) -> int:
 
 def in_group_with(number: int, alerts: int) -> list[int]:
     family = range(family_of(number), alerts, _FAMILIES)
-    return [other for other in family if group_of(other) == group_of(number)]
+    return [relative for relative in family if group_of(relative) == group_of(number)]
 
 
 def annotations_of(number: int) -> dict[str, str]:

@@ -68,9 +68,8 @@ async def cluster_of(
                 *peers,
             ]
             server = await stack.enter_async_context(ServerProcess(f"{program} {shlex.join(flags)}"))
-            stack.callback(
-                server.kill
-            )  # Its data is thrown away, so nobody needs to wait until it is written.
+            # Its data is thrown away, so nobody needs to wait until it is written.
+            stack.callback(server.kill)
             if not servers:
                 await fill(server.target)
             servers.append(server)

@@ -80,8 +80,10 @@ class _Runs:
             await self._run(name, replace(settings.scenario, alerts=size))
 
     async def _run(self, name: str, scenario: OutageScenario) -> None:
-        settings, progress = self._settings, self._progress
-        program, alerts = settings.programs[name], OutageAlerts(secrets.token_hex(3))
+        settings = self._settings
+        progress = self._progress
+        program = settings.programs[name]
+        alerts = OutageAlerts(secrets.token_hex(3))
         progress.begin(f"{name}, {scenario.alerts:,} alerts")
         progress.step("preparing the nodes")
         preparation = Preparation(scenario, alerts)
@@ -101,7 +103,10 @@ class _Runs:
                 )
             play = Play(scenario, alerts, cluster, preparation.members, inbox, progress)
             try:
-                await (play.trial() if settings.search else play.whole())
+                if settings.search:
+                    await play.trial()
+                else:
+                    await play.whole()
             finally:
                 result = await play.result()
                 self.results[name].append(result)

@@ -58,35 +58,36 @@ class OutageSettings:
 
 def parse_outage(args: Sequence[str]) -> OutageSettings:
     """Read the flags. Raises AmfastError with one line for an error, and SystemExit after ``--help``."""
-    chosen = _parser().parse_args(args)
-    if chosen.program and (chosen.target or chosen.token_file):
+    flags = _parser().parse_args(args)
+    if flags.program and (flags.target or flags.token_file):
         raise AmfastError("--program starts its own nodes: leave out --target and --token-file")
     for flag, needed in (("nodes", "program"), ("trials", "search"), ("max_alerts", "search")):
-        if getattr(chosen, flag) and not getattr(chosen, needed):
+        if getattr(flags, flag) and not getattr(flags, needed):
             raise AmfastError(f"--{flag.replace('_', '-')} needs --{needed}")
-    receiver = parse_target(
-        chosen.receiver or f"127.0.0.1:{free_port() if chosen.program else 9099}", "--receiver"
-    )
-    if not receiver.host.strip("0.:") and not chosen.receiver_url:
+    receiver_address = flags.receiver
+    if not receiver_address:
+        port = free_port() if flags.program else 9099
+        receiver_address = f"127.0.0.1:{port}"
+    receiver = parse_target(receiver_address, "--receiver")
+    if not receiver.host.strip("0.:") and not flags.receiver_url:
         raise AmfastError(f"no target can send to --receiver={receiver}: add --receiver-url")
-    if chosen.receiver_url and not re.fullmatch(r"https?://\S+", chosen.receiver_url):
-        raise AmfastError(f"--receiver-url must be like http://host:port/, not {chosen.receiver_url!r}")
-    token = client_token(chosen.token_file)
+    if flags.receiver_url and not re.fullmatch(r"https?://\S+", flags.receiver_url):
+        raise AmfastError(f"--receiver-url must be like http://host:port/, not {flags.receiver_url!r}")
+    token = client_token(flags.token_file)
+    addresses = flags.target or ["127.0.0.1:9093"]
     return OutageSettings(
-        scenario=_scenario(chosen),
-        programs=_programs(chosen.program or [], chosen.name or []),
-        targets=tuple(
-            replace(parse_target(text), token=token) for text in chosen.target or ["127.0.0.1:9093"]
-        ),
-        nodes=chosen.nodes or 3,
+        scenario=_scenario(flags),
+        programs=_programs(flags.program or [], flags.name or []),
+        targets=tuple(replace(parse_target(text), token=token) for text in addresses),
+        nodes=flags.nodes or 3,
         receiver=receiver,
-        receiver_url=chosen.receiver_url or f"http://{receiver}/",
-        search=chosen.search,
-        trials=chosen.trials or 7,
-        max_alerts=chosen.max_alerts or 1_000_000,
-        print_config=chosen.print_config,
-        report=chosen.report,
-        quiet=chosen.quiet,
+        receiver_url=flags.receiver_url or f"http://{receiver}/",
+        search=flags.search,
+        trials=flags.trials or 7,
+        max_alerts=flags.max_alerts or 1_000_000,
+        print_config=flags.print_config,
+        report=flags.report,
+        quiet=flags.quiet,
     )
 
 
@@ -98,20 +99,20 @@ def check_programs(settings: OutageSettings) -> None:
             raise AmfastError(f"cannot start {program!r}: there is no such program")
 
 
-def _scenario(chosen: argparse.Namespace) -> OutageScenario:
+def _scenario(flags: argparse.Namespace) -> OutageScenario:
     scenario = OutageScenario(
-        alerts=chosen.alerts,
-        silences=chosen.silences,
-        group_wait_s=chosen.group_wait,
-        group_interval_s=chosen.group_interval,
-        phase_s=chosen.phase,
-        tolerance_s=chosen.tolerance,
-        peer_timeout_s=chosen.peer_timeout,
-        timeout_s=chosen.timeout,
-        probe_interval_s=chosen.probe_interval,
-        allow_copies=chosen.allow_copies,
+        alerts=flags.alerts,
+        silences=flags.silences,
+        group_wait_s=flags.group_wait,
+        group_interval_s=flags.group_interval,
+        phase_s=flags.phase,
+        tolerance_s=flags.tolerance,
+        peer_timeout_s=flags.peer_timeout,
+        timeout_s=flags.timeout,
+        probe_interval_s=flags.probe_interval,
+        allow_copies=flags.allow_copies,
     )
-    if not chosen.search and not scenario.change_within_s <= scenario.phase_s <= _PHASE_MAX_S:
+    if not flags.search and not scenario.change_within_s <= scenario.phase_s <= _PHASE_MAX_S:
         raise AmfastError(
             f"--phase must be from {scenario.change_within_s:g}s, the time that a notification may take, "
             f"to {_PHASE_MAX_S:g}s"
@@ -128,7 +129,9 @@ def _programs(commands: list[str], names: list[str]) -> dict[str, str | None]:
         raise AmfastError("--program is empty, or has a quote that is not closed") from None
     if names and not len(names) == len(set(names)) == len(defaults):
         raise AmfastError("give each --program a --name of its own, or none")
-    names = names or (defaults if len(set(defaults)) == len(defaults) else ["first", "second"])
+    if not names:
+        are_distinct = len(set(defaults)) == len(defaults)
+        names = defaults if are_distinct else ["first", "second"]
     return dict(zip(names, commands, strict=True)) if commands else {names[0]: None}
 
 
@@ -154,31 +157,34 @@ def _parser() -> Parser:
     add("--allow-copies", action="store_true", help="count copies, but pass in spite of them")
     add("--quiet", action="store_true", help="no progress")
     for name, read, default, metavar, text in _flags():
-        suffix = f" (default {default:g}{'s' if metavar == 'TIME' else ''})" if default else ""
+        unit = "s" if metavar == "TIME" else ""
+        suffix = f" (default {default:g}{unit})" if default else ""
         add(f"--{name}", type=read, default=default, metavar=metavar, help=text + suffix)
     return parser
 
 
 def _flags() -> list[Row]:
-    usual, size, time = OutageScenario(), whole(ALERTS_MIN, 10_000_000), seconds(0.001)
+    defaults = OutageScenario()
+    size = whole(ALERTS_MIN, 10_000_000)
+    time = seconds(0.001)
     return [
         ("report", Path, None, "DIR", "write report.md, report.json and charts there"),
         ("nodes", whole(1, 50), None, "N", "of each program (default 3)"),
-        ("alerts", size, usual.alerts, "N", "that fire"),
-        ("silences", whole(0, BIG), usual.silences, "N", "with regular expressions"),
-        ("phase", time, usual.phase_s, "TIME", "of each of the three phases"),
-        ("group-wait", time, usual.group_wait_s, "TIME", "of the route"),
-        ("group-interval", time, usual.group_interval_s, "TIME", "of the route"),
-        ("peer-timeout", time, usual.peer_timeout_s, "TIME", "the --cluster.peer-timeout of the nodes"),
+        ("alerts", size, defaults.alerts, "N", "that fire"),
+        ("silences", whole(0, BIG), defaults.silences, "N", "with regular expressions"),
+        ("phase", time, defaults.phase_s, "TIME", "of each of the three phases"),
+        ("group-wait", time, defaults.group_wait_s, "TIME", "of the route"),
+        ("group-interval", time, defaults.group_interval_s, "TIME", "of the route"),
+        ("peer-timeout", time, defaults.peer_timeout_s, "TIME", "the --cluster.peer-timeout of the nodes"),
         (
             "tolerance",
             time,
-            usual.tolerance_s,
+            defaults.tolerance_s,
             "TIME",
             "that a notification may take beyond the route's timers",
         ),
-        ("timeout", seconds(0.1), usual.timeout_s, "TIME", "for an answer"),
-        ("probe-interval", time, usual.probe_interval_s, "TIME", "between requests for /-/healthy"),
+        ("timeout", seconds(0.1), defaults.timeout_s, "TIME", "for an answer"),
+        ("probe-interval", time, defaults.probe_interval_s, "TIME", "between requests for /-/healthy"),
         (
             "receiver",
             str,

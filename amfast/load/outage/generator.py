@@ -41,10 +41,12 @@ class Generator:
         """
         connections = self._senders
         for first in range(0, len(numbers), _BATCH):
-            batch, began_s = numbers[first : first + _BATCH], time.monotonic()
+            batch = numbers[first : first + _BATCH]
+            began_s = time.monotonic()
             busy_before_s = runnable_s()
             body = b"[%b]" % b",".join([self._alerts.json(number, starts_at, ends_at) for number in batch])
-            tail, sent_s = b"%d%b" % (len(body), POST_TAIL), time.monotonic()
+            tail = b"%d%b" % (len(body), POST_TAIL)
+            sent_s = time.monotonic()
             if changes is not None:
                 changes.sent(batch, sent_s)
             accepted = await asyncio.gather(

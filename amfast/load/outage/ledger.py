@@ -91,7 +91,8 @@ class Ledger:
         self.begins = ChangeTimes("firing", scenario.all_alerts)
         self.ends = ChangeTimes("resolved", scenario.all_alerts)
         self.notifications = 0
-        self.faults = Faults(Counter(), [], ("copied",) if scenario.allow_copies else ())
+        allowed_faults = ("copied",) if scenario.allow_copies else ()
+        self.faults = Faults(Counter(), [], allowed_faults)
         """Copied and wrong notifications. Only ``verdict`` knows what is missing or late."""
         self.last_news_s = began_s
         self.began_s = began_s
@@ -122,9 +123,8 @@ class Ledger:
                 continue
             changes = {"firing": self.begins, "resolved": self.ends}[alert["status"]]
             statuses[number] = changes.status
-            if alert["labels"] != self._alerts.labels(number) or alert["annotations"] != annotations_of(
-                number
-            ):
+            has_sent_labels = alert["labels"] == self._alerts.labels(number)
+            if not has_sent_labels or alert["annotations"] != annotations_of(number):
                 mistake = f"{self._name(number, changes)} has other labels or annotations than were sent"
             elif objection := self._objection(number, changes, at_s):
                 mistake = f"{self._name(number, changes)} {objection}"
@@ -136,9 +136,8 @@ class Ledger:
         labels = self._alerts.labels(min(statuses))
         group_labels = {name: labels[name] for name in GROUP_BY}
         group = "/".join(group_labels.values())
-        if objection := _group_objection(message, group_labels, statuses) or self._all_clear_objection(
-            statuses, at_s
-        ):
+        group_objection = _group_objection(message, group_labels, statuses)
+        if objection := group_objection or self._all_clear_objection(statuses, at_s):
             mistake = f"{group} {objection}"
         if mistake:
             self.faults.add("wrong", f"{mistake}, at {at_s - self.began_s:.1f} s")
@@ -178,7 +177,8 @@ class Ledger:
         delays_s: dict[str, list[float]] = {"firing": [], "resolved": []}
         awaited = 0
         for number, changes, since_s, within_s in self._owed():
-            notified_s, due_s = changes.notified_s[number], min(since_s + within_s, all_due_s)
+            notified_s = changes.notified_s[number]
+            due_s = min(since_s + within_s, all_due_s)
             if notified_s < inf:
                 delays_s[changes.status].append(max(0.0, notified_s - since_s))
                 if notified_s > due_s:
@@ -193,12 +193,16 @@ class Ledger:
 
     def _owed(self) -> Iterator[tuple[int, ChangeTimes, float, float]]:
         """Each change that must be notified, since when, and within how many seconds."""
-        begins, ends, scenario = self.begins, self.ends, self._scenario
-        first_within_s, change_within_s = scenario.first_within_s, scenario.change_within_s
+        begins = self.begins
+        ends = self.ends
+        scenario = self._scenario
+        first_within_s = scenario.first_within_s
+        change_within_s = scenario.change_within_s
         for number, sent_s in enumerate(begins.sent_s):
             if sent_s == inf or number in self._silenced:
                 continue
-            since_s, until_s = sent_s, ends.sent_s[number]
+            since_s = sent_s
+            until_s = ends.sent_s[number]
             within_s = first_within_s if begins.known_s[number] < self._first_flush_s else change_within_s
             muted_later = False
             for source in self._sources_of(number):  # They are in the order in which they begin.
@@ -207,7 +211,8 @@ class Ledger:
                 if begins.sent_s[source] > since_s + within_s:
                     muted_later = True
                     break
-                since_s, within_s = ends.known_s[source], change_within_s
+                since_s = ends.known_s[source]
+                within_s = change_within_s
             if since_s >= until_s:
                 continue
             was_notified = begins.notified_s[number] < inf

@@ -162,7 +162,10 @@ class Play:
 
     @asynccontextmanager
     async def _slot(self, seconds: float) -> AsyncIterator[None]:
-        """Take so long. Delays count from a request, so a target must not pass by holding up the requests."""
+        """Make the block last ``seconds``, and note a problem if it takes longer.
+
+        Delays count from a request, so a target must not pass by holding up the requests.
+        """
         began_s = time.monotonic()
         yield
         if (took_s := time.monotonic() - began_s) > seconds:
@@ -197,7 +200,8 @@ class Play:
         """A receiver that is short of CPU slows the nodes down without ever making a long pause."""
         in_a_row_s = 0.0
         while True:
-            began_s, runnable_before_s = time.monotonic(), runnable_s()
+            began_s = time.monotonic()
+            runnable_before_s = runnable_s()
             await asyncio.sleep(1)
             took_s = time.monotonic() - began_s
             is_busy = runnable_s() - runnable_before_s > _BUSY_SHARE * took_s
@@ -205,11 +209,13 @@ class Play:
             self._longest_busy_s = max(self._longest_busy_s, in_a_row_s)
 
     async def _watch_seconds(self) -> None:
-        ledger, first = self._ledger, self._cluster.usage()
+        ledger = self._ledger
+        initial_usage = self._cluster.usage()
         while True:
-            at_s, counts = time.monotonic() - ledger.began_s, ledger.faults.counts
-            if first and (usage := self._cluster.usage()):
-                self._timeline.append((at_s, usage.cpu_s - first.cpu_s))
+            at_s = time.monotonic() - ledger.began_s
+            counts = ledger.faults.counts
+            if initial_usage and (usage := self._cluster.usage()):
+                self._timeline.append((at_s, usage.cpu_s - initial_usage.cpu_s))
             self._progress.show(
                 f"{at_s:.0f} s  {ledger.notifications:,} notifications, {counts['copied']:,} copied, "
                 f"{counts['wrong']:,} wrong; {self._generator.problems.total():,} requests failed"
@@ -217,7 +223,9 @@ class Play:
             await asyncio.sleep(1)
 
     def _bottlenecks(self) -> list[str]:
-        generator, inbox, notable_s = self._generator, self._inbox, _OWN_SHARE * self._scenario.tolerance_s
+        generator = self._generator
+        inbox = self._inbox
+        notable_s = _OWN_SHARE * self._scenario.tolerance_s
         notes = []
         if generator.busy_s > max(self._scenario.tolerance_s, generator.sending_s) / 2:
             notes.append(

@@ -24,7 +24,7 @@ from amfast.model.errors import AmfastError
 
 _GOSSIP_S: Final = 90.0
 """A cluster settles within a minute, and what gossip has lost comes with the full exchange of each minute."""
-_LOOK_S: Final = 0.2
+_POLL_S: Final = 0.2
 _SKEW_S: Final = 2.0
 _BEHIND_MAX_S: Final = _SKEW_S + 2
 """A node's ``Date`` may be this far behind: the header has whole seconds, and servers keep it for one more."""
@@ -64,23 +64,25 @@ class Preparation:
                 try:
                     difference = _difference(yaml.safe_load(status["config"]["original"]), self._scenario)
                     members = len(status["cluster"].get("peers") or [target])
-                    settles = status["cluster"]["status"] == "settling"
+                    is_settling = status["cluster"]["status"] == "settling"
                 except (LookupError, TypeError, AttributeError, yaml.YAMLError):
                     raise AmfastError(f"{target} does not show the status of an Alertmanager") from None
                 if difference:
                     raise AmfastError(f"{target} {difference}. It needs this configuration:\n\n{config}")
-                if members >= len(targets) and not settles:
+                if members >= len(targets) and not is_settling:
                     break
-                if time.monotonic() - began_s > (_GOSSIP_S if settles else self._scenario.timeout_s):
+                patience_s = _GOSSIP_S if is_settling else self._scenario.timeout_s
+                if time.monotonic() - began_s > patience_s:
                     raise AmfastError(
                         f"the targets are not one settled cluster: {target} sees {members} node(s)"
                     )
-                await asyncio.sleep(_LOOK_S)
+                await asyncio.sleep(_POLL_S)
             self.members = max(self.members, members)
 
     async def check_receiver(self, targets: Sequence[Target], inbox: Inbox, url: str) -> None:
         """Have one alert notified. It is older than ``group_wait``, so nodes notify it at once."""
-        scenario, title = self._scenario, self._alerts.title
+        scenario = self._scenario
+        title = self._alerts.title
         alert = {
             "labels": {"alertname": title},
             "startsAt": stamp_in(-scenario.group_wait_s - _BEHIND_MAX_S),
@@ -97,7 +99,7 @@ class Preparation:
                     f"a first alert was not notified within {within_s:g} s: the target's webhook must be {url}, "
                     "and the target must reach it. For one on another host, give --receiver an address of this one"
                 )
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_S)
             await inbox.read_all(lambda body, _: matches.add(title.encode() in body))
 
     async def set_silences(self, target: Target) -> None:
@@ -111,17 +113,20 @@ class Preparation:
             while (count := await self._silences_at(target)) < self._scenario.silences:
                 if time.monotonic() > until_s:
                     raise AmfastError(f"only {count} silences have reached {target} in {_GOSSIP_S:g} s")
-                await asyncio.sleep(_LOOK_S)
+                await asyncio.sleep(_POLL_S)
 
     async def wait_for_gossip(self, targets: Sequence[Target]) -> bool:
         """Whether the queues were seen empty. Silences in them hold up the notification log, which causes copies."""
-        until_s, timeout_s = time.monotonic() + _GOSSIP_S, self._scenario.timeout_s
+        if self.members <= 1:
+            return True
+        until_s = time.monotonic() + _GOSSIP_S
+        timeout_s = self._scenario.timeout_s
         try:
-            for target in targets if self.members > 1 else ():
+            for target in targets:
                 while _QUEUED.search(await asyncio.to_thread(_request, target, "/metrics", None, timeout_s)):
                     if time.monotonic() > until_s:
                         return False
-                    await asyncio.sleep(_LOOK_S)
+                    await asyncio.sleep(_POLL_S)
         except (AmfastError, OSError, http.client.HTTPException):  # A proxy may hide the metrics.
             return False
         return True
@@ -147,7 +152,12 @@ def _request(target: Target, path: str, posted: object, timeout_s: float) -> byt
     headers = {"Content-Type": "application/json"}
     if target.token:
         headers["Authorization"] = f"Bearer {target.token}"
-    method, content = ("GET", None) if posted is None else ("POST", json.dumps(posted).encode())
+    if posted is None:
+        method = "GET"
+        content = None
+    else:
+        method = "POST"
+        content = json.dumps(posted).encode()
     asked_s = time.time()
     with closing(http.client.HTTPConnection(target.host, target.port, timeout=timeout_s)) as connection:
         connection.request(method, target.prefix + path, content, headers)

@@ -42,7 +42,7 @@ class Inbox:
             await self._read_next(read)
 
     async def read_when_quiet(self, read: Callable[[bytes, float], None]) -> None:
-        """The same without an end, but not while nodes notify: they may need this processor."""
+        """Hand over bodies for ever, but not while nodes notify: they may need this processor."""
         while True:
             is_quiet = self._unread and time.monotonic() - self._unread[-1][1] > _QUIET_S
             if is_quiet or self._unread_bytes > _UNREAD_BYTES_MAX:
@@ -114,6 +114,8 @@ def _allow_open_files() -> int:
         import resource  # noqa: PLC0415 - not every platform has it
 
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-        limit = max(soft, limit if hard == resource.RLIM_INFINITY else min(limit, hard))
+        if hard != resource.RLIM_INFINITY:
+            limit = min(limit, hard)
+        limit = max(soft, limit)
         resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
     return limit

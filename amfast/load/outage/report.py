@@ -64,7 +64,7 @@ def files(settings: OutageSettings, results: Results) -> dict[str, str]:
         }
         for name, runs in results.items()
     }
-    data = {
+    document = {
         "passed": all_passed(results),
         "scenario": asdict(settings.scenario),
         "machine": machine(),
@@ -73,7 +73,7 @@ def files(settings: OutageSettings, results: Results) -> dict[str, str]:
     links = "".join(f"\n![{name}]({name})\n" for name in charts)
     return {
         "report.md": markdown(settings, results) + links,
-        "report.json": json.dumps(data, indent=2) + "\n",
+        "report.json": json.dumps(document, indent=2) + "\n",
         **charts,
     }
 
@@ -87,7 +87,8 @@ def _row(*cells: str) -> str:
 
 
 def _outage(settings: OutageSettings, results: Results) -> Iterator[str]:
-    scenario, runs = settings.scenario, _whole_runs(results)
+    scenario = settings.scenario
+    runs = _whole_runs(results)
     groups = len(set(map(group_of, range(scenario.alerts))))
     yield "# An outage\n"
     yield f"{scenario.alerts:,} alerts in {groups:,} groups, {scenario.silences:,} silences."
@@ -109,11 +110,14 @@ def _table(runs: dict[str, OutageResult]) -> Iterator[str]:
     yield _row("measure", *heads)
     yield _row("---", *["---:"] * len(heads))
     for figures in zip(*map(_figures, runs.values()), strict=True):
-        first, last, cells = figures[0], figures[-1], list(map(str, figures))
+        first = figures[0]
+        last = figures[-1]
+        cells = list(map(str, figures))
         if compares:
-            cells.append(
-                f"{last.value / first.value:.1f}" if first.is_cost and first.value and last.value else ""
-            )
+            ratio = ""
+            if first.is_cost and first.value and last.value:
+                ratio = f"{last.value / first.value:.1f}"
+            cells.append(ratio)
         yield _row(first.name, *cells)
 
 
@@ -155,7 +159,9 @@ def _search(settings: OutageSettings, results: Results) -> Iterator[str]:
 
 
 def _percentiles(ordered: list[float]) -> dict[str, float]:
-    return {name: percentile(ordered, percent) for name, percent in PERCENTILES.items()} if ordered else {}
+    if not ordered:
+        return {}
+    return {name: percentile(ordered, percent) for name, percent in PERCENTILES.items()}
 
 
 def _as_json(run: OutageResult) -> dict[str, Any]:
@@ -195,10 +201,12 @@ def _charts(runs: dict[str, OutageResult]) -> dict[str, str]:
     lines = [Curve(name, run.timeline) for name, run in runs.items()]
     if any(line.points for line in lines):
         title = f"A node while {next(iter(runs.values())).alerts:,} alerts begin, last and resolve"
-        charts["cpu.svg"] = chart(title, "seconds of the outage", "seconds of processor time so far", lines)
+        charts["cpu.svg"] = chart(title, "seconds of the outage", "seconds of CPU time so far", lines)
     return charts
 
 
 def _shares(delays_s: list[float]) -> list[tuple[float, float]]:
     """How many per cent have come within each delay."""
-    return [(0, 0), *((percentile(delays_s, half / 2), half / 2) for half in range(201))] if delays_s else []
+    if not delays_s:
+        return []
+    return [(0, 0), *((percentile(delays_s, half / 2), half / 2) for half in range(201))]

@@ -24,7 +24,10 @@ def bounds(trials: Sequence[OutageResult]) -> tuple[int | None, int | None]:
 def next_size(passed: int | None, failed: int | None, first: int, largest: int) -> int | None:
     """The size of the next trial, or None if the search is over."""
     if passed and failed:
-        return int(float(f"{sqrt(passed * failed):.2g}")) if failed / passed > _CLOSE_ENOUGH else None
+        if failed / passed <= _CLOSE_ENOUGH:
+            return None
+        # This is the geometric mean, rounded to two digits.
+        return int(float(f"{sqrt(passed * failed):.2g}"))
     if passed:
         return min(passed * _STRIDE, largest) if passed < largest else None
     if failed:

@@ -148,6 +148,6 @@ def test_two_servers_are_compared_three_times_by_default():
     versus = parse(["--target=a:1", "--against=b:2", "--cores=0,1", "--settle=0s"]).versus
     assert versus is not None
     assert (versus.server, versus.against, versus.pairs) == ("a:1", "b:2", 3)
-    assert (versus.cores, versus.settle_s) == ((0, 1), 0.0)
+    assert (versus.cores, versus.pause_s) == ((0, 1), 0.0)
     with pytest.raises(AmfastError):
         parse(["--cores=0,1"])
