@@ -11,8 +11,8 @@ from amfast.load.report import machine
 
 
 def first_line(*command: str) -> str:
-    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=30)
-    return (done.stdout + done.stderr).partition("\n")[0]
+    process = subprocess.run(command, capture_output=True, text=True, check=False, timeout=30)
+    return (process.stdout + process.stderr).partition("\n")[0]
 
 
 def go_version() -> str:
@@ -20,8 +20,8 @@ def go_version() -> str:
 
 
 def main() -> None:
-    place = machine()
-    print(f"- Machine: {place['cpu']}, {place['cores']} cores, Python {place['python']}")
+    host = machine()
+    print(f"- Machine: {host['cpu']}, {host['cores']} cores, Python {host['python']}")
     commit = first_line("git", "log", "-1", "--format=%h", "--", "amfast")
     changes = " with changes" if first_line("git", "status", "--short", "amfast") else ""
     print(f"- amfast: the package as of commit {commit}{changes}, on {time.strftime('%Y-%m-%d')}")

@@ -43,14 +43,17 @@ class Feed:
         start = stamp(time.time_ns() - age_s * 10**9)
         self.alerts = len(numbers)
         self.batches = [
-            Batch(shape.json_of(number, start, stamp(0), _SENDER_URL) for number in numbers[i : i + batch])
-            for i in range(0, len(numbers), batch)
+            Batch(
+                shape.json_of(number, start, stamp(0), _SENDER_URL)
+                for number in numbers[first : first + batch]
+            )
+            for first in range(0, len(numbers), batch)
         ]
 
-    def share(self, which: int, of: int) -> Feed:
-        """One of ``of`` equal parts of this feed."""
+    def share(self, index: int, parts: int) -> Feed:
+        """One of ``parts`` equal parts of this feed."""
         part = copy(self)
-        part.batches = self.batches[which::of]
+        part.batches = self.batches[index::parts]
         part.alerts = sum(batch.alerts for batch in part.batches)
         return part
 
@@ -68,7 +71,8 @@ class Client:
 
     async def send(self, feed: Feed, seconds_max: float = 3600.0) -> int:
         """Post everything once, one request after the other; returns how many alerts were taken in time."""
-        head, taken = self.connection.target.post_head(), 0
+        head = self.connection.target.post_head()
+        taken = 0
         until_s = time.monotonic() + seconds_max
         for batch in feed.batches:
             body = batch.body(stamp(time.time_ns() + VALIDITY_NS))
@@ -123,7 +127,9 @@ async def cost_us(
     ``work`` returns how many units it did. What the process puts off is counted too.
     """
     await quiet(node)
-    before_ns, units, times = cpu_ns(node.pid), 0, 0
+    before_ns = cpu_ns(node.pid)
+    units = 0
+    times = 0
     until_s = time.monotonic() + seconds
     while times == 0 or (time.monotonic() < until_s and times < times_max):
         units += await work()

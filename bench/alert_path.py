@@ -41,7 +41,9 @@ async def measure(repeats: int, alerts: int, many_repeats: int, many: int) -> Ta
         for repeat in range(count):
             say(f"repetition {repeat + 1} of {count}: {size:,} alerts")
             with Machine() as machine:
-                order = list(kinds())[:: -1 if repeat % 2 else 1]
+                order = list(kinds())
+                if repeat % 2:
+                    order.reverse()
                 clients = [Client.to(start(machine, kind)) for kind in order]
                 await _fill(clients, feed, table)
                 if size == alerts:
@@ -56,7 +58,8 @@ def start_bare(machine: Machine) -> list[Node]:
     compiler = shutil.which("cc") or shutil.which("gcc")
     if compiler is None:
         return []
-    program, port = machine.folder / "http_echo", free_port()
+    program = machine.folder / "http_echo"
+    port = free_port()
     source = Path(__file__).with_name("http_echo.c")
     subprocess.run([compiler, "-O2", "-o", program, source], check=True, timeout=60)
     pid = machine.start([str(program), str(port)], SERVER_CORE)
@@ -76,14 +79,16 @@ async def _fill(clients: list[Client], feed: Feed, table: Table) -> None:
     for client in clients:
         node = client.node
         await quiet(node)
-        before_ns, before_bytes = cpu_ns(node.pid), rss_bytes(node)
+        before_ns = cpu_ns(node.pid)
+        before_bytes = rss_bytes(node)
         await client.send(feed)
         await asyncio.sleep(WRITE_S + LOOK_S)
         await quiet(node)
-        spent_us, grown = (cpu_ns(node.pid) - before_ns) / 1000, rss_bytes(node) - before_bytes
-        of = f"of {feed.alerts:,}"
-        table[f"a new alert, routed and grouped, {of}", "µs"][node.kind].append(spent_us / feed.alerts)
-        table[f"memory for an alert, {of}", "bytes"][node.kind].append(grown / feed.alerts)
+        spent_us = (cpu_ns(node.pid) - before_ns) / 1000
+        grown = rss_bytes(node) - before_bytes
+        size_text = f"of {feed.alerts:,}"
+        table[f"a new alert, routed and grouped, {size_text}", "µs"][node.kind].append(spent_us / feed.alerts)
+        table[f"memory for an alert, {size_text}", "bytes"][node.kind].append(grown / feed.alerts)
 
 
 async def _resend(clients: list[Client], feed: Feed, table: Table) -> None:
@@ -119,7 +124,7 @@ async def _crowd(client: Client, connections: int, feed: Feed) -> AsyncIterator[
 
     async def post() -> int:
         return sum(
-            await asyncio.gather(*(one.send(share) for one, share in zip(clients, shares, strict=True)))
+            await asyncio.gather(*(sender.send(share) for sender, share in zip(clients, shares, strict=True)))
         )
 
     yield post
@@ -136,20 +141,27 @@ def _reading(client: Client, path: str) -> Work:
 
 def _check_filter(node: Node, alerts: int) -> None:
     """A filter that selects something else would be a measurement of something else."""
-    found = len(fetch(node, FILTER))
-    if abs(found - alerts / 12) > 24:
-        raise RuntimeError(f"{node.kind} lists {found} alerts for a twelfth of {alerts}")
+    listed_count = len(fetch(node, FILTER))
+    if abs(listed_count - alerts / 12) > 24:
+        raise RuntimeError(f"{node.kind} lists {listed_count} alerts for a twelfth of {alerts}")
 
 
 def _number(value: float) -> str:
-    return f"{value:,.{0 if value >= 100 else 1 if value >= 10 else 2}f}"
+    if value >= 100:
+        return f"{value:,.0f}"
+    if value >= 10:
+        return f"{value:,.1f}"
+    return f"{value:,.2f}"
 
 
 def _row(name: str, unit: str, values: dict[str, list[float]]) -> str:
     def median(kind: str) -> str:
         return f"{_number(statistics.median(values[kind]))} {unit}" if kind in values else ""
 
-    ratios = [theirs / ours for ours, theirs in zip(values["amfast"], values.get("go", ()), strict=False)]
+    ratios = [
+        go_cost / amfast_cost
+        for amfast_cost, go_cost in zip(values["amfast"], values.get("go", ()), strict=False)
+    ]
     ratio = _number(statistics.median(ratios)) if ratios else ""
     spread = f"{_number(min(ratios))} to {_number(max(ratios))}" if ratios else ""
     return f"| {name} | {median('amfast')} | {median('go')} | {ratio} | {spread} | {median(BARE)} |"
@@ -162,9 +174,9 @@ def main() -> None:
     parser.add_argument("--repeats", type=int, default=5)
     parser.add_argument("--many", type=int, default=100_000, help="alerts of the second part")
     parser.add_argument("--many-repeats", type=int, default=3)
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
-    table = uvloop.run(measure(chosen.repeats, chosen.alerts, chosen.many_repeats, chosen.many))
+    table = uvloop.run(measure(flags.repeats, flags.alerts, flags.many_repeats, flags.many))
     print("| work | amfast | Alertmanager | times cheaper | range | system calls alone |")
     print("| --- | ---: | ---: | ---: | ---: | ---: |")
     for (name, unit), values in table.items():

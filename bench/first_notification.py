@@ -74,7 +74,8 @@ class _MailService(FriendlyMail):
 def _post(node: Node, groups: int) -> float:
     """Post one warning for each group, and return when that began."""
     alerts = [
-        {"labels": {"alertname": "Down", "instance": str(n), "severity": "warning"}} for n in range(groups)
+        {"labels": {"alertname": "Down", "instance": str(number), "severity": "warning"}}
+        for number in range(groups)
     ]
     connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=10)
     posted_s = time.monotonic()
@@ -89,7 +90,8 @@ def _service(kind: str, folder: Path) -> tuple[_Service | _MailService, Path]:
     authority = Authority(folder)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*authority.sign("outside", dns=("api.pushover.net",)))
-    return _MailService() if kind == "email" else _Service(kind, context), authority.file
+    service = _MailService() if kind == "email" else _Service(kind, context)
+    return service, authority.file
 
 
 def delays_s(kind: str, groups: int) -> dict[str, list[float]]:
@@ -139,12 +141,15 @@ def main() -> int:
         if "go" not in delays:
             say(f"this Alertmanager does not know {kind}")
             continue
-        ours_s, theirs_s = (
+        amfast_delays_s, go_delays_s = (
             [*delays.get(server, ()), *[inf] * groups][:groups] for server in ("amfast", "go")
         )
-        later_s = max(our_s - their_s for our_s, their_s in zip(ours_s, theirs_s, strict=True))
+        later_s = max(amfast_s - go_s for amfast_s, go_s in zip(amfast_delays_s, go_delays_s, strict=True))
         is_late |= later_s > LATE_S
-        print(f"| {kind} | {groups} | {ours_s[-1]:.2f} | {theirs_s[-1]:.2f} | {later_s:.2f} |", flush=True)
+        print(
+            f"| {kind} | {groups} | {amfast_delays_s[-1]:.2f} | {go_delays_s[-1]:.2f} | {later_s:.2f} |",
+            flush=True,
+        )
     return int(is_late)
 
 

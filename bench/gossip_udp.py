@@ -18,8 +18,8 @@ from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds, status, wa
 from tests.support.message_bodies import encode_body
 
 PINGS = 30_000
-PLACE_OF_SEQ_NO = 0x7FABCDEF
-ACK_BYTES = len(b"\x02" + encode_body(2, {"SeqNo": PLACE_OF_SEQ_NO, "Payload": b""}))
+SEQ_NO_MARKER = 0x7FABCDEF
+ACK_BYTES = len(b"\x02" + encode_body(2, {"SeqNo": SEQ_NO_MARKER, "Payload": b""}))
 NODE_CORE, LOAD_CORE = 0, 1
 
 
@@ -27,7 +27,7 @@ def ping_to(name: str, own_port: int) -> bytes:
     """A ping as a member sends it, to be answered to ``own_port``."""
     fields = {
         "Node": name.encode(),
-        "SeqNo": PLACE_OF_SEQ_NO,
+        "SeqNo": SEQ_NO_MARKER,
         "SourceAddr": b"\x7f\x00\x00\x01",
         "SourceNode": b"01JZ0000000000000000000000",
         "SourcePort": own_port,
@@ -56,22 +56,22 @@ class Bench:
             node = machine.node(kind, core=NODE_CORE, environment={"GOMAXPROCS": "1"})
             self.under_test[kind] = (node.pid, node.gossip_port, _name(node))
 
-    def ns_per_ping(self, who: str) -> float:
+    def ns_per_ping(self, kind: str) -> float:
         """One run. Raises RuntimeError when too many pings were lost to say anything."""
-        pid, port, name = self.under_test[who]
+        pid, port, name = self.under_test[kind]
         own_port = free_port()
         ping = ping_to(name, own_port)
-        seq_at = ping.index(PLACE_OF_SEQ_NO.to_bytes(4, "big"))
+        seq_at = ping.index(SEQ_NO_MARKER.to_bytes(4, "big"))
         command = [
             *("taskset", "-c", str(LOAD_CORE), self.program),
             *("load", str(port), str(own_port), str(self.pings), ping.hex(), str(seq_at)),
         ]
         before_ns = cpu_ns(pid)
-        ran = subprocess.run(command, check=True, capture_output=True, text=True, timeout=60)
+        generator = subprocess.run(command, check=True, capture_output=True, text=True, timeout=60)
         spent_ns = cpu_ns(pid) - before_ns
-        answered, lost = map(int, ran.stdout.split())
+        answered, lost = map(int, generator.stdout.split())
         if lost > self.pings // 20:
-            raise RuntimeError(f"{who}: {lost} of {self.pings} pings were not answered")
+            raise RuntimeError(f"{kind}: {lost} of {self.pings} pings were not answered")
         return spent_ns / answered
 
 
@@ -84,22 +84,22 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--pings", type=int, default=PINGS, help="in each run")
     parser.add_argument("--rounds", type=int, default=5)
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     if os.cpu_count() == 1:
         raise SystemExit("two cores are needed: one for the pings, one for the node")
     with Machine() as machine:
-        bench = Bench(machine, chosen.pings)
-        runs: dict[str, list[float]] = {who: [] for who in bench.under_test}
-        for who in bench.under_test:
-            bench.ns_per_ping(who)  # warms up
-        for _ in range(chosen.rounds):
-            for who, taken in runs.items():
-                taken.append(bench.ns_per_ping(who))
+        bench = Bench(machine, flags.pings)
+        runs: dict[str, list[float]] = {kind: [] for kind in bench.under_test}
+        for kind in bench.under_test:
+            bench.ns_per_ping(kind)  # warms up
+        for _ in range(flags.rounds):
+            for kind, costs_ns in runs.items():
+                costs_ns.append(bench.ns_per_ping(kind))
     floor = statistics.median(runs["system calls"])
-    print("| | processor time a ping | to the system calls |\n| --- | ---: | ---: |")
-    for who, taken in runs.items():
-        median = statistics.median(taken)
-        print(f"| {NAMES.get(who, who)} | {median / 1000:.1f} µs | {median / floor:.2f} |")
+    print("| | CPU time a ping | to the system calls |\n| --- | ---: | ---: |")
+    for kind, costs_ns in runs.items():
+        median = statistics.median(costs_ns)
+        print(f"| {NAMES.get(kind, kind)} | {median / 1000:.1f} µs | {median / floor:.2f} |")
 
 
 if __name__ == "__main__":

@@ -19,19 +19,19 @@ SETTLE_S = 15.0
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=int, default=30)
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     with Machine() as machine:
         nodes = start_cluster(machine)
         wait_for_members(nodes, NODES)
         time.sleep(SETTLE_S)
         before_ns = {node.pid: cpu_ns(node.pid) for node in nodes}
         started_s = time.monotonic()
-        time.sleep(chosen.seconds)
+        time.sleep(flags.seconds)
         seconds = time.monotonic() - started_s
         busy = {node.pid: (cpu_ns(node.pid) - before_ns[node.pid]) / seconds for node in nodes}
         memory = {node.pid: memory_kib(node.pid) for node in nodes}
         wait_for_members(nodes, NODES)
-    print("| | processor time a second | memory |\n| --- | ---: | ---: |")
+    print("| | CPU time a second | memory |\n| --- | ---: | ---: |")
     for kind in kinds():
         pids = [node.pid for node in nodes if node.kind == kind]
         median_us = statistics.median(busy[pid] for pid in pids) / 1000

@@ -45,17 +45,17 @@ def expression(number: int) -> tuple[str, str]:
 async def measure(count: int, alerts: int, rounds: int) -> None:
     """Print a table."""
     matchers = [[f"{name}=~{json.dumps(pattern)}"] for name, pattern in map(expression, range(count))]
-    rules = [{"source_matchers": one, "target_matchers": one} for one in matchers]
+    rules = [{"source_matchers": matcher_list, "target_matchers": matcher_list} for matcher_list in matchers]
     additions = {
         "none": "",
         f"{count:,} silences": "",
         f"{count:,} inhibition rules": f"inhibit_rules: {json.dumps(rules)}\n",
-        f"{count:,} routes": f"  routes: {json.dumps([{'matchers': one} for one in matchers])}\n",
+        f"{count:,} routes": f"  routes: {json.dumps([{'matchers': matcher_list} for matcher_list in matchers])}\n",
     }
     async with receiver() as url:
         with Machine() as machine:
-            configs = [CONFIG.replace("URL", url) + more for more in additions.values()]
-            clients = [Client.to(start(machine, "amfast", one, "--history.size=0")) for one in configs]
+            configs = [CONFIG.replace("URL", url) + addition for addition in additions.values()]
+            clients = [Client.to(start(machine, "amfast", config, "--history.size=0")) for config in configs]
             await asyncio.gather(
                 *(
                     _silence(Client.to(clients[1].node), range(i, count, _CONNECTIONS))
@@ -69,14 +69,19 @@ async def measure(count: int, alerts: int, rounds: int) -> None:
                 costs.append([await _new(client, feed) for client in clients])
             close(clients)
     print("| with regular expressions | a new alert and its flush | range |\n| --- | ---: | ---: |")
-    for name, its in zip(additions, zip(*costs, strict=True), strict=True):
-        print(f"| {name} | {statistics.median(its):.1f} µs | {min(its):.1f} to {max(its):.1f} |")
+    for name, costs_us in zip(additions, zip(*costs, strict=True), strict=True):
+        print(
+            f"| {name} | {statistics.median(costs_us):.1f} µs | {min(costs_us):.1f} to {max(costs_us):.1f} |"
+        )
 
 
 def _of_one_name(name: int, count: int) -> list[int]:
     """The numbers of so many alerts with the same alertname, which no other name has."""
     block = CLUSTERS * TEAMS
-    return [at // block * block * ALERTNAMES + name % ALERTNAMES * block + at % block for at in range(count)]
+    return [
+        index // block * block * ALERTNAMES + name % ALERTNAMES * block + index % block
+        for index in range(count)
+    ]
 
 
 async def _new(client: Client, feed: Feed) -> float:
@@ -108,9 +113,9 @@ def main() -> None:
     parser.add_argument("--count", type=int, default=10_000)
     parser.add_argument("--alerts", type=int, default=10_000, help="in each round")
     parser.add_argument("--rounds", type=int, default=7)
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
-    uvloop.run(measure(chosen.count, chosen.alerts, chosen.rounds))
+    uvloop.run(measure(flags.count, flags.alerts, flags.rounds))
 
 
 if __name__ == "__main__":

@@ -44,7 +44,8 @@ receivers:
 
 def post(node: Node, path: str, value: object = None) -> None:
     """Raises OSError unless the node accepts the request."""
-    body, headers = json.dumps(value).encode(), {"Content-Type": "application/json"}
+    body = json.dumps(value).encode()
+    headers = {"Content-Type": "application/json"}
     request = urllib.request.Request(f"http://127.0.0.1:{node.http_port}{path}", body, headers)
     urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
 
@@ -104,7 +105,7 @@ async def measure(minutes: int) -> None:
     with Machine() as machine:
         nodes = start(machine, sink.sockets[0].getsockname()[1], minutes)
         print(f"Process {os.getpid()}, nodes {[node.pid for node in nodes]}", file=sys.stderr)
-        print("| minute | MiB | MiB | MiB | alerts received | notifications | processor time, s |")
+        print("| minute | MiB | MiB | MiB | alerts received | notifications | CPU time, s |")
         print("| ---: " * 7 + "|", flush=True)
         began_s = time.monotonic()
         for step in range(1, minutes * SILENCES_A_MINUTE + 1):

@@ -50,9 +50,9 @@ async def measure(alerts: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--alerts", type=int, default=1_000_000)
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
-    uvloop.run(measure(chosen.alerts))
+    uvloop.run(measure(flags.alerts))
 
 
 if __name__ == "__main__":

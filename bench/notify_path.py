@@ -1,6 +1,6 @@
 """What a notification costs: many groups, each flushed to a webhook again and again, by both servers in turns.
 
-Groups come to be evenly over one interval, as alerts do, and each is flushed once in an interval. What is measured is
+Groups appear evenly over one interval, as alerts do, and each is flushed once in an interval. What is measured is
 the processor time of the server's process over one whole interval, and how late each notification came, from the
 time when its group was due.
 """
@@ -55,23 +55,24 @@ class Sink(asyncio.Protocol):
 
     def __init__(self, arrivals: Arrivals) -> None:
         self._arrivals = arrivals
-        self._held = b""
+        self._buffer = b""
         self._transport: asyncio.Transport
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = transport  # type: ignore[assignment]
 
     def data_received(self, data: bytes) -> None:
-        self._held += data
-        while (end := self._held.find(b"\r\n\r\n")) >= 0:
-            length = _LENGTH.search(self._held, 0, end)
-            whole = end + 4 + int(length[1] if length else 0)
-            if len(self._held) < whole:
+        self._buffer += data
+        while (end := self._buffer.find(b"\r\n\r\n")) >= 0:
+            length = _LENGTH.search(self._buffer, 0, end)
+            body_bytes = int(length[1]) if length else 0
+            request_bytes = end + 4 + body_bytes
+            if len(self._buffer) < request_bytes:
                 return
-            found = _INSTANCE.search(self._held, end, whole)
-            self._held = self._held[whole:]
-            if found:
-                self._arrivals.at_s.setdefault(int(found[1]), []).append(time.time())
+            instance = _INSTANCE.search(self._buffer, end, request_bytes)
+            self._buffer = self._buffer[request_bytes:]
+            if instance:
+                self._arrivals.at_s.setdefault(int(instance[1]), []).append(time.time())
             self._transport.write(_ANSWER)
 
 
@@ -111,7 +112,7 @@ def alert(number: int, now: datetime) -> bytes:
 
 
 async def run(kind: str, groups: int, interval_s: int) -> Result:
-    """Have the groups come to be over one interval, then measure the next."""
+    """Create the groups over one interval, then measure the next."""
     arrivals = Arrivals()
     port = free_port()
     server = await asyncio.get_running_loop().create_server(lambda: Sink(arrivals), "127.0.0.1", port)
@@ -147,7 +148,8 @@ async def run(kind: str, groups: int, interval_s: int) -> Result:
 async def _post_all(node: Node, groups: int, interval_s: int) -> list[float]:
     """Post one alert after the other, evenly; returns when each was taken."""
     client = Client(node, LoadConnection(Target("127.0.0.1", node.http_port), 60.0))
-    posted_s, began_s = [], time.monotonic()
+    posted_s = []
+    began_s = time.monotonic()
     for number in range(groups):
         await client.post("/api/v2/alerts", alert(number, datetime.now(UTC)))
         posted_s.append(time.time())
@@ -160,9 +162,7 @@ async def _post_all(node: Node, groups: int, interval_s: int) -> list[float]:
 
 async def measure(groups: int, interval_s: int) -> None:
     """Print a row for each server."""
-    print(
-        "| | processor time each | a group's first is late by | later ones by | 99 of 100 within | groups lost |"
-    )
+    print("| | CPU time each | a group's first is late by | later ones by | 99 of 100 within | groups lost |")
     print("| --- | ---: | ---: | ---: | ---: | ---: |")
     for kind in kinds():
         print((await run(kind, groups, interval_s)).line(), flush=True)
@@ -172,9 +172,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--groups", type=int, default=2000)
     parser.add_argument("--interval", type=int, default=10, metavar="SECONDS")
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
-    uvloop.run(measure(chosen.groups, chosen.interval))
+    uvloop.run(measure(flags.groups, flags.interval))
 
 
 if __name__ == "__main__":

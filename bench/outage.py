@@ -15,7 +15,7 @@ from processes import GO_ALERTMANAGER, NAMES, PYTHON, kinds
 from amfast.load.report import machine
 
 ROOT = Path(__file__).parents[1]
-CHARTS = {"cpu.svg": "The processor time of a node", "delay-firing.svg": "The delay of notifications"}
+CHARTS = {"cpu.svg": "The CPU time of a node", "delay-firing.svg": "The delay of notifications"}
 
 
 def measure(*flags: str) -> dict[str, str]:

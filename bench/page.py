@@ -1,4 +1,4 @@
-"""How soon the page can be used in a big outage: on a desktop, and on a phone with a weak connection.
+"""How soon the web UI can be used in a big outage: on a desktop, and on a phone with a weak connection.
 
 The phone has a processor four times slower and 1.6 Mbit/s with a delay of 150 ms. The front page is usable when the
 first group is there. The page of one group, to which notifications link, is usable when its first alerts and all its
@@ -53,9 +53,9 @@ NOTIFIED = 'alertmanager_notifications_total{integration="webhook"}'
 BATCH = 5_000
 SLOWER = 4
 LINE = {"offline": False, "latency": 150, "downloadThroughput": 200_000, "uploadThroughput": 93_750}
-_WATCH = """(wanted) => {
+_WATCH = """(selectors) => {
   new MutationObserver(() => {
-    if (!window.usable && wanted.every((one) => document.querySelector(one))) {
+    if (!window.usable && selectors.every((selector) => document.querySelector(selector))) {
       window.usable = performance.now();
     }
   }).observe(document, { subtree: true, childList: true });
@@ -86,7 +86,7 @@ _WATCH_ROW = """(words) => {
 
 
 class View(NamedTuple):
-    """An address of the page, and the elements that make it usable."""
+    """An address of the web UI, and the elements that make it usable."""
 
     address: str
     elements: tuple[str, ...]
@@ -148,7 +148,7 @@ def wait_until_usable(page: Page, session: CDPSession, url: str) -> None:
 
 
 def look(browser: Browser, url: str, view: View, *, is_phone: bool) -> tuple[float, float, float]:
-    """Milliseconds until the page is usable, kilobytes, and what a filter takes from Enter on."""
+    """Milliseconds until the view is usable, kilobytes, and what a filter takes from Enter on."""
     page, session = open_page(browser, view, is_phone=is_phone)
     received: list[float] = []
     session.on("Network.loadingFinished", lambda event: received.append(event["encodedDataLength"]))
@@ -171,16 +171,19 @@ def longest_task(browser: Browser, url: str, view: View, *, is_phone: bool) -> f
     page.context.close()
     # The browser draws its own windows in the same way.
     threads = {
-        (one["pid"], one["tid"]) for one in events if one["name"] == "CommitLoad" and url in str(one["args"])
+        (event["pid"], event["tid"])
+        for event in events
+        if event["name"] == "CommitLoad" and url in str(event["args"])
     }
-    tasks = [one["tdur"] for one in events if (one["pid"], one["tid"]) in threads and "tdur" in one]
-    return float(max(tasks)) / 1000 * (SLOWER if is_phone else 1)
+    tasks = [event["tdur"] for event in events if (event["pid"], event["tid"]) in threads and "tdur" in event]
+    slowdown = SLOWER if is_phone else 1
+    return float(max(tasks)) / 1000 * slowdown
 
 
 def evaluate(session: CDPSession, function: str) -> Any:  # noqa: ANN401 - any JSON value
     """What a function of the page gives. Playwright would load its own scripts there first, which is a long task."""
-    asked = {"expression": f"({function})()", "awaitPromise": True, "returnByValue": True}
-    return session.send("Runtime.evaluate", asked)["result"]["value"]
+    parameters = {"expression": f"({function})()", "awaitPromise": True, "returnByValue": True}
+    return session.send("Runtime.evaluate", parameters)["result"]["value"]
 
 
 def measure(browser: Browser, name: str, view: View, alerts: int, groups: int, rounds: int) -> None:
@@ -203,9 +206,11 @@ def measure(browser: Browser, name: str, view: View, alerts: int, groups: int, r
                 looks = [look(browser, node.url, view, is_phone=is_phone) for _ in range(rounds)]
                 usable, size, filtered = map(statistics.median, zip(*looks, strict=True))
                 task = min(longest_task(browser, node.url, view, is_phone=is_phone) for _ in range(rounds))
-                result = "" if math.isnan(filtered) else f"{filtered:.0f} ms"
+                filter_time = "" if math.isnan(filtered) else f"{filtered:.0f} ms"
                 device = "phone" if is_phone else "desktop"
-                print(f"| {name} | {device} | {usable:.0f} ms | {size:.0f} kB | {task:.0f} ms | {result} |")
+                print(
+                    f"| {name} | {device} | {usable:.0f} ms | {size:.0f} kB | {task:.0f} ms | {filter_time} |"
+                )
         finally:
             node.close()
 
@@ -238,9 +243,8 @@ def measure_balancer(browser: Browser, changes: int) -> None:
         page.wait_for_selector(".row")
         rounds = []
         for number in range(changes):
-            page.wait_for_timeout(
-                700 * (number % 5)
-            )  # The changes must not keep step with the page's timers.
+            # The changes must not keep step with the timers of the web UI.
+            page.wait_for_timeout(700 * (number % 5))
             rounds.append(delays_ms(page, teams[number % len(teams)].api, f"NewProblem{number:03}"))
         page.close()
     print("\n| through a balancer | shows after | at worst |")
@@ -259,19 +263,19 @@ def main() -> None:
     parser.add_argument("--group", type=int, nargs="*", default=(10_000, 50_000), help="alerts of one group")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--changes", type=int, default=15, help="new alerts behind the balancer")
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     with sync_playwright() as playwright:
         browser = launch(playwright)
         if browser is None:
             sys.exit("needs chromium")
         print("| | | usable | transferred | longest task | filter to result |")
         print("| --- | --- | ---: | ---: | ---: | ---: |")
-        if chosen.alerts:
-            measure(browser, "front page", FRONT, chosen.alerts, chosen.groups, chosen.rounds)
-        for alerts in chosen.group:
-            measure(browser, f"a group of {alerts:,}", GROUP, alerts, 1, chosen.rounds)
-        if chosen.changes:
-            measure_balancer(browser, chosen.changes)
+        if flags.alerts:
+            measure(browser, "front page", FRONT, flags.alerts, flags.groups, flags.rounds)
+        for alerts in flags.group:
+            measure(browser, f"a group of {alerts:,}", GROUP, alerts, 1, flags.rounds)
+        if flags.changes:
+            measure_balancer(browser, flags.changes)
         browser.close()
 
 

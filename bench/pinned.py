@@ -42,5 +42,5 @@ def start(machine: Machine, kind: str, config: str = CONFIG, *flags: str) -> Nod
 def _answers(machine: Machine, node: Node) -> bool:
     if not machine.runs(node.pid):
         raise RefusedError(f"{node.kind} does not start")
-    found: list[object] = fetch(node, "/api/v2/alerts")
-    return found == []
+    alerts: list[object] = fetch(node, "/api/v2/alerts")
+    return alerts == []

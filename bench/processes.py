@@ -68,12 +68,8 @@ class Machine:
     ) -> int:
         """Start a program, on one core if asked, its output in a file; returns its pid."""
         if core is not None:
-            command = [
-                "taskset",
-                "-c",
-                str(core),
-                *command,
-            ]  # replaces itself with the program: the pid stays
+            # taskset replaces itself with the program, so the pid stays.
+            command = ["taskset", "-c", str(core), *command]
         with (self.folder / f"{len(self._children)}.log").open("wb") as log:
             child = subprocess.Popen(
                 command, stdout=log, stderr=log, env=os.environ | (environment or {}), cwd=self.folder
@@ -111,12 +107,14 @@ class Machine:
             f"--cluster.listen-address=127.0.0.1:{gossip_port}",
             f"--cluster.advertise-address=127.0.0.1:{gossip_port}",
         ]
+        if alone:
+            gossip = ["--cluster.listen-address="]
         command = [
             *program,
             f"--config.file={folder}/alertmanager.yml",
             f"--storage.path={folder}/data",
             f"--web.listen-address=127.0.0.1:{http_port}",
-            *(["--cluster.listen-address="] if alone else gossip),
+            *gossip,
             "--log.level=error",
             *(f"--cluster.peer={peer}" for peer in peers),
             *flags,
@@ -129,7 +127,7 @@ class Machine:
 def free_port() -> int:
     """A port free for TCP and UDP, below those that the system gives to clients."""
     for port in range(20_000 + os.getpid() % 5000, 32_000):
-        if port in _given:
+        if port in _used_ports:
             continue
         with (
             contextlib.suppress(OSError),
@@ -138,18 +136,18 @@ def free_port() -> int:
         ):
             tcp.bind(("127.0.0.1", port))
             udp.bind(("127.0.0.1", port))
-            _given.add(port)
+            _used_ports.add(port)
             return port
     raise RuntimeError("no free port")
 
 
-_given: set[int] = set()
+_used_ports: set[int] = set()
 
 
 def status(node: Node) -> dict[str, Any]:
     """What the node says about its cluster. Raises OSError while it does not answer."""
-    found: dict[str, Any] = json.loads(get(node, "/api/v2/status"))["cluster"]
-    return found
+    cluster: dict[str, Any] = json.loads(get(node, "/api/v2/status"))["cluster"]
+    return cluster
 
 
 def get(node: Node, path: str) -> bytes:

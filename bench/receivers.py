@@ -39,7 +39,7 @@ receivers: [{{name: r, {kind}_configs: [{{{entry}}}]}}{receivers}]
 """
 _WITH_RATES: Final = ("slack", "telegram", "discord", "msteams", "msteamsv2", "wechat")
 """amfast keeps the rate of these kinds, so each group needs a destination of its own."""
-_SETTLE_S: Final = 2.0
+_WARM_UP_S: Final = 2.0
 _APART_S: Final = 0.5
 _REPLIES: Final[dict[str, Reply]] = {
     "sns": (
@@ -73,16 +73,16 @@ class _MailSession(asyncio.Protocol):
         *pieces, self._buffer = (self._buffer + data).split(self._end)
         answers = []
         while pieces:
-            one = pieces.pop(0)
+            piece = pieces.pop(0)
             if self._end == _MAIL_END:
                 self._count()
                 self._end = b"\r\n"
                 answers.append(b"250 queued\r\n")
-            elif one == b"DATA":
+            elif piece == b"DATA":
                 self._end = _MAIL_END
                 answers.append(b"354 go on\r\n")
             else:
-                answers.append(_ANSWERS.get(one[:4], b"250 yes\r\n"))
+                answers.append(_ANSWERS.get(piece[:4], b"250 yes\r\n"))
         self._transport.write(b"".join(answers))
 
 
@@ -105,14 +105,14 @@ def _outside(kind: str, folder: Path) -> Iterator[tuple[Callable[[], int], str]]
     authority = Authority(folder)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*authority.sign("outside", dns=("api.pushover.net",)))
-    place = RecordingServer(replies=[_REPLIES.get(kind, ACCEPTED)], tls=context)
-    neighbourhood = Neighbourhood([place])
+    service = RecordingServer(replies=[_REPLIES.get(kind, ACCEPTED)], tls=context)
+    neighbourhood = Neighbourhood([service])
     controller = _MailServer(None, hostname="127.0.0.1", port=free_port())
     controller.start()
     try:
         yield (
-            lambda: len(place.seen) // _REQUESTS.get(kind, 1) + controller.count,
-            entry(kind, controller.port if kind == "email" else place.port, authority.file),
+            lambda: len(service.seen) // _REQUESTS.get(kind, 1) + controller.count,
+            entry(kind, controller.port if kind == "email" else service.port, authority.file),
         )
     finally:
         controller.stop()
@@ -126,20 +126,20 @@ def _alerts(groups: int, alerts: int) -> bytes:
             {
                 "labels": {
                     "alertname": "HighLatency",
-                    "instance": str(n),
+                    "instance": str(group),
                     "severity": "critical",
                     "cluster": "eu-1",
                     **({"pod": f"api-{pod}"} if alerts > 1 else {}),
                 },
                 "annotations": {
-                    "summary": f"latency of {n} is high",
+                    "summary": f"latency of {group} is high",
                     "runbook": "https://runbooks.example/latency",
                 },
                 "startsAt": now.isoformat(),
                 "endsAt": (now + timedelta(hours=1)).isoformat(),
                 "generatorURL": "http://prometheus.example:9090/graph?g0.expr=latency",
             }
-            for n in range(groups)
+            for group in range(groups)
             for pod in range(alerts)
         ]
     ).encode()
@@ -154,12 +154,15 @@ def _post(node: Node, alerts: bytes) -> None:
 
 def _config(kind: str, entry: str, groups: int) -> str:
     destinations = groups if kind in _WITH_RATES else 0
-    own = {n: re.sub(r"(127\.0\.0\.1:\d+)", rf"\1/{n}", entry) for n in range(destinations)}
+    entries = {group: re.sub(r"(127\.0\.0\.1:\d+)", rf"\1/{group}", entry) for group in range(destinations)}
     return _CONFIG.format(
         kind=kind,
         entry=entry,
-        routes=", ".join(f"{{receiver: r{n}, matchers: [instance={n}]}}" for n in own),
-        receivers="".join(f", {{name: r{n}, {kind}_configs: [{{{its}}}]}}" for n, its in own.items()),
+        routes=", ".join(f"{{receiver: r{group}, matchers: [instance={group}]}}" for group in entries),
+        receivers="".join(
+            f", {{name: r{group}, {kind}_configs: [{{{group_entry}}}]}}"
+            for group, group_entry in entries.items()
+        ),
     )
 
 
@@ -178,8 +181,8 @@ def costs_us(servers: Sequence[str], kind: str, groups: int, alerts: int, second
         outside = {server: stack.enter_context(_outside(kind, folder / server)) for server in servers}
         machine = stack.enter_context(Machine())
         nodes = {
-            server: _started(server, machine, _config(kind, its_entry, groups))
-            for server, (_, its_entry) in outside.items()
+            server: _started(server, machine, _config(kind, server_entry, groups))
+            for server, (_, server_entry) in outside.items()
         }
         # No server gets alerts before all run, or a slow start would use up the rate of a destination.
         for node in filter(None, nodes.values()):
@@ -192,7 +195,7 @@ def costs_us(servers: Sequence[str], kind: str, groups: int, alerts: int, second
                 server: (outside[server][0](), cpu_ns(node.pid)) for server, node in nodes.items() if node
             }
 
-        time.sleep(_SETTLE_S)
+        time.sleep(_WARM_UP_S)
         before = look()
         time.sleep(seconds)
         after = look()
@@ -223,12 +226,12 @@ def main() -> None:
     for kind in arguments.kinds:
         say(kind)
         costs = costs_us(list(kinds()), kind, groups, arguments.alerts, arguments.seconds)
-        ours, theirs = costs.get("amfast"), costs.get("go")
-        if ours is None:
+        amfast_us, go_us = costs.get("amfast"), costs.get("go")
+        if amfast_us is None:
             print(f"| {kind} | does not start or send; is its extra installed? | - | - |", flush=True)
             continue
-        beside = f"{theirs:,.0f} µs | {theirs / ours:.1f}" if theirs else "|"
-        print(f"| {kind} | {ours:,.0f} µs | {beside} |", flush=True)
+        beside = f"{go_us:,.0f} µs | {go_us / amfast_us:.1f}" if go_us else "|"
+        print(f"| {kind} | {amfast_us:,.0f} µs | {beside} |", flush=True)
 
 
 if __name__ == "__main__":

@@ -32,12 +32,12 @@ def main() -> int:
     failed: list[str] = []
     for script in (scripts[name] for name in names):
         say(script)
-        done = subprocess.run(
+        process = subprocess.run(
             [sys.executable, script], stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT
         )
-        if done.returncode:
+        if process.returncode:
             failed.append(script)
-        printed = "This could not be measured.\n" if done.returncode else done.stdout
+        printed = "This could not be measured.\n" if process.returncode else process.stdout
         print(printed, flush=True)
         fill(script, printed)
     say(f"failed: {', '.join(failed)}" if failed else f"{PAGE.relative_to(ROOT)} has the new figures")

@@ -41,8 +41,8 @@ def cluster(kind: str = "amfast", *flags: str) -> Iterator[tuple[Machine, list[N
 
 
 def metric(node: Node, name: str) -> float:
-    found = re.search(rf"^{name} (\S+)$", get(node, f"/metrics?name[]={name}").decode(), re.MULTILINE)
-    return float(found[1]) if found else 0.0
+    match = re.search(rf"^{name} (\S+)$", get(node, f"/metrics?name[]={name}").decode(), re.MULTILINE)
+    return float(match[1]) if match else 0.0
 
 
 def taken(node: Node) -> float:
@@ -68,21 +68,24 @@ def system_calls_s(size: int, exchanges: int) -> float:
         far = server.accept()[0]
         for end in (near, far):
             end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        room = memoryview(bytearray(1 << 15))
+        buffer = memoryview(bytearray(1 << 15))
         began_s = time.process_time()
         for _ in range(exchanges):
-            far.recv_into(room, near.send(b"?"))
-            left = size // exchanges
-            while left > 0:
-                left -= near.recv_into(room, far.send(room[: min(left, len(room))]), socket.MSG_WAITALL)
+            far.recv_into(buffer, near.send(b"?"))
+            bytes_left = size // exchanges
+            while bytes_left > 0:
+                bytes_left -= near.recv_into(
+                    buffer, far.send(buffer[: min(bytes_left, len(buffer))]), socket.MSG_WAITALL
+                )
         far.close()
         return time.process_time() - began_s
 
 
-async def single(_chosen: argparse.Namespace) -> None:
+async def single(_flags: argparse.Namespace) -> None:
     """One alert at a time is posted to one node, until both others list it."""
     with cluster() as (_, nodes):
-        clients, times_ms = [Client.to(node) for node in nodes], []
+        clients = [Client.to(node) for node in nodes]
+        times_ms = []
         for number in range(60):
             await asyncio.sleep(0.1)
             began_s = time.monotonic()
@@ -102,9 +105,9 @@ async def single(_chosen: argparse.Namespace) -> None:
     print(f"The system calls of its six requests take {floor_ms:.1f} ms.")
 
 
-async def storm(chosen: argparse.Namespace) -> None:
+async def storm(flags: argparse.Namespace) -> None:
     """New alerts are posted to one node while all are asked for their health; then a fourth node joins."""
-    feed = Feed(range(chosen.alerts), BATCH)
+    feed = Feed(range(flags.alerts), BATCH)
     with cluster() as (machine, nodes):
         waits_s = [0.0]
 
@@ -116,7 +119,8 @@ async def storm(chosen: argparse.Namespace) -> None:
                 await asyncio.sleep(0.01)
 
         probes = [asyncio.create_task(probe(Client.to(node))) for node in nodes]
-        began_s, before_s = time.monotonic(), [cpu_s([node]) for node in nodes]
+        began_s = time.monotonic()
+        before_s = [cpu_s([node]) for node in nodes]
         await Client.to(nodes[0]).send(feed)
         await until_taken(nodes[1:], feed.alerts)
         took_s = time.monotonic() - began_s
@@ -138,7 +142,8 @@ async def storm(chosen: argparse.Namespace) -> None:
 
 async def repeat(feed: Feed, clients: Sequence[Client], period_s: float, rounds: int) -> None:
     """Post the feed to each client once in each period, spread over it as the groups of rules are."""
-    head, began_s = clients[0].connection.target.post_head(), time.monotonic()
+    head = clients[0].connection.target.post_head()
+    began_s = time.monotonic()
     for number, batch in enumerate(feed.batches * rounds):
         if (early_s := began_s + number * period_s / len(feed.batches) - time.monotonic()) > LOOK_S:
             await asyncio.sleep(early_s)
@@ -161,12 +166,12 @@ async def repeat_us(feed: Feed, nodes: Sequence[Node], targets: int, period_s: f
     return cost_us
 
 
-async def to_all(chosen: argparse.Namespace) -> None:
+async def to_all(flags: argparse.Namespace) -> None:
     """Alerts are repeated to all nodes of two clusters at the same time, one with sharing and one without."""
-    feed = Feed(range(chosen.alerts), BATCH)
+    feed = Feed(range(flags.alerts), BATCH)
     with cluster() as (_, sharing), cluster("amfast", OFF) as (_, apart):
         with_us, without_us = await asyncio.gather(
-            *(repeat_us(feed, nodes, 3, chosen.period, chosen.rounds) for nodes in (sharing, apart))
+            *(repeat_us(feed, nodes, 3, flags.period, flags.rounds) for nodes in (sharing, apart))
         )
     print(
         f"- A repeat of one of {feed.alerts:,} alerts that is sent to all nodes takes them {with_us:.1f} µs together,",
@@ -174,12 +179,12 @@ async def to_all(chosen: argparse.Namespace) -> None:
     )
 
 
-async def to_one(chosen: argparse.Namespace) -> None:
+async def to_one(flags: argparse.Namespace) -> None:
     """Alerts are repeated to one of three amfast nodes, and to each of three Go nodes."""
-    feed = Feed(range(chosen.alerts), BATCH)
+    feed = Feed(range(flags.alerts), BATCH)
     with cluster() as (_, nodes):
-        ours_us = await repeat_us(feed, nodes, 1, chosen.period, chosen.rounds)
-    print(f"- Sent to one node, it takes the three {ours_us:.1f} µs.")
+        amfast_us = await repeat_us(feed, nodes, 1, flags.period, flags.rounds)
+    print(f"- Sent to one node, it takes the three {amfast_us:.1f} µs.")
     if GO_ALERTMANAGER:
         with cluster("go") as (_, nodes):
             clients = [Client.to(node) for node in nodes]
@@ -189,13 +194,13 @@ async def to_one(chosen: argparse.Namespace) -> None:
                 await asyncio.gather(*map(quiet, nodes))
             go_us = (cpu_s(nodes) - before_s) / feed.alerts * 1e6
         print(
-            f"  Three Alertmanagers that each get it take {go_us:.0f} µs, {go_us / ours_us:.0f} times as much."
+            f"  Three Alertmanagers that each get it take {go_us:.0f} µs, {go_us / amfast_us:.0f} times as much."
         )
 
 
-async def million(chosen: argparse.Namespace) -> None:
+async def million(flags: argparse.Namespace) -> None:
     """The storm with ten times as many alerts."""
-    await storm(argparse.Namespace(alerts=10 * chosen.alerts))
+    await storm(argparse.Namespace(alerts=10 * flags.alerts))
 
 
 PARTS = {"single": single, "storm": storm, "million": million, "to-all": to_all, "to-one": to_one}
@@ -207,10 +212,10 @@ def main() -> None:
     parser.add_argument("--alerts", type=int, default=100_000)
     parser.add_argument("--period", type=float, default=15.0)
     parser.add_argument("--rounds", type=int, default=3)
-    chosen = parser.parse_args()
-    for part in chosen.parts:
+    flags = parser.parse_args()
+    for part in flags.parts:
         say(part)
-        asyncio.run(PARTS[part](chosen))
+        asyncio.run(PARTS[part](flags))
 
 
 if __name__ == "__main__":

@@ -42,11 +42,11 @@ class Api:
         return answer.status == http.HTTPStatus.OK
 
 
-def seconds_until_seen(setter: Api, others: list[Api], number: int) -> float:
+def seconds_until_seen(setter: Api, peers: list[Api], number: int) -> float:
     """The time until the last of the other nodes shows a silence. Raises TimeoutError."""
     silence_id = setter.set_silence(number)
     set_at_s = time.monotonic()
-    unseen = list(others)
+    unseen = list(peers)
     while unseen:
         unseen = [api for api in unseen if not api.has(silence_id)]
         if time.monotonic() - set_at_s > TIMEOUT_S:
@@ -64,23 +64,24 @@ def row(kind: str, silences: int) -> str:
         wait_for_members(nodes, 3)
         wait_for(lambda: all(status(node)["status"] == "ready" for node in nodes), 60)
         apis = [Api(node) for node in nodes]
-        taken = []
+        delays_s = []
         for number in range(silences):
             setter = apis[number % 3]
-            taken.append(seconds_until_seen(setter, [api for api in apis if api is not setter], number))
+            delays_s.append(seconds_until_seen(setter, [api for api in apis if api is not setter], number))
             time.sleep(chance.uniform(0.1, 0.5))  # at any point of the gossip interval
-    milliseconds = sorted(1000 * seconds for seconds in taken)
-    median, most = statistics.median(milliseconds), milliseconds[int(0.95 * len(taken))]
-    return f"| {NAMES[kind]} | {median:.0f} ms | {most:.0f} ms | {milliseconds[-1]:.0f} ms |"
+    milliseconds = sorted(1000 * seconds for seconds in delays_s)
+    median = statistics.median(milliseconds)
+    p95 = milliseconds[int(0.95 * len(delays_s))]
+    return f"| {NAMES[kind]} | {median:.0f} ms | {p95:.0f} ms | {milliseconds[-1]:.0f} ms |"
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--silences", type=int, default=45)
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     print("| | median | 95 of 100 within | all within |\n| --- | ---: | ---: | ---: |")
     for kind in kinds():
-        print(row(kind, chosen.silences))
+        print(row(kind, flags.silences))
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ class Sink(asyncio.Protocol):
     """A receiver that accepts every notification."""
 
     def __init__(self) -> None:
-        self._left = 0
+        self._body_bytes_left = 0
         self._head = b""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -21,16 +21,17 @@ class Sink(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         """A request comes after the answer to the one before."""
-        if self._left == 0:
+        if self._body_bytes_left == 0:
             head, end, body = (self._head + data).partition(b"\r\n\r\n")
             if not end:
                 self._head = head
                 return
-            self._head, data = b"", body
+            self._head = b""
+            data = body
             length = re.search(rb"(?i)content-length: *(\d+)", head)
-            self._left = int(length[1]) if length else 0
-        self._left -= len(data)
-        if self._left == 0:
+            self._body_bytes_left = int(length[1]) if length else 0
+        self._body_bytes_left -= len(data)
+        if self._body_bytes_left == 0:
             self._transport.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
 
 

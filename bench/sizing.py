@@ -44,17 +44,18 @@ async def resident_bytes(clients: list[Client], after_s: float) -> float:
     return sum(memory_kib(client.node.pid)[0] for client in clients) * 1024 / NODES
 
 
-def print_row(count: int, what: str, empty: float, filled: float) -> None:
-    say(f"{count:,} {what}")
+def print_row(count: int, contents: str, empty: float, filled: float) -> None:
+    say(f"{count:,} {contents}")
     print(
-        f"| {count:,} {what} | {filled / 2**20:,.0f} MiB | {(filled - empty) / count:,.0f} bytes |",
+        f"| {count:,} {contents} | {filled / 2**20:,.0f} MiB | {(filled - empty) / count:,.0f} bytes |",
         flush=True,
     )
 
 
 async def alerts(sizes: list[int]) -> None:
     async with cluster() as clients:
-        empty, sent = await resident_bytes(clients, 2), 0
+        empty = await resident_bytes(clients, 2)
+        sent = 0
         print(f"| nothing | {empty / 2**20:.0f} MiB | |")
         for size in sorted(sizes):
             for first in range(sent, size, FEED_ALERTS):
@@ -75,19 +76,19 @@ async def silences(count: int, *, is_regex: bool) -> None:
             await clients[0].post("/api/v2/silences", json.dumps(silence).encode())
         # A node may put off the work for a silence until there is an alert.
         await clients[0].send(Feed(range(1), 1, age_s=0))
-        what = "silences with an expression" if is_regex else "silences"
-        print_row(count, what, empty, await resident_bytes(clients, 4))
+        contents = "silences with an expression" if is_regex else "silences"
+        print_row(count, contents, empty, await resident_bytes(clients, 4))
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--alerts", type=int, nargs="+", default=[10_000, 77_500, 200_000])
     parser.add_argument("--silences", type=int, default=3000)
-    chosen = parser.parse_args()
+    flags = parser.parse_args()
     print("| a node holds | memory | for each |\n| --- | ---: | ---: |")
-    asyncio.run(alerts(chosen.alerts))
+    asyncio.run(alerts(flags.alerts))
     for is_regex in (False, True):
-        asyncio.run(silences(chosen.silences, is_regex=is_regex))
+        asyncio.run(silences(flags.silences, is_regex=is_regex))
 
 
 if __name__ == "__main__":

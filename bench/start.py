@@ -29,18 +29,18 @@ def main() -> None:
     parser.add_argument(
         "--installed", action="store_true", help="the amfast that this Python has installed, not this tree"
     )
-    chosen = parser.parse_args()
-    environment = {"PYTHONPATH": ""} if chosen.installed else {}
-    found: dict[str, list[tuple[float, float, float]]] = {kind: [] for kind in kinds()}
+    flags = parser.parse_args()
+    environment = {"PYTHONPATH": ""} if flags.installed else {}
+    figures_by_kind: dict[str, list[tuple[float, float, float]]] = {kind: [] for kind in kinds()}
     with tempfile.TemporaryDirectory() as bytecode:
         os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
         os.environ["PYTHONPYCACHEPREFIX"] = bytecode
         start("amfast", 0.0, environment)  # compiles the modules
-        for _ in range(chosen.starts):
-            for kind, figures in found.items():
-                figures.append(start(kind, chosen.idle, environment))
-    print("| | processor time | ready after | memory |\n| --- | ---: | ---: | ---: |")
-    for kind, figures in found.items():
+        for _ in range(flags.starts):
+            for kind, figures in figures_by_kind.items():
+                figures.append(start(kind, flags.idle, environment))
+    print("| | CPU time | ready after | memory |\n| --- | ---: | ---: | ---: |")
+    for kind, figures in figures_by_kind.items():
         busy_ms, seconds, mib = (middle(figures, column) for column in range(3))
         print(f"| {NAMES[kind]} | {busy_ms:.0f} ms | {seconds * 1000:.0f} ms | {mib:.0f} MiB |")
 
@@ -51,13 +51,14 @@ def start(kind: str, idle_s: float, environment: dict[str, str]) -> tuple[float,
         began_s = time.monotonic()
         node = machine.node(kind, config=CONFIG, environment=environment)
         wait_for(lambda: bool(get(node, "/-/ready")), READY_TIMEOUT_S, pause_s=0.005)
-        busy_ms, seconds = cpu_ns(node.pid) / 1e6, time.monotonic() - began_s
+        busy_ms = cpu_ns(node.pid) / 1e6
+        seconds = time.monotonic() - began_s
         time.sleep(idle_s)
         return busy_ms, seconds, memory_kib(node.pid)[0] / 1024
 
 
 def middle(figures: Sequence[tuple[float, float, float]], column: int) -> float:
-    return statistics.median(one[column] for one in figures)
+    return statistics.median(row[column] for row in figures)
 
 
 if __name__ == "__main__":

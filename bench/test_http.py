@@ -56,33 +56,33 @@ def connection(*, remembers: bool) -> tuple[ServerConnection, ServerContext, Tra
 
     transport = Transport()
     shared = ServerContext(handler, Clock(), logging.getLogger("bench"))  # type: ignore[arg-type]
-    made = ServerConnection(shared)
-    made.connection_made(transport)  # type: ignore[arg-type]
-    return made, shared, transport
+    protocol = ServerConnection(shared)
+    protocol.connection_made(transport)  # type: ignore[arg-type]
+    return protocol, shared, transport
 
 
 @pytest.mark.parametrize("body_bytes", [880, 56 * 1024, 225 * 1024])
 def test_a_request_whose_head_is_known(benchmark: BenchmarkFixture, body_bytes: int) -> None:
-    made, shared, transport = connection(remembers=True)
+    protocol, shared, transport = connection(remembers=True)
     request = HEAD % body_bytes + b"x" * body_bytes
     shared.pad[: len(request)] = request
 
     def arrive() -> None:
-        made.get_buffer(-1)
-        made.buffer_updated(len(request))
+        protocol.get_buffer(-1)
+        protocol.buffer_updated(len(request))
 
     benchmark(arrive)
     assert transport.written.startswith(b"HTTP/1.1 200 OK\r\n")
 
 
 def test_a_request_whose_head_is_new(benchmark: BenchmarkFixture) -> None:
-    made, shared, transport = connection(remembers=False)
+    protocol, shared, transport = connection(remembers=False)
     numbers = iter(range(10_000_000))
 
     def arrive() -> None:
         request = HEAD.replace(b"3.5.0", b"%d" % next(numbers)) % 880 + b"x" * 880
         shared.pad[: len(request)] = request
-        made.buffer_updated(len(request))
+        protocol.buffer_updated(len(request))
 
     benchmark(arrive)
     assert transport.written.startswith(b"HTTP/1.1 200 OK\r\n")

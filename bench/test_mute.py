@@ -133,15 +133,15 @@ def test_a_known_target_among_ten_thousand_sources(benchmark: BenchmarkFixture) 
 
 def silences(specs: Callable[[int], tuple[MatcherSpec, ...]], count: int = MANY) -> Silences:
     numbers = itertools.count()
-    found = Silences(
+    store = Silences(
         clock=Clock(),  # type: ignore[arg-type]
         retention_ns=HOUR_NS,
         new_id=lambda: f"id-{next(numbers)}",
         log=logging.getLogger("bench"),
     )
     for n in range(count):
-        found.set(Silence("", (specs(n),), NOW_NS, NOW_NS + HOUR_NS, 0, "me", "why", {}))
-    return found
+        store.set(Silence("", (specs(n),), NOW_NS, NOW_NS + HOUR_NS, 0, "me", "why", {}))
+    return store
 
 
 LOADED = 120_000
@@ -189,8 +189,8 @@ def test_one_route_of_many_takes_an_alert(benchmark: BenchmarkFixture, routes: i
 
     children = tuple(RouteConfig(receiver=f"r{n}", matchers=matchers(n)) for n in range(routes))
     root = build_routes(RouteConfig(receiver="r", routes=children))
-    (found,) = benchmark(root.match, make_labels(LABELS))
-    assert found.options.receiver == "r17"
+    (route,) = benchmark(root.match, make_labels(LABELS))
+    assert route.options.receiver == "r17"
 
 
 def test_build_five_thousand_routes(benchmark: BenchmarkFixture) -> None:
@@ -202,6 +202,7 @@ def test_build_five_thousand_routes(benchmark: BenchmarkFixture) -> None:
 @pytest.mark.parametrize("names", [100, 1000, 60_000])
 def test_one_of_many_names_is_searched_for_in_a_mebibyte(benchmark: BenchmarkFixture, names: int) -> None:
     rng = random.Random(1)
-    hosts, message = words(rng, names), " ".join(rng.choices(words(rng, 5000), k=(1 << 20) // 9))
+    hosts = words(rng, names)
+    message = " ".join(rng.choices(words(rng, 5000), k=(1 << 20) // 9))
     pattern = Pattern(f"(?i).*({'|'.join(hosts)}):[0-9]+.*")
     assert benchmark(pattern.matches, f"{message} {hosts[-1]}:9100")
