@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import logging
 from dataclasses import dataclass, field
+from itertools import combinations
 from random import Random
 
 from amfast.alerts.store import AlertStore
@@ -31,6 +32,8 @@ class _Alert:
 
     fires: bool = False
     ends_ns: int = 0
+    firing_ends_ns: set[int] = field(default_factory=set)
+    """The ends of all reports that some clock has taken for firing. A node may still have any of them."""
     changed_us: int = 0
     knowing: set[tuple[int, int]] = field(default_factory=set)
     """The processes, by node and life, that have had the end of the last report."""
@@ -80,13 +83,18 @@ class Balancer:
         node.post(body)
         self._reference.post(body, RESOLVE_TIMEOUT_NS)
         self._look_at_reference()
-        ends = {stored.labels["alertname"]: stored.ends_at_ns for stored in node.app.store}
-        over_ns = self._clock.now_ns() - self._world.promises.skew_s * NS
+        now_ns, skew_ns = self._clock.now_ns(), self._world.promises.skew_s * NS
         for posted in json.loads(body):
-            alert = self._alerts[name := posted["labels"]["alertname"]]
+            alert = self._alerts[posted["labels"]["alertname"]]
             alert.knowing, alert.is_lost = {(node.index, node.lives)}, False
-            # Of two ends in the past a node keeps the later one, which may be that of an expired copy.
-            alert.is_resolved = max(alert.ends_ns, ends.get(name, 0)) < over_ns
+            # Of two ends in the past a node keeps the later one, which may be that of a copy that has just expired.
+            # One node's clock may have set that end, and another's judges it.
+            may_just_have_expired = any(
+                abs(end_ns - now_ns) <= 2 * skew_ns for end_ns in alert.firing_ends_ns
+            )
+            alert.is_resolved = alert.ends_ns < now_ns - skew_ns and not may_just_have_expired
+            if alert.ends_ns >= now_ns - skew_ns:
+                alert.firing_ends_ns.add(alert.ends_ns)
 
     def _post_for_a_week(self, name: str, fires: bool, end_s: float) -> None:
         """Post an alert or its resolution once, as a person does."""
@@ -127,15 +135,14 @@ class Balancer:
     def _note_partitions(self) -> None:
         """Have the other checkers treat nodes that do not reach each other as nodes that Prometheus does not reach."""
         world = self._world
-        pairs = [(one, other) for other in range(len(world.nodes)) for one in range(other)]
+        pairs = combinations(range(len(world.nodes)), 2)
         is_apart = any(world.troubles.well_since_us("gossip", *pair) is None for pair in pairs)
         if is_apart != self._is_apart:
             self._is_apart = is_apart
+            note_trouble = world.troubles.begin if is_apart else world.troubles.end
             for sender in world.senders:
                 for node in world.nodes:
-                    (world.troubles.begin if is_apart else world.troubles.end)(
-                        "heard", sender.index, node.index
-                    )
+                    note_trouble("heard", sender.index, node.index)
 
     def _look_at_reference(self) -> None:
         now_ns = self._clock.now_ns()

@@ -37,8 +37,8 @@ class MissedNotifications:
         """This is the last time at which a Prometheus did not reach some node."""
         self._nobody_us = 0
         """This is the last time at which no process was running. Earlier notifications may be forgotten."""
-        self._forgotten: set[int] = set()
-        """The numbers of notifications that may have been only in the log of a data folder that is lost."""
+        self._forgotten: set[tuple[str, int]] = set()
+        """By receiver and number, the notifications that may have been only in a data folder that is lost."""
         world.loss_watchers.append(self._on_loss)
         world.notification_watchers.append(self.on_notification)
         world.serving_watchers.append(self.on_serving)
@@ -68,8 +68,8 @@ class MissedNotifications:
         since_us = min((us for us in reached if us is not None), default=world.now_us)
         if loss == "everything" and world.now_us - since_us < world.promises.equal_s * MILLION:
             self._forgotten.update(
-                notification.number
-                for _, notification in self._last.values()
+                (receiver, notification.number)
+                for (receiver, _), (_, notification) in self._last.items()
                 if notification.node == node.index and notification.time_us <= since_us
             )
 
@@ -143,7 +143,7 @@ class MissedNotifications:
         was_firing, notification = last
         if notification.number not in self._world.receivers[receiver].logged:
             return False  # The node died before the answer, so the log still has the previous notification.
-        if notification.number in self._forgotten:
+        if (receiver, notification.number) in self._forgotten:
             return False
         if rule.fires:
             return not was_firing
