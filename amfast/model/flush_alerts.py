@@ -43,7 +43,7 @@ fingerprint.
 """
 
 
-class AlertsMade(Protocol[T]):
+class AlertObjects(Protocol[T]):
     """Makes an object of each alert, some at a time."""
 
     def go_on(self, most: int, /) -> bool:
@@ -51,7 +51,7 @@ class AlertsMade(Protocol[T]):
         ...
 
     @property
-    def made(self) -> list[T]: ...
+    def objects(self) -> list[T]: ...
 
     @property
     def common_labels(self) -> dict[str, str]:
@@ -145,7 +145,7 @@ class Alerts(Protocol):
 
     def json(self) -> AlertsJson: ...
 
-    def made(self, make: Make[T], /) -> AlertsMade[T]: ...
+    def convert(self, make: Make[T], /) -> AlertObjects[T]: ...
 
     def common(self) -> tuple[Labels, Labels]:
         """The labels and the annotations that all alerts have; an absent one equals an empty one."""

@@ -45,10 +45,10 @@ async def listing_of(notification: Notification, most: int, pause: Pause) -> Mes
 
 
 async def _urgencies(alerts: Alerts, pause: Pause) -> list[int]:
-    urgencies = alerts.made(_urgency)
+    urgencies = alerts.convert(_urgency)
     while not urgencies.go_on(STEP_ITEMS):
         await pause()
-    return urgencies.made
+    return urgencies.objects
 
 
 def _urgency(labels: Labels, *_rest: object) -> int:

@@ -241,14 +241,14 @@ def data_in_steps(
     listed, common_of = listing or (notification.alerts, notification.group_alerts)
     hashes = listed.hashes
     are_news = map(news_in(notification).__contains__, hashes)
-    conversion = listed.made(partial(_alert, are_news, map(notification.need_of, hashes)))
+    conversion = listed.convert(partial(_alert, are_news, map(notification.need_of, hashes)))
     while not conversion.go_on(STEP_ITEMS):
         yield
     labels: Labels = conversion.common_labels
     annotations: Labels = conversion.common_annotations
     if common_of is not listed:
         labels, annotations = common_of.common()
-    alerts = TemplateAlerts(conversion.made)
+    alerts = TemplateAlerts(conversion.objects)
     if notification.needs:
         alerts.sort(key=lambda alert: order_in_list(alert.need, is_firing=alert.status == "firing"))
     if notification.lists_only_recoveries:
@@ -268,10 +268,10 @@ def data_in_steps(
 
 
 def _worst_firing(group: FlushAlerts) -> Generator[None, None, TemplateAlert]:
-    firing = group.still_firing().made(partial(_alert, repeat(False), repeat(Need.UNANSWERED)))
+    firing = group.still_firing().convert(partial(_alert, repeat(False), repeat(Need.UNANSWERED)))
     while not firing.go_on(STEP_ITEMS):
         yield
-    return min(firing.made, key=lambda alert: alert.urgency)
+    return min(firing.objects, key=lambda alert: alert.urgency)
 
 
 class AlertsAsked(Exception):  # noqa: N818 - no error, but a reason to begin anew

@@ -1,4 +1,7 @@
-"""When Alertmanager would flush a group if every service accepted at once (docs/development/alertmanager/notify.md, Groups)."""
+"""When Alertmanager would flush a group if every service accepted at once.
+
+See docs/development/alertmanager/notify.md, Groups.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Plain twin of the table of alerts: a dict, a merge and a sort (docs/development/alertmanager/api.md, Storing alerts)."""
+"""Plain twin of the table of alerts: a dict, a merge and a sort.
+
+See docs/development/alertmanager/api.md, Storing alerts.
+"""
 
 from __future__ import annotations
 

@@ -94,7 +94,7 @@ class PlainAlerts:
     def json(self) -> PlainJson:
         return PlainJson(self)
 
-    def made(self, make: Make[T]) -> PlainMade[T]:
+    def convert(self, make: Make[T]) -> PlainMade[T]:
         return PlainMade(self, make)
 
     def common(self) -> tuple[Labels, Labels]:
@@ -135,7 +135,7 @@ class PlainMade(Generic[T]):
         return True
 
     @property
-    def made(self) -> list[T]:
+    def objects(self) -> list[T]:
         return [
             self.make(
                 dict(one.labels),

@@ -11,8 +11,8 @@ class Snapshot:
 
     now_ns: int
 
-    def __init__(self, members: GroupRows, now_ns: int, make_alert: Callable[..., Any]) -> None:
-        """Take the members that are sorted. ``make_alert`` is given ``StoredAlert.fields`` and ``now_ns``."""
+    def __init__(self, group: GroupRows, now_ns: int, make_alert: Callable[..., Any]) -> None:
+        """Take the rows that are sorted. ``make_alert`` is given ``StoredAlert.fields`` and ``now_ns``."""
 
     def __len__(self) -> int: ...
     @property
@@ -65,7 +65,7 @@ class SnapshotAlerts:
     @property
     def resolved(self) -> tuple[int, ...]: ...
     def json(self) -> SnapshotJson: ...
-    def made(self, make: Callable[..., Any]) -> SnapshotObjects: ...
+    def convert(self, make: Callable[..., Any]) -> SnapshotObjects: ...
     def common(self) -> tuple[dict[str, str], dict[str, str]]: ...
 
 @disjoint_base
@@ -76,9 +76,9 @@ class SnapshotWalk:
 
 @final
 class SnapshotObjects(SnapshotWalk):
-    """Makes an object of each alert, some at a time; see ``amfast.model.flush_alerts.AlertsMade``."""
+    """Makes an object of each alert, some at a time; see ``amfast.model.flush_alerts.AlertObjects``."""
 
-    made: list[Any]
+    objects: list[Any]
     def __init__(self, chosen: SnapshotAlerts, make: Callable[..., Any]) -> None: ...
     def go_on(self, most: int) -> bool: ...
     @property

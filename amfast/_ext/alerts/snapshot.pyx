@@ -20,28 +20,28 @@ from amfast._ext.alerts.table cimport RESTORED, TIMEOUT, Form, Row, Table, notes
 
 
 cdef inline void* memory(size_t size) except NULL:
-    cdef void* taken = malloc(size if size else 1)
-    if taken == NULL:
+    cdef void* block = malloc(size if size else 1)
+    if block == NULL:
         raise MemoryError
-    return taken
+    return block
 
 
 @cython.final
 @cython.no_gc_clear  # the texts are given back to a table that is still there
 cdef class Snapshot:
-    """The members that were in order. The group outlives it while the flush goes on, and so do their rows."""
+    """The sorted rows of a group. The group holds these rows for as long as the flush goes on."""
 
-    def __cinit__(self, GroupRows members not None, now_ns, make_alert):
-        self.members = members
-        self.table = members.table
+    def __cinit__(self, GroupRows group not None, now_ns, make_alert):
+        self.group = group
+        self.table = group.table
         self.make_alert = make_alert
         self.now_ns = now_ns
         self.now = instant_of(now_ns, 0)
-        self.rows = <uint32_t*>memory(members.sorted_size * sizeof(uint32_t))
-        self.changes = <uint32_t*>memory(members.sorted_size * sizeof(uint32_t))
-        self.size = members.sorted_size
+        self.rows = <uint32_t*>memory(group.sorted_size * sizeof(uint32_t))
+        self.changes = <uint32_t*>memory(group.sorted_size * sizeof(uint32_t))
+        self.size = group.sorted_size
         if self.size:
-            memcpy(self.rows, members.rows, self.size * sizeof(uint32_t))
+            memcpy(self.rows, group.rows, self.size * sizeof(uint32_t))
 
     def __dealloc__(self):
         cdef size_t i
@@ -61,13 +61,13 @@ cdef class Snapshot:
         return self.size
 
     cpdef bint read(self, uint32_t count, bint with_texts) except -1:
-        cdef uint32_t end = min(self.size, self.noted + min(count, self.size))
-        if self.noted == 0:
+        cdef uint32_t end = min(self.size, self.read_count + min(count, self.size))
+        if self.read_count == 0:
             self._note_states(with_texts)
         if self.seen != NULL:
-            read_texts(self, self.noted, end)
-        self.noted = end
-        return self.noted == self.size
+            read_texts(self, self.read_count, end)
+        self.read_count = end
+        return self.read_count == self.size
 
     @property
     def has_texts(self):
@@ -97,7 +97,9 @@ cdef class Snapshot:
         cdef Form* form = &self.table.forms[row.current_form]
         seen.fingerprint = row.fingerprint
         seen.first = self.pairs_size
-        seen.labels_size, seen.notes_size, seen.url = row.labels_size, form.notes_size, form.url
+        seen.labels_size = row.labels_size
+        seen.notes_size = form.notes_size
+        seen.url = form.url
         self._hold(row.labels, row.labels_size)
         self._hold(notes_of(form), form.notes_size)
         if form.url != NOTHING:
@@ -120,7 +122,7 @@ cdef class Snapshot:
         return 0
 
     cpdef SnapshotAlerts alerts(self):
-        if self.noted < self.size:
+        if self.read_count < self.size:
             raise ValueError("not all alerts were read")
         cdef SnapshotAlerts chosen = SnapshotAlerts.__new__(SnapshotAlerts)
         chosen.snapshot = self
@@ -129,36 +131,36 @@ cdef class Snapshot:
 
     cpdef uint32_t forget_resolved(self, pending=frozenset()) except? 0xFFFFFFFF:
         """The snapshot and the group have the same order, except for alerts that have joined since."""
-        cdef GroupRows members = self.members
-        cdef uint32_t i, row, next = 0, to = 0, sorted_size = 0
-        if members.is_closed:
+        cdef GroupRows group = self.group
+        cdef uint32_t i, row, next_resolved = 0, kept_count = 0, sorted_size = 0
+        if group.is_closed:
             return 0
         self.pending = pending if pending else None
-        next = self._next_resolved(0)
-        if next == self.size:
+        next_resolved = self._next_resolved(0)
+        if next_resolved == self.size:
             return 0
-        members._stop_sorting()
-        members._forget_index()
-        for i in range(members.size):
-            row = members.rows[i]
-            if next < self.size and row == self.rows[next]:
-                next = self._next_resolved(next + 1)
-                members.drop(row)
+        group._stop_sorting()
+        group._forget_index()
+        for i in range(group.size):
+            row = group.rows[i]
+            if next_resolved < self.size and row == self.rows[next_resolved]:
+                next_resolved = self._next_resolved(next_resolved + 1)
+                group.drop(row)
                 continue
-            members.rows[to] = row
-            to += 1
-            sorted_size += i < members.sorted_size
-        i = members.size - to
-        members.size = to
-        members.sorted_size = sorted_size
-        if is_roomy(members.room, to):
-            members._resize(to + to // 2 + 4)
-        return i
+            group.rows[kept_count] = row
+            kept_count += 1
+            sorted_size += i < group.sorted_size
+        cdef uint32_t removed = group.size - kept_count
+        group.size = kept_count
+        group.sorted_size = sorted_size
+        if is_roomy(group.room, kept_count):
+            group._resize(kept_count + kept_count // 2 + 4)
+        return removed
 
     cdef uint32_t _next_resolved(self, uint32_t at) except? 0xFFFFFFFF:
         """The next alert that was resolved, was not posted again since, and whose resolution is not pending."""
         cdef Row* row
-        while at < self.noted:
+        while at < self.read_count:
             row = &self.table.rows[self.rows[at]]
             if not is_unset(&row.ends) and not is_before(&self.now, &row.ends) and row.changes == self.changes[at]:
                 if self.pending is None or self.seen[at].hash not in self.pending:
@@ -187,6 +189,13 @@ cdef int read_texts(Snapshot snapshot, uint32_t start, uint32_t end) except -1:
     return 0
 
 
+cdef inline Instant* start_of(Snapshot snapshot, uint32_t index) noexcept:
+    """Return the start of an alert. A snapshot without texts has not copied it, so it comes from the table."""
+    if snapshot.seen != NULL:
+        return &snapshot.seen[index].starts
+    return &snapshot.table.rows[snapshot.rows[index]].starts
+
+
 cdef tuple tested_pairs(Pool pool, const Row* row, dict tested):
     """Return the numbers of those of a row's labels that are among the tested ones."""
     cdef list pairs = []
@@ -203,7 +212,7 @@ cdef class SnapshotAlerts:
     """All alerts of a snapshot, or some of them."""
 
     def __dealloc__(self):
-        free(self.places)
+        free(self.indexes)
 
     def __len__(self):
         return self.size
@@ -212,26 +221,26 @@ cdef class SnapshotAlerts:
     def now_ns(self):
         return self.snapshot.now_ns
 
-    cdef uint32_t _place(self, uint32_t i) noexcept:
-        return i if self.places == NULL else self.places[i]
+    cdef uint32_t _index(self, uint32_t i) noexcept:
+        return i if self.indexes == NULL else self.indexes[i]
 
     cdef Seen* _seen(self) except NULL:
         if self.snapshot.seen == NULL:
             raise ValueError("the snapshot has no texts")
         return self.snapshot.seen
 
-    cdef SnapshotAlerts _some(self, uint32_t* places, uint32_t size):
-        """Those at these places of the snapshot (malloc'ed, taken over)."""
-        cdef SnapshotAlerts some = SnapshotAlerts.__new__(SnapshotAlerts)
-        some.snapshot = self.snapshot
-        some.places = places
-        some.size = size
-        return some
+    cdef SnapshotAlerts _select(self, uint32_t* indexes, uint32_t size):
+        """Select the alerts at these indexes of the snapshot. The result owns the malloc'ed array."""
+        cdef SnapshotAlerts selection = SnapshotAlerts.__new__(SnapshotAlerts)
+        selection.snapshot = self.snapshot
+        selection.indexes = indexes
+        selection.size = size
+        return selection
 
     def __iter__(self):
         cdef uint32_t i
         for i in range(self.size):
-            yield self._alert(&self._seen()[self._place(i)])
+            yield self._alert(&self._seen()[self._index(i)])
 
     cdef object _alert(self, Seen* seen):
         cdef Table table = self.snapshot.table
@@ -247,29 +256,29 @@ cdef class SnapshotAlerts:
             self.snapshot.now_ns,
         )
 
-    # What is asked of the labels, for which the rows serve while the flush goes on
+    # Questions about labels. They read the table's rows, so they need no texts in the snapshot.
 
     cdef bint _is_marked(self, uint32_t i, uint32_t marks) except -1:
-        return marks == ALL_MARKS or self.snapshot.table.has_mark(self.snapshot.rows[self._place(i)], marks)
+        return marks == ALL_MARKS or self.snapshot.table.has_mark(self.snapshot.rows[self._index(i)], marks)
 
     cpdef list marked(self, uint32_t start, uint32_t count, uint32_t marks):
         cdef Table table = self.snapshot.table
         cdef uint32_t i
-        cdef list found = []
+        cdef list marked_keys = []
         for i in range(start, min(self.size, start + count)):
             if self._is_marked(i, marks):
-                found.append((i, table.key_of(self.snapshot.rows[self._place(i)])))
-        return found
+                marked_keys.append((i, table.key_of(self.snapshot.rows[self._index(i)])))
+        return marked_keys
 
     def cohorts(self, uint32_t start, uint32_t count, uint32_t marks, dict tested not None):
         cdef Table table = self.snapshot.table
-        cdef Seen* seen = self.snapshot.seen
+        cdef Snapshot snapshot = self.snapshot
         cdef uint32_t i, row
         cdef dict by_pairs = {}
         for i in range(start, min(self.size, start + count)):
             if self._is_marked(i, marks):
-                row = self.snapshot.rows[self._place(i)]
-                starts_ns = total_ns(&seen[self._place(i)].starts if seen else &table.rows[row].starts)
+                row = self.snapshot.rows[self._index(i)]
+                starts_ns = total_ns(start_of(snapshot, self._index(i)))
                 cohort = by_pairs.setdefault(tested_pairs(table.pool, &table.rows[row], tested), [])
                 cohort.append((i, table.key_of(row), starts_ns))
         return list(by_pairs.values())
@@ -277,67 +286,66 @@ cdef class SnapshotAlerts:
     def labels_at(self, uint32_t i):
         if i >= self.size:
             raise IndexError(i)
-        cdef Row* row = &self.snapshot.table.rows[self.snapshot.rows[self._place(i)]]
+        cdef Row* row = &self.snapshot.table.rows[self.snapshot.rows[self._index(i)]]
         return self.snapshot.table._texts(row.labels, row.labels_size)
 
-    # Some of them
+    # Selections
 
     cpdef SnapshotAlerts without(self, list gone):
-        cdef uint32_t* places
+        cdef uint32_t* indexes
         cdef uint32_t i, size = 0
         cdef Py_ssize_t next = 0
         if not gone:
             return self
-        places = <uint32_t*>memory(self.size * sizeof(uint32_t))
+        indexes = <uint32_t*>memory(self.size * sizeof(uint32_t))
         for i in range(self.size):
             if next < len(gone) and gone[next] == i:
                 next += 1
             else:
-                places[size] = self._place(i)
+                indexes[size] = self._index(i)
                 size += 1
-        return self._some(places, size)
+        return self._select(indexes, size)
 
     def first(self, uint32_t count):
-        cdef uint32_t* places
+        cdef uint32_t* indexes
         cdef uint32_t i
         if count >= self.size:
             return self
-        places = <uint32_t*>memory(count * sizeof(uint32_t))
+        indexes = <uint32_t*>memory(count * sizeof(uint32_t))
         for i in range(count):
-            places[i] = self._place(i)
-        return self._some(places, count)
+            indexes[i] = self._index(i)
+        return self._select(indexes, count)
 
     cpdef SnapshotAlerts still_firing(self):
         cdef Seen* seen = self._seen()
-        return self.without([i for i in range(self.size) if seen[self._place(i)].has_ended])
+        return self.without([i for i in range(self.size) if seen[self._index(i)].has_ended])
 
     def only_resolved(self):
         cdef Seen* seen = self._seen()
-        return self.without([i for i in range(self.size) if not seen[self._place(i)].has_ended])
+        return self.without([i for i in range(self.size) if not seen[self._index(i)].has_ended])
 
     def begun_before(self, time_ns):
         cdef Seen* seen = self._seen()
         cdef Instant time = instant_of(time_ns, 0)
         cdef uint32_t i
-        return [i for i in range(self.size) if is_before(&seen[self._place(i)].starts, &time)]
+        return [i for i in range(self.size) if is_before(&seen[self._index(i)].starts, &time)]
 
     @property
     def has_texts(self):
         return self.snapshot.has_texts
 
     def starts_ns(self, uint32_t start, uint32_t count):
-        cdef Seen* seen = self.snapshot.seen
-        cdef Row* rows = self.snapshot.table.rows
+        cdef Snapshot snapshot = self.snapshot
         cdef uint32_t i
         return [
-            total_ns(&seen[self._place(i)].starts if seen else &rows[self.snapshot.rows[self._place(i)]].starts)
+            total_ns(start_of(snapshot, self._index(i)))
             for i in range(start, min(self.size, start + count))
         ]
 
     def incidents_ns(self, uint32_t start, uint32_t count):
         cdef Seen* seen = self._seen()
         cdef uint32_t i
-        return [seen[self._place(i)].began_us * 1000 for i in range(start, min(self.size, start + count))]
+        return [seen[self._index(i)].began_us * 1000 for i in range(start, min(self.size, start + count))]
 
     def restored(self, before_ns, except_for):
         cdef Seen* seen = self._seen()
@@ -346,18 +354,18 @@ cdef class SnapshotAlerts:
         cdef uint32_t i
         cdef list restored = []
         for i in range(self.size):
-            alert = &seen[self._place(i)]
+            alert = &seen[self._index(i)]
             if alert.is_restored and is_before(&alert.updated, &before) and alert.hash not in except_for:
                 restored.append((i, alert.hash, total_ns(&alert.updated), total_ns(&alert.ends)))
         return restored
 
-    # As the log knows them
+    # Hashes, as the notification log keeps them
 
     @property
     def hashes(self):
         if self.known_hashes is None:
             seen = self._seen()
-            self.known_hashes = tuple([seen[self._place(i)].hash for i in range(self.size)])
+            self.known_hashes = tuple([seen[self._index(i)].hash for i in range(self.size)])
         return self.known_hashes
 
     @property
@@ -382,22 +390,24 @@ cdef class SnapshotAlerts:
         cdef Seen* seen = self._seen()
         cdef uint32_t i, count = 0
         for i in range(self.size):
-            count += seen[self._place(i)].has_ended == has_ended
+            count += seen[self._index(i)].has_ended == has_ended
         if count == self.size:
             return self.hashes
-        return tuple([seen[self._place(i)].hash for i in range(self.size) if seen[self._place(i)].has_ended == has_ended])
+        return tuple([
+            seen[self._index(i)].hash for i in range(self.size) if seen[self._index(i)].has_ended == has_ended
+        ])
 
     def json(self):
         return SnapshotJson(self)
 
-    def made(self, make):
+    def convert(self, make):
         return SnapshotObjects(self, make)
 
     def common(self):
-        cdef SnapshotObjects seen = SnapshotObjects(self, None)
-        while seen.next < self.size:
-            seen.step()
-        return seen.common_labels, seen.common_annotations
+        cdef SnapshotObjects walk = SnapshotObjects(self, None)
+        while walk.next < self.size:
+            walk.step()
+        return walk.common_labels, walk.common_annotations
 
 
 @cython.no_gc_clear
@@ -414,7 +424,7 @@ cdef class SnapshotWalk:
         cdef Seen* first
         self.chosen = chosen
         if chosen.size:
-            first = &chosen._seen()[chosen._place(0)]
+            first = &chosen._seen()[chosen._index(0)]
             self.labels = copied(chosen.snapshot.pairs + first.first, first.labels_size)
             self.labels_size = first.labels_size
             self.notes = copied(chosen.snapshot.pairs + first.first + first.labels_size, first.notes_size)
@@ -427,7 +437,7 @@ cdef class SnapshotWalk:
     cdef Seen* step(self) except NULL:
         """The next alert."""
         cdef Pool pool = self.chosen.snapshot.table.pool
-        cdef Seen* seen = &self.chosen._seen()[self.chosen._place(self.next)]
+        cdef Seen* seen = &self.chosen._seen()[self.chosen._index(self.next)]
         cdef const uint32_t* labels = self.chosen.snapshot.pairs + seen.first
         cdef const uint32_t* notes = labels + seen.labels_size
         self.labels_size = keep_common(pool, self.labels, self.labels_size, labels, seen.labels_size)
@@ -441,11 +451,11 @@ cdef class SnapshotObjects(SnapshotWalk):
     """Makes an object of each alert, some at a time."""
 
     cdef object make
-    cdef readonly list made
+    cdef readonly list objects
 
     def __init__(self, _, make):
         self.make = make
-        self.made = []
+        self.objects = []
 
     def go_on(self, int64_t most):
         cdef Table table = self.chosen.snapshot.table
@@ -454,7 +464,7 @@ cdef class SnapshotObjects(SnapshotWalk):
         while self.next < self.chosen.size and most > 0:
             seen = self.step()
             labels = self.chosen.snapshot.pairs + seen.first
-            self.made.append(self.make(
+            self.objects.append(self.make(
                 table._texts(labels, seen.labels_size),
                 table._texts(labels + seen.labels_size, seen.notes_size),
                 (total_ns(&seen.starts), seen.starts.offset_s),

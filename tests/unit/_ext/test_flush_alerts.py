@@ -94,10 +94,10 @@ def test_a_snapshot_has_what_the_plain_twin_has(count: int) -> None:
             assert actual.common_labels == expected.common_labels, SEED
             assert actual.common_annotations == expected.common_annotations, SEED
             assert mine.common() == right.common(), SEED
-            made, twins = mine.made(lambda *parts: parts), right.made(lambda *parts: parts)
+            made, twins = mine.convert(lambda *parts: parts), right.convert(lambda *parts: parts)
             while not made.go_on(rng.choice((1, 7))):
                 pass
-            assert made.made == twins.made, SEED
+            assert made.objects == twins.objects, SEED
             assert made.common_labels == twins.common_labels, SEED
             assert made.common_annotations == twins.common_annotations, SEED
 
