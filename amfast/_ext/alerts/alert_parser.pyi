@@ -31,7 +31,10 @@ class PostedAlerts:
 
 @final
 class AlertParser:
-    """Reads the bodies of ``POST /api/v2/alerts`` into a table (docs/development/alertmanager/api.md, Posted alerts)."""
+    """Reads the bodies of ``POST /api/v2/alerts`` into a table.
+
+    See docs/development/alertmanager/api.md, Posted alerts.
+    """
 
     def __new__(cls, table: Table, *, classic_names: bool, is_uri: Callable[[str], bool]) -> Self:
         """``is_uri`` decides about URLs that are not obviously valid."""

@@ -16,10 +16,11 @@ from amfast._ext.containers.arena cimport Arena, arena_free, arena_grow, arena_t
 from amfast._ext.codec.fnv cimport FNV_PRIME, FNV_START, fnv
 from amfast._ext.codec.instant cimport ZERO_S, Instant, is_before, is_unset, later, near_instant, read_instant
 from amfast._ext.alerts.pairs cimport GUESSES, Guess, PairText, Texts, number_pairs, sort_once
+from amfast._ext.alerts.posted_texts cimport is_key, is_plain_url
 from amfast._ext.alerts.pool cimport room_for_pairs
 from amfast._ext.codec.scan cimport (
-    ARRAY, BOOLEAN, NO_FAULT, NO_MEMORY, NULL_VALUE, NUMBER, OBJECT, STRING, AFTER_ELEMENT, AFTER_KEY, AFTER_PAIR, AT_KEY,
-    Kind, Scan, Text, fail, fault_text, read_text, skip_space, skip_value,
+    ARRAY, BOOLEAN, NO_FAULT, NO_MEMORY, NULL_VALUE, NUMBER, OBJECT, STRING, AFTER_ELEMENT, AFTER_KEY, AFTER_PAIR,
+    AT_KEY, Kind, Scan, Text, fail, fault_text, read_text, skip_space, skip_value,
 )
 from amfast._ext.containers.sections cimport section_of
 from amfast._ext.containers.slots cimport NOTHING, slots_expect
@@ -50,7 +51,7 @@ cdef enum Complaint:
     BAD_LABEL
     BAD_ANNOTATION
 
-cdef struct Item:
+cdef struct ParsedAlert:
     Instant starts
     Instant ends
     uint32_t form  # the form with the same bytes; if it is NOTHING, the following fields apply
@@ -69,10 +70,10 @@ cdef struct Item:
     uint32_t pairs_size
     uint32_t tag  # where the row with these pairs is looked up
 
-# A copy of this item is faster than memset, which compilers turn into an instruction that starts slowly.
-cdef Item BLANK_ITEM
-BLANK_ITEM.form = NOTHING
-BLANK_ITEM.starts.s = BLANK_ITEM.ends.s = ZERO_S
+# Copying this struct is faster than memset, which compilers turn into an instruction that starts slowly.
+cdef ParsedAlert BLANK_ALERT
+BLANK_ALERT.form = NOTHING
+BLANK_ALERT.starts.s = BLANK_ALERT.ends.s = ZERO_S
 
 cdef struct Trouble:
     # The first type error in an alert, and its position.
@@ -100,24 +101,6 @@ cdef class PostedAlerts:
     """The result of posting a body of alerts."""
 
 
-cdef inline bint is_key(Text* text, const char* lower, size_t size) noexcept nogil:
-    """Return whether a property has this name, ignoring case. Go also takes a long s for an s."""
-    cdef size_t i = 0, j = 0
-    cdef uint8_t byte
-    while i < text.size and j < size:
-        byte = text.at[i]
-        if byte == 0xC5 and i + 1 < text.size and text.at[i + 1] == 0xBF:
-            byte = c"s"
-            i += 1
-        elif 65 <= byte <= 90:
-            byte |= 0x20
-        if byte != <uint8_t>lower[j]:
-            return False
-        i += 1
-        j += 1
-    return i == text.size and j == size
-
-
 @cython.final
 cdef class AlertParser:
     """Reads bodies into a table."""
@@ -127,12 +110,12 @@ cdef class AlertParser:
     cdef object is_uri
     cdef Scan scan
     cdef Arena arena
-    cdef Item* items
-    cdef uint32_t items_size, items_room
+    cdef ParsedAlert* alerts
+    cdef uint32_t alerts_size, alerts_room
     cdef Trouble trouble
     cdef bint has_trouble
     cdef int64_t effort_left
-    cdef uint32_t before  # the form of the last alert, also of the body before
+    cdef uint32_t previous_form  # the form of the last stored alert, which may be from an earlier body
     cdef uint8_t[END_TEXT_MAX] end_text  # the end of the last predicted alert
     cdef uint32_t end_size
     cdef Instant end
@@ -144,10 +127,10 @@ cdef class AlertParser:
         self.table = table
         self.is_classic = classic_names
         self.is_uri = is_uri
-        self.before = NOTHING
+        self.previous_form = NOTHING
 
     def __dealloc__(self):
-        free(self.items)
+        free(self.alerts)
 
     def post(self, body, int64_t now_ns, int32_t offset_s, int64_t resolve_timeout_ns, int64_t effort=INT64_MAX):
         cdef Instant now = near_instant(now_ns, offset_s)
@@ -173,14 +156,14 @@ cdef class AlertParser:
                 raise IndexError("the part is outside of the body")
             start = self._read(<const uint8_t*>view.buf, view.len, start)
             self._check()
-            return self.items_size, start
+            return self.alerts_size, start
         finally:
             self._close(&view)
 
     cdef int _open(self, body, Py_buffer* view, int64_t effort) except -1:
         PyObject_GetBuffer(body, view, PyBUF_SIMPLE)
         memset(&self.arena, 0, sizeof(Arena))
-        self.items_size = 0
+        self.alerts_size = 0
         self.has_trouble = False
         self.effort_left = effort
         self.table.is_reading = True
@@ -188,10 +171,10 @@ cdef class AlertParser:
 
     cdef int _close(self, Py_buffer* view) except -1:
         arena_free(&self.arena)
-        if self.items_room > 4096:
-            free(self.items)
-            self.items = NULL
-            self.items_room = 0
+        if self.alerts_room > 4096:
+            free(self.alerts)
+            self.alerts = NULL
+            self.alerts_room = 0
         PyBuffer_Release(view)
         self.table.end_body()
         return 0
@@ -201,9 +184,9 @@ cdef class AlertParser:
     cdef Py_ssize_t _read(self, const uint8_t* body, Py_ssize_t size, Py_ssize_t start) except -1:
         """Read alerts until the effort is spent. Return the position behind the next comma, or 0 at the array's end."""
         cdef Scan* scan = &self.scan
-        cdef uint32_t before = self.before
-        cdef const uint8_t* first
-        cdef Item* item
+        cdef uint32_t previous_form = self.previous_form
+        cdef const uint8_t* alert_start
+        cdef ParsedAlert* alert
         scan.at = body + start
         scan.end = body + size
         scan.fault = NO_FAULT
@@ -211,16 +194,16 @@ cdef class AlertParser:
         if start == 0 and not self._enter_array():
             return 0
         while True:
-            first = scan.at
-            if self._expected(before):
-                self.effort_left -= EFFORT_AN_ALERT + (scan.at - first) // HASHED_FOR_ONE
+            alert_start = scan.at
+            if self._read_predicted(previous_form):
+                self.effort_left -= EFFORT_AN_ALERT + (scan.at - alert_start) // HASHED_FOR_ONE
             else:
-                self._read_item()
-                self.effort_left -= EFFORT_AN_ALERT + (scan.at - first)
-            item = &self.items[self.items_size - 1]
-            before = item.form
-            if before == NOTHING:
-                self.effort_left -= EFFORT_A_PAIR * <int64_t>(item.labels.size + item.notes.size)
+                self._read_alert()
+                self.effort_left -= EFFORT_AN_ALERT + (scan.at - alert_start)
+            alert = &self.alerts[self.alerts_size - 1]
+            previous_form = alert.form
+            if previous_form == NOTHING:
+                self.effort_left -= EFFORT_A_PAIR * <int64_t>(alert.labels.size + alert.notes.size)
             skip_space(scan)
             if scan.at < scan.end and scan.at[0] == c"]":
                 return 0
@@ -248,33 +231,33 @@ cdef class AlertParser:
         skip_space(scan)
         return scan.at == scan.end or scan.at[0] != c"]"
 
-    cdef Item* _new_item(self) except NULL:
+    cdef ParsedAlert* _new_alert(self) except NULL:
         cdef void* grown
-        cdef Item* item
-        if self.items_size >= ITEMS_MAX:
+        cdef ParsedAlert* alert
+        if self.alerts_size >= ITEMS_MAX:
             raise BodyError(f"it holds more than {ITEMS_MAX} alerts; send fewer at a time")
-        if self.items_size == self.items_room:
-            grown = realloc(self.items, (self.items_room * 2 + 64) * sizeof(Item))
+        if self.alerts_size == self.alerts_room:
+            grown = realloc(self.alerts, (self.alerts_room * 2 + 64) * sizeof(ParsedAlert))
             if grown == NULL:
                 raise MemoryError
-            self.items = <Item*>grown
-            self.items_room = self.items_room * 2 + 64
-        item = &self.items[self.items_size]
-        self.items_size += 1
-        item[0] = BLANK_ITEM
-        return item
+            self.alerts = <ParsedAlert*>grown
+            self.alerts_room = self.alerts_room * 2 + 64
+        alert = &self.alerts[self.alerts_size]
+        self.alerts_size += 1
+        alert[0] = BLANK_ALERT
+        return alert
 
-    cdef bint _expected(self, uint32_t before) except -1:
-        """If the next bytes are the predicted alert, apart from its end, make them an item and return True."""
+    cdef bint _read_predicted(self, uint32_t previous_form) except -1:
+        """If the next bytes are the predicted alert, apart from its end, add it to ``alerts`` and return True."""
         cdef Scan* scan = &self.scan
         cdef Form* form
         cdef uint32_t number
-        cdef Item* item
+        cdef ParsedAlert* alert
         cdef Instant ends
         # The form of the last alert may have been freed since, and its number reused.
-        if before >= self.table.forms_size:
+        if previous_form >= self.table.forms_size:
             return False
-        number = self.table.forms[before].following
+        number = self.table.forms[previous_form].following
         if number >= self.table.forms_size:
             return False
         form = &self.table.forms[number]
@@ -285,10 +268,10 @@ cdef class AlertParser:
             return False
         if self._hash(scan.at, form.size, form.end_at, form.end_size) != form.hash:
             return False
-        item = self._new_item()
-        item.form = number
-        item.starts = form.starts
-        item.ends = ends
+        alert = self._new_alert()
+        alert.form = number
+        alert.starts = form.starts
+        alert.ends = ends
         scan.at += form.size
         return True
 
@@ -308,42 +291,42 @@ cdef class AlertParser:
         cdef uint64_t state = xxh64_with(raw, end_at, self.table.seed, self.table.factor)
         return xxh64_with(raw + end_at + end_size, size - end_at - end_size, state, self.table.factor)
 
-    cdef int _read_item(self) except -1:
+    cdef int _read_alert(self) except -1:
         cdef Scan* scan = &self.scan
-        cdef Item* item = self._new_item()
+        cdef ParsedAlert* alert = self._new_alert()
         cdef Kind kind
-        cdef Trouble first  # in the annotations and times, which Alertmanager reads before the rest
-        cdef Trouble second
-        first.problem = second.problem = NO_PROBLEM
-        item.raw = scan.at
-        item.can_be_known = True
+        cdef Trouble early  # in the annotations and times, which Alertmanager reads before the rest
+        cdef Trouble late  # in the labels and the URL
+        early.problem = late.problem = NO_PROBLEM
+        alert.raw = scan.at
+        alert.can_be_known = True
         if scan.at < scan.end and scan.at[0] == c"{":
-            if not self._read_properties(item, &first, &second):
+            if not self._read_properties(alert, &early, &late):
                 self._refuse()
         else:
             if not skip_value(scan, 1, &kind):
                 self._refuse()
-            first.problem = WRONG_TYPE
-            first.field = NULL
-            first.kind = kind
-        if first.problem == NO_PROBLEM:
-            first = second
-        if first.problem != NO_PROBLEM:
-            item.can_be_known = False
+            early.problem = WRONG_TYPE
+            early.field = NULL
+            early.kind = kind
+        if early.problem == NO_PROBLEM:
+            early = late
+        if early.problem != NO_PROBLEM:
+            alert.can_be_known = False
             if not self.has_trouble:
                 self.has_trouble = True
-                self.trouble = first
-                self.trouble.alert = self.items_size - 1
+                self.trouble = early
+                self.trouble.alert = self.alerts_size - 1
             return 0
-        item.raw_size = <uint32_t>(scan.at - item.raw)
-        if not item.has_end:
-            item.end_at = item.raw_size
-        if item.can_be_known:
-            item.hash = self._hash(item.raw, item.raw_size, item.end_at, item.end_size)
-            item.form = self.table.find_form(item.hash)
+        alert.raw_size = <uint32_t>(scan.at - alert.raw)
+        if not alert.has_end:
+            alert.end_at = alert.raw_size
+        if alert.can_be_known:
+            alert.hash = self._hash(alert.raw, alert.raw_size, alert.end_at, alert.end_size)
+            alert.form = self.table.find_form(alert.hash)
         return 0
 
-    cdef bint _read_properties(self, Item* item, Trouble* first, Trouble* second) except -1:
+    cdef bint _read_properties(self, ParsedAlert* alert, Trouble* early, Trouble* late) except -1:
         cdef Scan* scan = &self.scan
         cdef Text name
         cdef Kind kind
@@ -363,19 +346,19 @@ cdef class AlertParser:
             scan.at += 1
             skip_space(scan)
             if is_key(&name, b"labels", 6):
-                if not self._read_map(&item.labels, b"Alert.labels", second):
+                if not self._read_map(&alert.labels, b"Alert.labels", late):
                     return False
             elif is_key(&name, b"annotations", 11):
-                if not self._read_map(&item.notes, b".annotations", first):
+                if not self._read_map(&alert.notes, b".annotations", early):
                     return False
             elif is_key(&name, b"startsat", 8):
-                if not self._read_time(item, False, first):
+                if not self._read_time(alert, False, early):
                     return False
             elif is_key(&name, b"endsat", 6):
-                if not self._read_time(item, True, first):
+                if not self._read_time(alert, True, early):
                     return False
             elif is_key(&name, b"generatorurl", 12):
-                if not self._read_url(item, second):
+                if not self._read_url(alert, late):
                     return False
             elif not skip_value(scan, 2, &kind):
                 return False
@@ -454,20 +437,20 @@ cdef class AlertParser:
             texts.at = grown
             texts.room = room
         texts.size += 1
-        texts.at[texts.size - 1].came = texts.size
+        texts.at[texts.size - 1].arrival = texts.size
         return &texts.at[texts.size - 1]
 
-    cdef bint _read_time(self, Item* item, bint is_end, Trouble* trouble) except -1:
+    cdef bint _read_time(self, ParsedAlert* alert, bint is_end, Trouble* trouble) except -1:
         cdef Scan* scan = &self.scan
         cdef Kind kind
         cdef Text text
-        cdef Instant* time = &item.ends if is_end else &item.starts
+        cdef Instant* time = &alert.ends if is_end else &alert.starts
         if scan.at >= scan.end or scan.at[0] != c'"':
             if not skip_value(scan, 2, &kind):
                 return False
             # A null end may be followed by a second end, so such an alert is not remembered by its bytes.
             if is_end:
-                item.can_be_known = False
+                alert.can_be_known = False
             if kind != NULL_VALUE and trouble.problem != BAD_TIME:
                 trouble.problem, trouble.kind = BAD_TIME, kind
                 trouble.field = b".endsAt" if is_end else b".startsAt"
@@ -475,26 +458,26 @@ cdef class AlertParser:
         if not read_text(scan, &self.arena, &text):
             return False
         if is_end:
-            if item.has_end or not text.plain or text.size > END_TEXT_MAX:
-                item.can_be_known = False
-            item.has_end = True
-            item.end_at = <uint32_t>(text.at - item.raw) if text.plain else 0
-            item.end_size = <uint16_t>text.size if text.size <= END_TEXT_MAX else 0
+            if alert.has_end or not text.plain or text.size > END_TEXT_MAX:
+                alert.can_be_known = False
+            alert.has_end = True
+            alert.end_at = <uint32_t>(text.at - alert.raw) if text.plain else 0
+            alert.end_size = <uint16_t>text.size if text.size <= END_TEXT_MAX else 0
         if not read_instant(text.at, text.size, time) and trouble.problem != BAD_TIME:
             trouble.problem, trouble.kind = BAD_TIME, STRING
             trouble.field = b".endsAt" if is_end else b".startsAt"
             trouble.text = text
         return True
 
-    cdef bint _read_url(self, Item* item, Trouble* trouble) except -1:
+    cdef bint _read_url(self, ParsedAlert* alert, Trouble* trouble) except -1:
         cdef Scan* scan = &self.scan
         cdef Kind kind
         if scan.at < scan.end and scan.at[0] == c'"':
-            return read_text(scan, &self.arena, &item.url)
+            return read_text(scan, &self.arena, &alert.url)
         if not skip_value(scan, 2, &kind):
             return False
         if kind == NULL_VALUE:
-            item.url.size = 0
+            alert.url.size = 0
         elif trouble.problem != BAD_URL:
             trouble.problem, trouble.kind, trouble.field = BAD_URL, kind, b"Alert.generatorURL"
         return True
@@ -514,32 +497,32 @@ cdef class AlertParser:
             return f"json: cannot unmarshal null into Go value of type models.PostableAlert (alert {trouble.alert})"
         if trouble.field == NULL:
             return f"json: cannot unmarshal {kind} into Go value of type {_GO_STRUCT}"
-        wanted = "models.LabelSet" if trouble.problem == WRONG_MAP else "string"
-        return f"json: cannot unmarshal {kind} into Go struct field {trouble.field.decode('ascii')} of type {wanted}"
+        go_type = "models.LabelSet" if trouble.problem == WRONG_MAP else "string"
+        return f"json: cannot unmarshal {kind} into Go struct field {trouble.field.decode('ascii')} of type {go_type}"
 
     # Checking
 
     cdef int _check(self) except -1:
         """Raise for the first value of a wrong type, or else for the first alert with an invalid URL or no labels."""
         cdef uint32_t i
-        cdef Item* item
-        cdef Text good  # the last valid URL; the next one is usually the same
+        cdef ParsedAlert* alert
+        cdef Text valid_url  # the last valid URL; the next one is usually the same
         if self.has_trouble:
             raise BodyError(self._trouble_text())
-        good.at, good.size = NULL, 0
-        for i in range(self.items_size):
-            item = &self.items[i]
-            if item.form != NOTHING:
+        valid_url.at, valid_url.size = NULL, 0
+        for i in range(self.alerts_size):
+            alert = &self.alerts[i]
+            if alert.form != NOTHING:
                 continue
-            if item.url.size and (
-                good.size != item.url.size or memcmp(good.at, item.url.at, good.size) != 0
+            if alert.url.size and (
+                valid_url.size != alert.url.size or memcmp(valid_url.at, alert.url.at, valid_url.size) != 0
             ):
-                if not is_plain_url(item.url.at, item.url.size):
-                    url = item.url.at[: item.url.size].decode("utf-8")
+                if not is_plain_url(alert.url.at, alert.url.size):
+                    url = alert.url.at[: alert.url.size].decode("utf-8")
                     if not self.is_uri(url):
                         raise BodyInvalid(i, url)
-                good = item.url
-            if not item.labels.is_there:
+                valid_url = alert.url
+            if not alert.labels.is_there:
                 raise BodyInvalid(i, None)
         return 0
 
@@ -549,11 +532,11 @@ cdef class AlertParser:
         cdef PostedAlerts posted = PostedAlerts()
         cdef uint32_t first = 0, i, last, recent = len(self.table.recent)
         # A row that is created for one alert must be found for the next, so fingerprints are computed in batches.
-        while first < self.items_size:
-            last = min(self.items_size, first + 64)
+        while first < self.alerts_size:
+            last = min(self.alerts_size, first + 64)
             self._intern(first, last)
             for i in range(first, last):
-                self._store_item(&self.items[i], posted, now, timeout)
+                self._store_alert(&self.alerts[i], posted, now, timeout)
             first = last
         posted.has_recent = len(self.table.recent) > recent
         posted.needs_follow_up = posted.has_recent or (
@@ -563,30 +546,30 @@ cdef class AlertParser:
 
     cdef int _intern(self, uint32_t first, uint32_t last) except -1:
         """Intern the labels of the new alerts in a batch, and compute their fingerprints."""
-        cdef Item* waiting[LANES]
+        cdef ParsedAlert* waiting[LANES]
         cdef int count = 0
         cdef uint32_t i, j, size
-        cdef Item* item
+        cdef ParsedAlert* alert
         cdef PairText* pair
         for i in range(first, last):
-            item = &self.items[i]
-            if item.form != NOTHING:
+            alert = &self.alerts[i]
+            if alert.form != NOTHING:
                 continue
-            sort_once(&item.labels)
-            sort_once(&item.notes)
-            item.pairs = <uint32_t*>malloc(max(item.labels.size, 1) * sizeof(uint32_t))
-            if item.pairs == NULL:
+            sort_once(&alert.labels)
+            sort_once(&alert.notes)
+            alert.pairs = <uint32_t*>malloc(max(alert.labels.size, 1) * sizeof(uint32_t))
+            if alert.pairs == NULL:
                 raise MemoryError
-            number_pairs(self.table.pool, item.labels.at, item.labels.size, self.label_guesses, False)
+            number_pairs(self.table.pool, alert.labels.at, alert.labels.size, self.label_guesses, False)
             size = 0
-            for j in range(item.labels.size):
-                if item.labels.at[j].id != NOTHING:
-                    item.pairs[size] = item.labels.at[j].id
+            for j in range(alert.labels.size):
+                if alert.labels.at[j].id != NOTHING:
+                    alert.pairs[size] = alert.labels.at[j].id
                     size += 1
-            item.pairs_size = size
-            item.tag = self.table.tag_of_pairs(item.pairs, size)
-            slots_expect(section_of(&self.table.by_labels, item.tag), item.tag)
-            waiting[count] = item
+            alert.pairs_size = size
+            alert.tag = self.table.tag_of_pairs(alert.pairs, size)
+            slots_expect(section_of(&self.table.by_labels, alert.tag), alert.tag)
+            waiting[count] = alert
             count += 1
             if count == LANES:
                 self._fingerprints(waiting, count)
@@ -594,7 +577,7 @@ cdef class AlertParser:
         self._fingerprints(waiting, count)
         return 0
 
-    cdef int _fingerprints(self, Item** items, int count) except -1:
+    cdef int _fingerprints(self, ParsedAlert** alerts, int count) except -1:
         """Compute FNV-1a (64 bit) over name, 0xFF, value, 0xFF of each label, for several alerts in parallel."""
         cdef const uint8_t* texts[LANES]
         cdef size_t sizes[LANES]
@@ -602,7 +585,7 @@ cdef class AlertParser:
         cdef size_t shared = 0, j
         cdef int i
         for i in range(count):
-            self._join(items[i], &texts[i], &sizes[i])
+            self._join(alerts[i], &texts[i], &sizes[i])
             states[i] = FNV_START
             shared = sizes[i] if i == 0 else min(shared, sizes[i])
         if count == LANES:
@@ -614,22 +597,22 @@ cdef class AlertParser:
         else:
             shared = 0
         for i in range(count):
-            items[i].fingerprint = fnv(states[i], texts[i] + shared, sizes[i] - shared)
+            alerts[i].fingerprint = fnv(states[i], texts[i] + shared, sizes[i] - shared)
         return 0
 
-    cdef int _join(self, Item* item, const uint8_t** text, size_t* size) except -1:
+    cdef int _join(self, ParsedAlert* alert, const uint8_t** text, size_t* size) except -1:
         cdef size_t room = 0
         cdef uint32_t j
         cdef uint8_t* out
         cdef PairText* pair
-        for j in range(item.labels.size):
-            room += item.labels.at[j].name.size + item.labels.at[j].value.size + 2
+        for j in range(alert.labels.size):
+            room += alert.labels.at[j].name.size + alert.labels.at[j].value.size + 2
         out = <uint8_t*>arena_take(&self.arena, room)
         if out == NULL:
             raise MemoryError
         text[0] = out
-        for j in range(item.labels.size):
-            pair = &item.labels.at[j]
+        for j in range(alert.labels.size):
+            pair = &alert.labels.at[j]
             if pair.value.size == 0:
                 continue
             memcpy(out, pair.name.at, pair.name.size)
@@ -642,11 +625,11 @@ cdef class AlertParser:
         size[0] = out - text[0]
         return 0
 
-    cdef int _store_item(self, Item* item, PostedAlerts posted, Instant* now, Instant* timeout) except -1:
+    cdef int _store_alert(self, ParsedAlert* alert, PostedAlerts posted, Instant* now, Instant* timeout) except -1:
         cdef Report reported
         cdef Complaint complaint
-        cdef uint32_t row, form = item.form
-        reported.starts, reported.ends = item.starts, item.ends
+        cdef uint32_t row, form = alert.form
+        reported.starts, reported.ends = alert.starts, alert.ends
         reported.is_timeout = is_unset(&reported.ends)
         if is_unset(&reported.starts):
             reported.starts = now[0] if reported.is_timeout else reported.ends
@@ -656,80 +639,80 @@ cdef class AlertParser:
             posted.firing += 1
         else:
             posted.resolved += 1
-        complaint = self._complaint(item, &reported)
+        complaint = self._complaint(alert, &reported)
         if complaint != FINE:
             if posted.complaints is None:
                 posted.complaints = []
-            posted.complaints.append(self._complaint_text(item, complaint))
-            self._drop_pairs(item)
+            posted.complaints.append(self._complaint_text(alert, complaint))
+            self._drop_pairs(alert)
             return 0
-        if form == NOTHING and item.can_be_known:
-            form = self.table.find_form(item.hash)  # an earlier alert of this body may have added it
+        if form == NOTHING and alert.can_be_known:
+            form = self.table.find_form(alert.hash)  # an earlier alert of this body may have added it
         if form != NOTHING:
-            self._drop_pairs(item)
+            self._drop_pairs(alert)
             row = self.table.forms[form].row
         else:
-            row = self.table.find_row(item.tag, item.fingerprint, item.pairs, item.pairs_size)
+            row = self.table.find_row(alert.tag, alert.fingerprint, alert.pairs, alert.pairs_size)
             if row == NOTHING:
-                row = self.table.new_row(item.tag, item.fingerprint, item.pairs, item.pairs_size)
-                item.pairs = NULL
+                row = self.table.new_row(alert.tag, alert.fingerprint, alert.pairs, alert.pairs_size)
+                alert.pairs = NULL
             else:
-                self._drop_pairs(item)
-            form = self._new_form(item, row)
-        if self.before < self.table.forms_size:
-            self.table.forms[self.before].following = form
-        self.before = form
+                self._drop_pairs(alert)
+            form = self._new_form(alert, row)
+        if self.previous_form < self.table.forms_size:
+            self.table.forms[self.previous_form].following = form
+        self.previous_form = form
         if self.table.report(row, form, &reported, now):
             posted.dropped += 1
         else:
             posted.stored += 1
         return 0
 
-    cdef uint32_t _new_form(self, Item* item, uint32_t row) except? 0xFFFFFFFF:
+    cdef uint32_t _new_form(self, ParsedAlert* alert, uint32_t row) except? 0xFFFFFFFF:
         cdef uint32_t number = self.table.new_form(row), j
         cdef Form* form = &self.table.forms[number]
-        cdef uint32_t* notes = room_for_pairs(&form.notes, item.notes.size)
+        cdef uint32_t* notes = room_for_pairs(&form.notes, alert.notes.size)
         cdef PairText url
-        if item.notes.size:
-            number_pairs(self.table.pool, item.notes.at, item.notes.size, self.note_guesses, True)
-            for j in range(item.notes.size):
-                notes[j] = item.notes.at[j].id
-            form.notes_size = item.notes.size
+        if alert.notes.size:
+            number_pairs(self.table.pool, alert.notes.at, alert.notes.size, self.note_guesses, True)
+            for j in range(alert.notes.size):
+                notes[j] = alert.notes.at[j].id
+            form.notes_size = alert.notes.size
         url.name.at, url.name.size = b"generatorURL", 12
-        url.value = item.url
+        url.value = alert.url
         number_pairs(self.table.pool, &url, 1, &self.url_guess, False)
         form.url = url.id
-        form.starts = item.starts
-        if item.can_be_known:
-            form.hash = item.hash
-            form.size = item.raw_size
-            form.end_at = item.end_at
-            form.end_size = item.end_size
-            form.has_end = item.has_end
+        form.starts = alert.starts
+        if alert.can_be_known:
+            form.hash = alert.hash
+            form.size = alert.raw_size
+            form.end_at = alert.end_at
+            form.end_size = alert.end_size
+            form.has_end = alert.has_end
             self.table.remember_form(number)
         return number
 
-    cdef void _drop_pairs(self, Item* item) noexcept:
+    cdef void _drop_pairs(self, ParsedAlert* alert) noexcept:
         cdef uint32_t i
-        if item.pairs != NULL:
-            for i in range(item.pairs_size):
-                self.table.pool.drop(item.pairs[i])
-            free(item.pairs)
-            item.pairs = NULL
+        if alert.pairs != NULL:
+            for i in range(alert.pairs_size):
+                self.table.pool.drop(alert.pairs[i])
+            free(alert.pairs)
+            alert.pairs = NULL
 
-    cdef Complaint _complaint(self, Item* item, Report* reported) noexcept:
+    cdef Complaint _complaint(self, ParsedAlert* alert, Report* reported) noexcept:
         cdef uint32_t i
         if is_before(&reported.ends, &reported.starts):
             return ENDS_FIRST
-        if item.form != NOTHING:
+        if alert.form != NOTHING:
             return FINE  # the rest was validated when these bytes were first posted
-        if item.pairs_size == 0:
+        if alert.pairs_size == 0:
             return NO_LABELS
-        for i in range(item.labels.size):
-            if item.labels.at[i].value.size and not self._is_name(&item.labels.at[i].name):
+        for i in range(alert.labels.size):
+            if alert.labels.at[i].value.size and not self._is_name(&alert.labels.at[i].name):
                 return BAD_LABEL
-        for i in range(item.notes.size):
-            if not self._is_name(&item.notes.at[i].name):
+        for i in range(alert.notes.size):
+            if not self._is_name(&alert.notes.at[i].name):
                 return BAD_ANNOTATION
         return FINE
 
@@ -747,8 +730,8 @@ cdef class AlertParser:
                     return False
         return True
 
-    cdef object _complaint_text(self, Item* item, Complaint complaint):
-        cdef Texts* texts = &item.labels if complaint == BAD_LABEL else &item.notes
+    cdef object _complaint_text(self, ParsedAlert* alert, Complaint complaint):
+        cdef Texts* texts = &alert.labels if complaint == BAD_LABEL else &alert.notes
         cdef uint32_t i = 0
         if complaint == ENDS_FIRST:
             return "start time must be before end time", None
@@ -758,35 +741,9 @@ cdef class AlertParser:
             if (complaint == BAD_ANNOTATION or texts.at[i].value.size) and not self._is_name(&texts.at[i].name):
                 break
         name = texts.at[i].name.at[: texts.at[i].name.size].decode("utf-8")
-        return f"invalid {'label set' if complaint == BAD_LABEL else 'annotations'}: invalid name ", name
-
-
-cdef bint is_plain_url(const uint8_t* url, size_t size) noexcept nogil:
-    """Return whether a URL is certainly valid: http or https, a simple host name, a port and a path."""
-    cdef size_t i = 7
-    if size > 8 and memcmp(url, b"https://", 8) == 0:
-        i = 8
-    elif size <= 7 or memcmp(url, b"http://", 7) != 0:
-        return False
-    while i < size and (97 <= url[i] <= 122 or 65 <= url[i] <= 90 or 48 <= url[i] <= 57 or url[i] == c"." or url[i] == c"-"):
-        i += 1
-    if i < size and url[i] == c":":
-        i += 1
-        while i < size and 48 <= url[i] <= 57:
-            i += 1
-    if i == size:
-        return True
-    if url[i] != c"/":
-        return False
-    while i < size and url[i] != c"?":
-        if url[i] < 0x20 or url[i] == 0x7F or url[i] == c"%" or url[i] == c"#":
-            return False
-        i += 1
-    while i < size:
-        if url[i] < 0x20 or url[i] == 0x7F or url[i] == c"#":
-            return False
-        i += 1
-    return True
+        if complaint == BAD_LABEL:
+            return "invalid label set: invalid name ", name
+        return "invalid annotations: invalid name ", name
 
 
 _KINDS = {

@@ -27,7 +27,7 @@ cdef enum:
     FLAG_TIMEOUT = 1
     FRAME_BYTES_MAX = 1 << 20  # unless one alert alone takes more
     OFFSET_MAX_S = 90060  # 24 hours and 60 minutes, the largest offset that the time parser accepts
-    ROW_NUMBERS = 13  # beside those of its labels and annotations
+    ROW_NUMBERS = 13  # varints in a row, not counting the pairs of its labels and annotations
     SLOTS_PER_ROW = 12  # An alert has about four pairs of its own, so the index of a slice seldom has to grow.
     FIRST_SLOTS_MAX = 1 << 14
     NS_PER_S = 1000000000
@@ -68,7 +68,8 @@ def dump(Table table not None, now_ns, uint32_t start, uint32_t count):
         writer.add(id)
         if writer.is_overfull() and before.rows_bytes:
             return id, writer.up_to(before)
-    return (end if end < table.rows_size else 0), writer.up_to(writer.extent())
+    cdef uint32_t next_row = end if end < table.rows_size else 0
+    return next_row, writer.up_to(writer.extent())
 
 
 def dump_some(Table table not None, list alerts not None):
@@ -135,7 +136,10 @@ cdef class _Writer:
         at = _put_time(at, &row.updated)
         at = self._put_pairs(at, row.labels, row.labels_size)
         at = self._put_pairs(at, notes_of(form), form.notes_size)
-        at = put_varint(at, 0 if form.url == NOTHING else self._number(form.url) + 1)
+        if form.url == NOTHING:
+            at = put_varint(at, 0)
+        else:
+            at = put_varint(at, self._number(form.url) + 1)
         self.rows.size = at - self.rows.bytes
         return 0
 
@@ -150,11 +154,11 @@ cdef class _Writer:
         """Return the number of a pair within the slice. Its texts are written when it is first used."""
         cdef Slots* numbers = &self.numbers
         cdef uint32_t tag = id * SPREAD  # unique to this pair
-        cdef uint32_t place = slots_home(numbers, tag)
-        while numbers.at[place].id != NOTHING:
-            if numbers.at[place].tag == tag:
-                return numbers.at[place].id
-            place = slots_next(numbers, place)
+        cdef uint32_t slot = slots_home(numbers, tag)
+        while numbers.at[slot].id != NOTHING:
+            if numbers.at[slot].tag == tag:
+                return numbers.at[slot].id
+            slot = slots_next(numbers, slot)
         cdef Pair* pair = self.table.pool.pairs[id]
         cdef Name* name = &self.table.pool.names[pair.name]
         _write_sized(&self.pairs, name.bytes, name.size)
@@ -229,40 +233,39 @@ cdef class _Slice:
     cdef uint32_t* read_pairs(self, Reader* reader, uint32_t* size, bint are_labels) except? NULL:
         """Read a list of pairs, and take a reference to each. The result is malloc'ed, or NULL if it is empty."""
         cdef uint64_t count = read_varint(reader), number
-        cdef uint32_t* found
+        cdef uint32_t* pair_ids
         cdef uint32_t i = 0
         size[0] = 0
         if count == 0:
             return NULL
         if count > <uint64_t>(reader.end - reader.at):
             raise ValueError("there are fewer bytes than pairs")
-        found = <uint32_t*>malloc(count * sizeof(uint32_t))
-        if found == NULL:
+        pair_ids = <uint32_t*>malloc(count * sizeof(uint32_t))
+        if pair_ids == NULL:
             raise MemoryError
         try:
             while i < count:
                 number = read_varint(reader)
                 if number >= self.size:
                     raise ValueError("a pair is not there")
-                found[i] = self.ids[number]
-                if i and not self._comes_before(found[i - 1], found[i]):
+                pair_ids[i] = self.ids[number]
+                if i and not self._comes_before(pair_ids[i - 1], pair_ids[i]):
                     raise ValueError("names are not in order")
-                if are_labels and self.pool.pairs[found[i]].value_size == 0:
+                if are_labels and self.pool.pairs[pair_ids[i]].value_size == 0:
                     raise ValueError("a label is empty")
                 i += 1
         except ValueError:
-            free(found)
+            free(pair_ids)
             raise
         for i in range(<uint32_t>count):
-            self.pool.pairs[found[i]].refs += 1
+            self.pool.pairs[pair_ids[i]].refs += 1
         size[0] = <uint32_t>count
-        return found
+        return pair_ids
 
     cdef bint _comes_before(self, uint32_t a, uint32_t b) noexcept:
-        cdef uint32_t x = self.pool.pairs[a].name, y = self.pool.pairs[b].name
-        return compare_bytes(
-            self.pool.names[x].bytes, self.pool.names[x].size, self.pool.names[y].bytes, self.pool.names[y].size
-        ) < 0
+        cdef Name* name_a = &self.pool.names[self.pool.pairs[a].name]
+        cdef Name* name_b = &self.pool.names[self.pool.pairs[b].name]
+        return compare_bytes(name_a.bytes, name_a.size, name_b.bytes, name_b.size) < 0
 
     cdef void drop(self, uint32_t* ids, uint32_t size) noexcept:
         cdef uint32_t i
@@ -332,7 +335,7 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     cdef uint32_t labels_size, notes_size, id, number, tag
     cdef uint64_t url, fingerprint
     cdef bint is_lent
-    cdef StoredAlert seen
+    cdef StoredAlert stored
     cdef Form* form
     reader.at += 1
     _read_time(reader, &loaded.starts)
@@ -349,7 +352,7 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
         read_varint(reader)
         return False
     id = table.new_row(tag, fingerprint, labels, labels_size)
-    seen = table.look_at(id)  # this reference frees the row if anything fails
+    stored = table.look_at(id)  # this reference frees the row if anything fails
     number = table.new_form(id)
     table.rows[id].current_form = number
     notes = pairs.read_pairs(reader, &notes_size, False)
@@ -371,7 +374,9 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     table.rows[id].incident = Incident(min(micros(&loaded.updated), lease.now_ns // 1000), end_micros(&loaded.ends))
     if end_micros(&loaded.ends) <= micros(&lease.saved) + lease.longest_ns // 1000:
         # Its sender repeats it, and may have resolved it at any time since the file was written.
-        table.rows[id].incident.until_us = min(end_micros(&loaded.ends), max(micros(&lease.saved), micros(&loaded.updated)))
+        table.rows[id].incident.until_us = min(
+            end_micros(&loaded.ends), max(micros(&lease.saved), micros(&loaded.updated))
+        )
     if end_micros(&loaded.ends) <= micros(&loaded.updated):
         table.rows[id].incident.began_us = 0  # A resolution alone does not show that the alert has ever fired here.
     is_lent = _lend(&loaded, lease)
@@ -379,7 +384,7 @@ cdef bint _restore_row(Table table, _Slice pairs, Reader* reader, Lease* lease) 
     table._set_timeout(id, is_lent or flags & FLAG_TIMEOUT)
     table.states[id] |= RESTORED
     table.rows[id].lent_s = loaded.lent_s
-    if table.make_room is not None and not table.make_room(seen):
+    if table.make_room is not None and not table.make_room(stored):
         return False
     table._store(id)
     return True
@@ -394,12 +399,12 @@ cdef bint _lend(Row* loaded, Lease* lease) except -1:
     showed then.
     """
     cdef Instant now = instant_of(lease.now_ns, loaded.ends.offset_s), end
-    cdef object left
+    cdef object remaining_ns
     cdef bint is_lent = False
     loaded.lent_s = 0
     if is_before(&lease.saved, &loaded.ends) and not is_unset(&loaded.ends):
-        left = (loaded.ends.s - <object>lease.saved.s) * NS_PER_S + loaded.ends.ns - lease.saved.ns
-        end = instant_of(lease.now_ns + min(left, <object>lease.longest_ns), loaded.ends.offset_s)
+        remaining_ns = (loaded.ends.s - <object>lease.saved.s) * NS_PER_S + loaded.ends.ns - lease.saved.ns
+        end = instant_of(lease.now_ns + min(remaining_ns, <object>lease.longest_ns), loaded.ends.offset_s)
         is_lent = is_before(&loaded.ends, &end)
         if is_lent:
             loaded.lent_s = <uint32_t>min(end.s - loaded.ends.s + (end.ns > loaded.ends.ns), <int64_t>UINT32_MAX)

@@ -22,7 +22,7 @@ cdef struct Place:
     uint32_t epoch  # the epoch in which the place was made
     flag is_alive  # whether rows may still join
     uint32_t groups_size  # a repeated alert needs only this of ``groups``, which is rarely in the processor's cache
-    PyObject* groups  # a tuple of Members; NULL for a place that is free
+    PyObject* groups  # a tuple of GroupRows; NULL for a place that is free
     PyObject* receivers  # bytes: their names as JSON, in the order of the routes
     PyObject* names  # a tuple of their names
 
@@ -67,7 +67,7 @@ cdef class GroupRows:
     cdef public tuple muted_by
     cdef object make_tail
     cdef bytes tail  # made when it is first needed
-    cdef public object on_alert  # called when an alert joins or a resolved member fires again, unless it is None
+    cdef public object on_alert  # called when an alert joins or a resolved one fires again, unless it is None
     cdef uint32_t* rows
     cdef uint32_t size, room, sorted_size
     cdef uint32_t epoch

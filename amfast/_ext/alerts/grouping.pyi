@@ -11,7 +11,7 @@ class Places(Router):
     epoch: int
     """This number grows with every :meth:`begin`."""
     searched: int
-    """The number of members that were scanned so far to check whether an alert is in a group."""
+    """The number of rows that were scanned so far to check whether an alert is in a group."""
 
     def __new__(cls, table: Table) -> Self:
         """Become the router of the table's rows."""
@@ -25,9 +25,9 @@ class Places(Router):
     ) -> None:
         """Start routing anew, by the given label names only, or by all.
 
-        Of those among them that are ``tested``, values with the same ``kind_of(name, value)`` count as one: 0 as no
-        value at all, and None as no other. Numbers beyond 253 count as None, and none is that of two names.
-        What the ``prefilter`` rules out is of kind 0, without a question.
+        For the ``tested`` names, values with the same ``kind_of(name, value)`` share a place. Kind 0 is routed like a
+        missing label. A value of kind None, or of a kind above 253, is routed by itself. Two names must not use the
+        same kind above 0. A value that the ``prefilter`` rules out has kind 0, and ``kind_of`` is not called for it.
         """
 
     def close(self) -> None:
@@ -61,13 +61,13 @@ class GroupRows:
     values: tuple[str, ...]
     """The label values that distinguish the group from the others of its route."""
     muted_by: tuple[str, ...]
-    has_flushed: bool
     """The time intervals that muted the group at its last flush."""
+    has_flushed: bool
     is_closed: bool
     keeps_tail: bool
     """Whether the tail of the group's JSON never changes. Otherwise every listing makes it anew."""
     on_alert: Callable[[StoredAlert, bool], None] | None
-    """This is called with each alert that joins, and True, and with each resolved member that fires again."""
+    """This is called with each alert that joins, and True, and with each resolved alert that fires again."""
 
     def __new__(
         cls,
@@ -96,4 +96,4 @@ class GroupRows:
         """
 
     def stored(self) -> list[StoredAlert]:
-        """Return the members as stored alerts."""
+        """Return the rows as stored alerts."""

@@ -1,5 +1,5 @@
 # cython: freethreading_compatible=True
-"""Places, which remember where alerts with certain labels are routed, and the members of groups."""
+"""Places, which remember where alerts with certain labels are routed, and the rows of each group."""
 
 cimport cython
 from cpython.ref cimport PyObject, Py_INCREF, Py_XDECREF
@@ -8,7 +8,9 @@ from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memmove, memset
 
 from amfast._ext.codec.instant cimport Instant, instant_of, is_before, is_unset
-from amfast._ext.containers.numbers cimport is_roomy, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take
+from amfast._ext.containers.numbers cimport (
+    is_roomy, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take,
+)
 from amfast._ext.alerts.pool cimport Pair, Pool, compare_bytes, free_pairs, numbers_of, room_for_pairs
 from amfast._ext.containers.sections cimport section_of, sections_clear, sections_fit, sections_free, sections_init
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next, slots_remove, slots_resize
@@ -16,16 +18,17 @@ from amfast._ext.alerts.table cimport STORED, Row, StoredAlert, Table
 from amfast._ext.alerts.verdicts cimport verdicts_refresh
 
 cdef enum:
-    FEW = 16  # up to so many new members are sorted by insertion
+    FEW = 16  # up to so many new rows are sorted by insertion
     LOOKED_THROUGH_MAX = 64  # a group up to this size is searched without an index
     SHARED_TEXTS = 1000  # so many label values are shared among groups
     SHARED_LETTERS = 100  # the longest value that is shared
     TESTED = 2
 
-cdef enum:  # kinds of pairs; those that several have are in between
-    UNASKED = 0
-    UNSEEN = 1
-    OWN = 255
+# The kinds of pairs. Each number between UNSEEN and OWN stands for several values that are routed alike.
+cdef enum:
+    UNASKED = 0  # ``kind_of`` has not been called for the pair yet
+    UNSEEN = 1  # the pair is routed like a missing label
+    OWN = 255  # no other pair is known to be routed like this one
 
 
 @cython.final
@@ -69,7 +72,10 @@ cdef class Places(Router):
                 self.examples[i] = NOTHING
         free(self.kinds.by_id)
         self.kinds.by_id, self.kinds.size = NULL, 0
-        self.relevant, self.tested, self.kind_of, self.prefilter = None, set(), kind_of, prefilter
+        self.relevant = None
+        self.tested = set()
+        self.kind_of = kind_of
+        self.prefilter = prefilter
         if names is not None:
             numbers = {text: self._name_number(text.encode()) for text in set(names)}
             self.relevant = set(numbers.values())
@@ -129,7 +135,10 @@ cdef class Places(Router):
         for i in range(row.labels_size):
             pair = row.labels[i]
             relevance = self.is_relevant[self.table.pool.pairs[pair].name]
-            kind = self.kinds.by_id[pair] if relevance == TESTED else OWN if relevance else UNSEEN
+            if relevance == TESTED:
+                kind = self.kinds.by_id[pair]
+            else:
+                kind = OWN if relevance else UNSEEN
             if kind == UNASKED:
                 if self.prefilter is not None and self.prefilter.rules_out(self.table.pool, pair):
                     kind = self.kinds.by_id[pair] = UNSEEN
@@ -259,8 +268,9 @@ cdef class Places(Router):
     cdef void _free(self, uint32_t number) noexcept:
         cdef Place* place = &self.places[number]
         cdef uint32_t i
-        for i in range(place.size if self.table is not None else 0):  # None when everything goes
-            self.table.pool.drop(numbers_of(&place.pairs, place.size)[i])
+        if self.table is not None:  # The garbage collector may have cleared it.
+            for i in range(place.size):
+                self.table.pool.drop(numbers_of(&place.pairs, place.size)[i])
         free_pairs(&place.pairs, place.size)
         Py_XDECREF(place.groups)
         place.groups = NULL
@@ -334,8 +344,8 @@ cdef class Places(Router):
         for i in range(size):
             self.table.pool.pairs[pairs[i]].refs += 1
         free(pairs)
-        for kept in (groups, receivers, names):
-            Py_INCREF(kept)
+        for referenced in (groups, receivers, names):
+            Py_INCREF(referenced)
         place.groups, place.receivers, place.names = <PyObject*>groups, <PyObject*>receivers, <PyObject*>names
         place.groups_size = len(groups)
         slots_add(section_of(&self.by_pairs, tag), tag, number)
@@ -370,42 +380,46 @@ cdef bint comes_before(Table table, uint32_t a, uint32_t b) noexcept:
 
     See docs/development/alertmanager/notify.md, Order within a group.
     """
-    cdef Row* x = &table.rows[a]
-    cdef Row* y = &table.rows[b]
-    cdef Pair* p
-    cdef Pair* q
-    cdef int order = compare_pairs(table, x.job, y.job)
+    cdef Row* row_a = &table.rows[a]
+    cdef Row* row_b = &table.rows[b]
+    cdef Pair* pair_a
+    cdef Pair* pair_b
+    cdef int order = compare_pairs(table, row_a.job, row_b.job)
     cdef uint32_t i
     if order == 0:
-        order = compare_pairs(table, x.instance, y.instance)
+        order = compare_pairs(table, row_a.instance, row_b.instance)
     if order:
         return order < 0
-    if x.labels_size != y.labels_size:
-        return x.labels_size < y.labels_size
-    for i in range(x.labels_size):
-        if x.labels[i] != y.labels[i]:
-            p = table.pool.pairs[x.labels[i]]
-            q = table.pool.pairs[y.labels[i]]
-            if p.name != q.name:  # the set holding the earlier name has what the other lacks
+    if row_a.labels_size != row_b.labels_size:
+        return row_a.labels_size < row_b.labels_size
+    for i in range(row_a.labels_size):
+        if row_a.labels[i] != row_b.labels[i]:
+            pair_a = table.pool.pairs[row_a.labels[i]]
+            pair_b = table.pool.pairs[row_b.labels[i]]
+            if pair_a.name != pair_b.name:  # the set holding the earlier name has what the other lacks
                 return compare_bytes(
-                    table.pool.names[p.name].bytes, table.pool.names[p.name].size,
-                    table.pool.names[q.name].bytes, table.pool.names[q.name].size,
+                    table.pool.names[pair_a.name].bytes, table.pool.names[pair_a.name].size,
+                    table.pool.names[pair_b.name].bytes, table.pool.names[pair_b.name].size,
                 ) > 0
-            return compare_bytes(p.bytes + p.value_at, p.value_size, q.bytes + q.value_at, q.value_size) < 0
+            return compare_values(pair_a, pair_b) < 0
     return False
+
+
+cdef inline int compare_values(Pair* a, Pair* b) noexcept:
+    return compare_bytes(a.bytes + a.value_at, a.value_size, b.bytes + b.value_at, b.value_size)
 
 
 cdef inline int compare_pairs(Table table, uint32_t a, uint32_t b) noexcept:
     """Compare two pairs by value. Alerts that have the label come before those that lack it."""
-    cdef Pair* p
-    cdef Pair* q
+    cdef Pair* pair_a
+    cdef Pair* pair_b
     if a == b:
         return 0
     if a == NOTHING or b == NOTHING:
         return 1 if a == NOTHING else -1
-    p = table.pool.pairs[a]
-    q = table.pool.pairs[b]
-    return compare_bytes(p.bytes + p.value_at, p.value_size, q.bytes + q.value_at, q.value_size)
+    pair_a = table.pool.pairs[a]
+    pair_b = table.pool.pairs[b]
+    return compare_values(pair_a, pair_b)
 
 
 cdef inline uint32_t tag_of_row(uint32_t row) noexcept nogil:
@@ -459,7 +473,7 @@ cdef class GroupRows:
         return 0
 
     cdef bint has(self, uint32_t row) except -1:
-        """Return whether a row is a member. A large group gets an index, as thousands may fire again at once."""
+        """Return whether a row is in the group. A large group gets an index, as thousands may fire again at once."""
         cdef uint32_t i
         if self.size > LOOKED_THROUGH_MAX:
             if self.index.at == NULL:
@@ -503,7 +517,7 @@ cdef class GroupRows:
         return self.sort_some(comparisons)
 
     cdef bint sort_some(self, uint32_t comparisons) except -1:
-        """Sort the members with about so many comparisons at most, and return whether they are all in order."""
+        """Sort the rows with about so many comparisons at most, and return whether they are all in order."""
         cdef uint32_t tail = self.size - self.sorted_size
         cdef Merge* merge = self.merge
         if tail == 0:
@@ -517,7 +531,9 @@ cdef class GroupRows:
                 raise MemoryError
             memset(merge, 0, sizeof(Merge))
             self.merge = merge
-            merge.first, merge.size, merge.width = self.sorted_size, tail, 1
+            merge.first = self.sorted_size
+            merge.size = tail
+            merge.width = 1
             merge.source = <uint32_t*>malloc(tail * sizeof(uint32_t))
             merge.target = <uint32_t*>malloc(tail * sizeof(uint32_t))
             if merge.source == NULL or merge.target == NULL:
@@ -538,7 +554,9 @@ cdef class GroupRows:
         memcpy(self.rows, merge.whole, merge.at * sizeof(uint32_t))
         self.sorted_size = merge.at
         self._stop_sorting()
-        return self.sorted_size == self.size or self.sort_some(comparisons)
+        if self.sorted_size == self.size:
+            return True
+        return self.sort_some(comparisons)  # More rows have joined since this merge began.
 
     cdef void _insert_tail(self) noexcept:
         cdef uint32_t at, row, comparisons = NOTHING
@@ -602,21 +620,21 @@ cdef bint merge_runs(Table table, Merge* merge, uint32_t* comparisons) noexcept:
     return True
 
 
-cdef bint merge_whole(Table table, Merge* merge, const uint32_t* before, uint32_t* comparisons) noexcept:
+cdef bint merge_whole(Table table, Merge* merge, const uint32_t* old_rows, uint32_t* comparisons) noexcept:
     """Merge the newly sorted rows, which may be few, into the old ones, by copying the runs between them."""
     cdef uint32_t left, row
     while merge.right < merge.size:
         if comparisons[0] == 0:
             return False
         row = merge.source[merge.right]
-        left = first_behind(table, row, before, merge.left, merge.first, 1, comparisons)
-        memcpy(merge.whole + merge.at, before + merge.left, (left - merge.left) * sizeof(uint32_t))
+        left = first_behind(table, row, old_rows, merge.left, merge.first, 1, comparisons)
+        memcpy(merge.whole + merge.at, old_rows + merge.left, (left - merge.left) * sizeof(uint32_t))
         merge.at += left - merge.left
         merge.left = left
         merge.whole[merge.at] = row
         merge.at += 1
         merge.right += 1
-    memcpy(merge.whole + merge.at, before + merge.left, (merge.first - merge.left) * sizeof(uint32_t))
+    memcpy(merge.whole + merge.at, old_rows + merge.left, (merge.first - merge.left) * sizeof(uint32_t))
     merge.at += merge.first - merge.left
     return True
 
@@ -625,18 +643,18 @@ cdef uint32_t first_behind(
     Table table, uint32_t row, const uint32_t* rows, uint32_t low, uint32_t size, uint32_t step, uint32_t* comparisons
 ) noexcept:
     """Return the first position from ``low`` whose row sorts after this one, by a galloping search."""
-    cdef uint32_t high = low, middle, asked = 0
+    cdef uint32_t high = low, middle, compared = 0
     while high < size and not comes_before(table, row, rows[high]):
         low = high + 1
         high = low + min(step, size - low)
         step *= 2
-        asked += 1
+        compared += 1
     while low < high:
         middle = low + (high - low) // 2
         if comes_before(table, row, rows[middle]):
             high = middle
         else:
             low = middle + 1
-        asked += 1
-    comparisons[0] -= min(asked + 1, comparisons[0])
+        compared += 1
+    comparisons[0] -= min(compared + 1, comparisons[0])
     return low

@@ -23,8 +23,9 @@ cdef inline int64_t end_micros(Instant* ends) noexcept nogil:
 cdef inline bint begins_anew(
     Incident* saved, Instant* starts, Instant* ends, Instant* now, int64_t quiet_us
 ) noexcept nogil:
-    # A report may overlap the time that a start has lent an alert, although its sender says that it began much later.
-    # One that starts just now has come without times, and says nothing.
+    # Return whether a report begins a new incident of a restored alert. A restart prolongs the saved alert, so the two
+    # may overlap although the sender says that its alert began long after the saved one last fired. A report that
+    # starts just now was posted without a start, and proves nothing.
     return saved.until_us + quiet_us <= micros(starts) < micros(now) < end_micros(ends)
 
 

@@ -45,7 +45,9 @@ cdef uint32_t _row_of(Table table, uint64_t fingerprint) except? 0xFFFFFFFF:
     if behind == 0:
         return NOTHING
     id = table.order[behind - 1].row
-    return id if table.rows[id].fingerprint == fingerprint and table.states[id] & STORED else NOTHING
+    if table.rows[id].fingerprint == fingerprint and table.states[id] & STORED:
+        return id
+    return NOTHING
 
 
 def find(Table table not None, uint64_t fingerprint):
@@ -81,36 +83,36 @@ def merge(Table table not None, bytes records not None, int64_t now_us, int64_t 
     cdef Py_ssize_t at
     cdef uint64_t fingerprint
     cdef uint32_t id, earlier = 0
-    cdef Incident theirs, own
+    cdef Incident incoming, local
     if len(records) % RECORD_BYTES:
         raise ValueError("an incident is cut off")
     for at in range(0, len(records), RECORD_BYTES):
         fingerprint = _read(data + at)
-        theirs = Incident(<int64_t>_read(data + at + 8), <int64_t>_read(data + at + 16))
-        if not (0 < theirs.began_us <= LATEST_US and 0 < theirs.until_us <= LATEST_US):
+        incoming = Incident(<int64_t>_read(data + at + 8), <int64_t>_read(data + at + 16))
+        if not (0 < incoming.began_us <= LATEST_US and 0 < incoming.until_us <= LATEST_US):
             raise ValueError("an incident has a time that is out of range")
-        theirs = Incident(min(theirs.began_us + shift_us, now_us), theirs.until_us + shift_us)
+        incoming = Incident(min(incoming.began_us + shift_us, now_us), incoming.until_us + shift_us)
         id = _row_of(table, fingerprint)
         if id != NOTHING:
-            earlier += _unite(&table.rows[id].incident, theirs, now_us, table.quiet_us)
+            earlier += _unite(&table.rows[id].incident, incoming, now_us, table.quiet_us)
         elif fingerprint in table.set_aside or len(table.set_aside) < SET_ASIDE_MAX:
-            own.began_us, own.until_us, was_resolved = table.set_aside.get(fingerprint, (0, 0, False))
-            _unite(&own, theirs, now_us, table.quiet_us)
-            table.set_aside[fingerprint] = own.began_us, own.until_us, was_resolved
+            local.began_us, local.until_us, was_resolved = table.set_aside.get(fingerprint, (0, 0, False))
+            _unite(&local, incoming, now_us, table.quiet_us)
+            table.set_aside[fingerprint] = local.began_us, local.until_us, was_resolved
     return earlier
 
 
-cdef bint _unite(Incident* own, Incident theirs, int64_t now_us, int64_t quiet_us) noexcept:
+cdef bint _unite(Incident* local, Incident incoming, int64_t now_us, int64_t quiet_us) noexcept:
     """Keep the later of two incidents, or unite them if they overlap. Returns whether the start has moved back.
 
     An end in the future is not taken over, because this node may never learn that the alert was resolved before it.
     """
-    cdef int64_t began_us = own.began_us
-    if not own.began_us or theirs.began_us >= own.until_us + quiet_us:
-        own[0] = Incident(theirs.began_us, min(theirs.until_us, now_us))
-    elif own.began_us < theirs.until_us + quiet_us:
-        own[0] = Incident(min(own.began_us, theirs.began_us), max(own.until_us, min(theirs.until_us, now_us)))
-    return own.began_us < began_us
+    cdef int64_t began_us = local.began_us
+    if not local.began_us or incoming.began_us >= local.until_us + quiet_us:
+        local[0] = Incident(incoming.began_us, min(incoming.until_us, now_us))
+    elif local.began_us < incoming.until_us + quiet_us:
+        local[0] = Incident(min(local.began_us, incoming.began_us), max(local.until_us, min(incoming.until_us, now_us)))
+    return local.began_us < began_us
 
 
 def assume_starts(Table table not None):

@@ -11,7 +11,7 @@ cdef enum:
 cdef struct PairText:
     Text name
     Text value
-    uint32_t came
+    uint32_t arrival  # its position in the posted object, so that the last of a repeated name wins
     uint32_t known_name  # the number of the name, NOTHING if it is not in the pool
     uint32_t tag
     uint32_t id  # the number of the pair, NOTHING until it is looked up

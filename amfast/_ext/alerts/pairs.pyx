@@ -11,7 +11,7 @@ from amfast._ext.containers.slots cimport NOTHING, slots_expect
 
 cdef inline bint comes_before(PairText* a, PairText* b) noexcept nogil:
     cdef int order = compare_bytes(a.name.at, a.name.size, b.name.at, b.name.size)
-    return order < 0 or (order == 0 and a.came < b.came)
+    return order < 0 or (order == 0 and a.arrival < b.arrival)
 
 
 cdef void sift(PairText* heap, uint32_t at, uint32_t size) noexcept nogil:

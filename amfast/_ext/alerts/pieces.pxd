@@ -20,7 +20,8 @@ cdef inline uint8_t* put_pairs(uint8_t* out, Pair** pairs, const uint32_t* ids, 
             out[0] = c","
             out += 1
         pair = pairs[ids[i]]
-        at, end = 0, pair.json_size
+        at = 0
+        end = pair.json_size
         while at < end:
             memcpy(out + at, pair.bytes + at, WORD_BYTES)
             at += WORD_BYTES

@@ -13,7 +13,7 @@ from amfast._ext.containers.slots cimport NOTHING, Slots
 
 cdef enum:
     RECYCLED_KNOWN = 4096  # so many of the most recently reused numbers are remembered
-    WORD_BYTES = 16  # in which the JSON of pairs is copied
+    WORD_BYTES = 16  # the JSON of pairs is copied in words of this size
     SILENCE_ANCHOR = 2  # some silence matches on exactly this pair
     SOURCE_ANCHOR = 4  # some inhibition rule matches on this pair in its sources
     TARGET_ANCHOR = 8  # some inhibition rule matches on this pair in its targets
@@ -89,9 +89,13 @@ cdef class Pool:
     cdef Pair* _new_pair(self, uint32_t name, const uint8_t* value, size_t value_size) except NULL
     cdef int _resize_pairs(self, uint32_t room) except -1
     cdef int fit(self) except -1
-    cdef uint32_t intern(self, const uint8_t* name, size_t name_size, const uint8_t* value, size_t value_size) except? 0xFFFFFFFF
+    cdef uint32_t intern(
+        self, const uint8_t* name, size_t name_size, const uint8_t* value, size_t value_size
+    ) except? 0xFFFFFFFF
     cdef uint32_t tag_of(self, uint32_t name, const uint8_t* value, size_t value_size) noexcept
-    cdef uint32_t intern_named(self, uint32_t tag, uint32_t name, const uint8_t* value, size_t value_size) except? 0xFFFFFFFF
+    cdef uint32_t intern_named(
+        self, uint32_t tag, uint32_t name, const uint8_t* value, size_t value_size
+    ) except? 0xFFFFFFFF
     cdef void drop(self, uint32_t id) noexcept
     cdef uint32_t name_number(self, const uint8_t* name, size_t size) except? 0xFFFFFFFF
     cdef uint32_t find_name(self, const uint8_t* name, size_t size) noexcept
@@ -105,14 +109,16 @@ cdef inline int compare_bytes(const uint8_t* a, size_t a_size, const uint8_t* b,
     cdef int order
     if a_size and b_size and a[0] != b[0]:
         return -1 if a[0] < b[0] else 1
-    order = memcmp(a, b, a_size if a_size < b_size else b_size)
+    order = memcmp(a, b, min(a_size, b_size))
     if order:
         return order
-    return -1 if a_size < b_size else a_size > b_size
+    if a_size < b_size:
+        return -1
+    return a_size > b_size
 
 
-cdef inline bint is_name(Name* known, const uint8_t* name, size_t size) noexcept nogil:
-    return known.size == size and known.bytes != NULL and memcmp(known.bytes, name, size) == 0
+cdef inline bint is_name(Name* interned, const uint8_t* name, size_t size) noexcept nogil:
+    return interned.size == size and interned.bytes != NULL and memcmp(interned.bytes, name, size) == 0
 
 
 cdef inline bint is_pair(Pair* pair, uint32_t name, const uint8_t* value, size_t size) noexcept nogil:

@@ -8,7 +8,7 @@ class Pool:
     """This number grows when the number of a freed pair is reused."""
 
     def __new__(cls, seed: int = 0) -> Self:
-        """``seed`` (64 bit) makes the places of the hash table unknown to senders."""
+        """``seed`` (64 bit) makes the slots of the hash table unknown to senders."""
 
     def __len__(self) -> int:
         """Return the number of pairs in the pool."""

@@ -61,16 +61,16 @@ cdef class Pool:
     ) except? 0xFFFFFFFF:
         """Intern the pair of an interned name and a value, whose tag the caller has computed."""
         cdef Slots* slots = section_of(&self.by_value, tag)
-        cdef uint32_t place = slots_home(slots, tag), id
+        cdef uint32_t slot = slots_home(slots, tag), id
         cdef Pair* pair
-        while slots.at[place].id != NOTHING:
-            if slots.at[place].tag == tag:
-                id = slots.at[place].id
+        while slots.at[slot].id != NOTHING:
+            if slots.at[slot].tag == tag:
+                id = slots.at[slot].id
                 pair = self.pairs[id]
                 if is_pair(pair, name, value, value_size):
                     pair.refs += 1
                     return id
-            place = slots_next(slots, place)
+            slot = slots_next(slots, slot)
         pair = self._new_pair(name, value, value_size)
         pair.name = name
         id = numbers_take(&self.pair_numbers)
@@ -88,11 +88,12 @@ cdef class Pool:
         return id
 
     cdef Pair* _new_pair(self, uint32_t name, const uint8_t* value, size_t value_size) except NULL:
-        cdef Name* known = &self.names[name]
-        cdef size_t name_json = json_size(known.bytes, known.size), value_json = json_size(value, value_size)
+        cdef Name* interned = &self.names[name]
+        cdef size_t name_json = json_size(interned.bytes, interned.size), value_json = json_size(value, value_size)
         cdef bint is_plain = value_json == value_size
         cdef size_t size = name_json + value_json + 5
-        cdef size_t room = (size + (0 if is_plain else value_size) + WORD_BYTES - 1) & ~<size_t>(WORD_BYTES - 1)
+        cdef size_t raw_size = 0 if is_plain else value_size  # A value with escapes is also stored as it came.
+        cdef size_t room = (size + raw_size + WORD_BYTES - 1) & ~<size_t>(WORD_BYTES - 1)
         cdef Pair* pair = <Pair*>malloc(sizeof(Pair) + room)
         cdef uint8_t* out
         if pair == NULL:
@@ -101,7 +102,7 @@ cdef class Pool:
         pair.marks = 0
         out = pair.bytes
         out[0] = c'"'
-        out = write_json(out + 1, known.bytes, known.size, name_json)
+        out = write_json(out + 1, interned.bytes, interned.size, name_json)
         memcpy(out, b'":"', 3)
         out = write_json(out + 3, value, value_size, value_json)
         out[0] = c'"'
@@ -146,7 +147,7 @@ cdef class Pool:
         """Return the number of a name, and take a reference to it."""
         cdef uint64_t hash = xxh64_with(name, size, self.seed, self.factor)
         cdef uint32_t number = self._find_name(hash, name, size)
-        cdef Name* new
+        cdef Name* interned
         cdef void* grown
         if number != NOTHING:
             self.names[number].refs += 1
@@ -165,15 +166,15 @@ cdef class Pool:
             number = self.names_size
             self.names_size += 1
             self.name_texts.append(text)
-        new = &self.names[number]
-        new.bytes = <uint8_t*>malloc(size + 1)
-        if new.bytes == NULL:
+        interned = &self.names[number]
+        interned.bytes = <uint8_t*>malloc(size + 1)
+        if interned.bytes == NULL:
             self.free_names.append(number)
             raise MemoryError
-        memcpy(new.bytes, name, size)
-        new.size = <uint32_t>size
-        new.refs = 1
-        new.hash = hash
+        memcpy(interned.bytes, name, size)
+        interned.size = <uint32_t>size
+        interned.refs = 1
+        interned.hash = hash
         slots_add(&self.by_name, <uint32_t>hash, number)
         return number
 
@@ -182,12 +183,12 @@ cdef class Pool:
         return self._find_name(xxh64_with(name, size, self.seed, self.factor), name, size)
 
     cdef uint32_t _find_name(self, uint64_t hash, const uint8_t* name, size_t size) noexcept:
-        cdef uint32_t place = slots_home(&self.by_name, <uint32_t>hash), number
-        while self.by_name.at[place].id != NOTHING:
-            number = self.by_name.at[place].id
+        cdef uint32_t slot = slots_home(&self.by_name, <uint32_t>hash), number
+        while self.by_name.at[slot].id != NOTHING:
+            number = self.by_name.at[slot].id
             if self.names[number].hash == hash and is_name(&self.names[number], name, size):
                 return number
-            place = slots_next(&self.by_name, place)
+            slot = slots_next(&self.by_name, slot)
         return NOTHING
 
     cdef void drop_name(self, uint32_t number) noexcept:

@@ -11,6 +11,7 @@ cdef enum:
 cdef inline bint is_unrepeated_news(
     Instant* old_end, bint was_timeout, Instant* end, bint is_timeout, Instant* now, int64_t repeated_within_s
 ) noexcept nogil:
+    # Return whether a report begins, shortens or prolongs an alert, and its sender may not post it again soon.
     # ``old_end`` is NULL for a new alert.
     cdef int64_t far_s = now.s + repeated_within_s
     if old_end == NULL or not is_before(now, old_end):

@@ -8,7 +8,7 @@ from amfast._ext.messages.message cimport Seen
 from amfast._ext.alerts.table cimport Table
 
 cdef class Snapshot:
-    cdef GroupRows members
+    cdef GroupRows group
     cdef Table table
     cdef object make_alert
     cdef object pending
@@ -16,9 +16,9 @@ cdef class Snapshot:
     cdef Instant now
     cdef uint32_t* rows
     cdef uint32_t* changes
-    cdef uint32_t size, noted
+    cdef uint32_t size, read_count
     cdef Seen* seen  # NULL in a snapshot without texts
-    cdef uint32_t* pairs  # of all that was seen, held
+    cdef uint32_t* pairs  # the pairs of all alerts in ``seen``, each with a reference
     cdef size_t pairs_size, pairs_room
 
     cpdef bint read(self, uint32_t count, bint with_texts) except -1
@@ -31,13 +31,13 @@ cdef class Snapshot:
 
 cdef class SnapshotAlerts:
     cdef Snapshot snapshot
-    cdef uint32_t* places  # among those of the snapshot; NULL for all
+    cdef uint32_t* indexes  # of the selected alerts in the snapshot; NULL if all are selected
     cdef uint32_t size
     cdef tuple known_hashes, known_firing, known_resolved
 
-    cdef uint32_t _place(self, uint32_t i) noexcept
+    cdef uint32_t _index(self, uint32_t i) noexcept
     cdef Seen* _seen(self) except NULL
-    cdef SnapshotAlerts _some(self, uint32_t* places, uint32_t size)
+    cdef SnapshotAlerts _select(self, uint32_t* indexes, uint32_t size)
     cdef object _alert(self, Seen* seen)
     cdef bint _is_marked(self, uint32_t i, uint32_t marks) except -1
     cpdef list marked(self, uint32_t start, uint32_t count, uint32_t marks)

@@ -71,6 +71,18 @@ cdef inline uint32_t* notes_of(Form* form) noexcept nogil:
     return numbers_of(&form.notes, form.notes_size)
 
 
+cdef inline bint has_all(Row* row, list required_pairs) except -1:
+    # Return whether a row has all of these label pairs.
+    cdef uint32_t pair, i
+    for pair in required_pairs:
+        for i in range(row.labels_size):
+            if row.labels[i] == pair:
+                break
+        else:
+            return False
+    return True
+
+
 cdef struct Ordered:
     uint32_t high  # the upper half of its fingerprint
     uint32_t row

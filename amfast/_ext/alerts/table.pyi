@@ -78,7 +78,7 @@ class Table:
     """This test finds the unmarked pairs that the source of some rule asks for (:attr:`StoredAlert.may_inhibit`)."""
 
     def __new__(cls, seed: int = 0) -> Self:
-        """``seed`` (64 bit) makes the places of the hash tables unknown to senders."""
+        """``seed`` (64 bit) makes the slots of the hash tables unknown to senders."""
 
     def __len__(self) -> int: ...
     def __iter__(self) -> Iterator[StoredAlert]:

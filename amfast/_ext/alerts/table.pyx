@@ -40,18 +40,6 @@ TARGET_ANCHOR = POOL_TARGET_ANCHOR
 ALL_MARKS = <uint32_t>POOL_ALL_MARKS
 
 
-cdef inline bint has_all(Row* row, list wanted) except -1:
-    """Return whether a row has all of these label pairs."""
-    cdef uint32_t pair, i
-    for pair in wanted:
-        for i in range(row.labels_size):
-            if row.labels[i] == pair:
-                break
-        else:
-            return False
-    return True
-
-
 cdef class Router:
     cdef int take(self, Table table, uint32_t row) except -1:
         return 0
@@ -146,11 +134,11 @@ cdef class Table:
         ``tag`` is :meth:`tag_of_pairs` of the labels.
         """
         cdef Slots* slots = section_of(&self.by_labels, tag)
-        cdef uint32_t place = slots_home(slots, tag), id
+        cdef uint32_t slot = slots_home(slots, tag), id
         cdef Row* row
-        while slots.at[place].id != NOTHING:
-            if slots.at[place].tag == tag:
-                id = slots.at[place].id
+        while slots.at[slot].id != NOTHING:
+            if slots.at[slot].tag == tag:
+                id = slots.at[slot].id
                 row = &self.rows[id]
                 if (
                     row.fingerprint == fingerprint
@@ -158,7 +146,7 @@ cdef class Table:
                     and memcmp(row.labels, labels, size * sizeof(uint32_t)) == 0
                 ):
                     return id
-            place = slots_next(slots, place)
+            slot = slots_next(slots, slot)
         return NOTHING
 
     cdef uint32_t new_row(
@@ -251,8 +239,8 @@ cdef class Table:
             self.order_size += 1
         self.states[id] = (self.states[id] & ~<int>KNOWN_TO_FIRE) | STORED | ORDERED
         self.stored += 1
-        if self.set_aside and (known := self.set_aside.pop(self.rows[id].fingerprint, None)):
-            self.rows[id].incident.began_us, self.rows[id].incident.until_us, _ = known
+        if self.set_aside and (incident := self.set_aside.pop(self.rows[id].fingerprint, None)):
+            self.rows[id].incident.began_us, self.rows[id].incident.until_us, _ = incident
         self.watcher.stored(id)
         if self.order_size - self.sorted_size > TAIL_MAX:
             self.sort_order()
@@ -278,6 +266,7 @@ cdef class Table:
         cdef bint is_stored = (self.states[id] & STORED) != 0, is_restored = (self.states[id] & RESTORED) != 0
         cdef bint was_known, was_timeout = self.states[id] & TIMEOUT
         cdef Instant ended = row.ends
+        cdef int64_t repeat_s
         cdef StoredAlert held
         if self.watcher.is_copying and not self.watcher.admit(id, reported):
             self._drop_unless_current(id, form)
@@ -311,15 +300,17 @@ cdef class Table:
             self._note_if_short(id, &ended, now)
             row = &self.rows[id]
         row.updated = now[0]
+        # The history has to scan if it is wrong about whether the alert fires, or if the end has moved back.
         if ((self.states[id] & NOTED) != 0) == has_ended(row, now) or is_unset(&ended) or is_before(&row.ends, &ended):
             self.turns += 1
-        self.watcher.reported(id, reported, &ended if is_stored else NULL, form != row.current_form, now)
+        cdef Instant* old_end = &ended if is_stored else NULL
+        self.watcher.reported(id, reported, old_end, form != row.current_form, now)
         self._set_form(id, form)
         self.router.take(self, id)
         if is_stored and not is_unset(&ended) and not is_before(now, &ended) and not has_ended(&self.rows[id], now):
             self.router.fire_again(id)
         row = &self.rows[id]
-        # This does not go by the clock, which may have been wrong: what relied on it needs the update again.
+        # Compare with what inhibition was last told, not with the old end: the clock may have been wrong then.
         was_known = (self.states[id] & KNOWN_TO_FIRE) != 0
         if was_known == has_ended(row, now) or (was_known and is_before(&row.ends, &ended)):
             self._set_known(id, not has_ended(row, now))
@@ -330,11 +321,10 @@ cdef class Table:
             self.on_heard(self.look_at(id))
         if self.keeps_posted:
             self.posted.append((not is_stored, self.fields(id)))
-        if len(self.recent) < self.recent_max and not self.watcher.is_copying and is_unrepeated_news(
-            &ended if is_stored else NULL, was_timeout, &row.ends, reported.is_timeout, now,
-            self.repeated_within_s if self._has_generator_url(row.current_form) else 0,
-        ):
-            self.recent.append(self.look_at(id))
+        if len(self.recent) < self.recent_max and not self.watcher.is_copying:
+            repeat_s = self.repeated_within_s if self._has_generator_url(row.current_form) else 0
+            if is_unrepeated_news(old_end, was_timeout, &row.ends, reported.is_timeout, now, repeat_s):
+                self.recent.append(self.look_at(id))
         return 0
 
     cdef bint _has_generator_url(self, uint32_t form) noexcept:
@@ -361,10 +351,10 @@ cdef class Table:
 
     cdef int _set_form(self, uint32_t id, uint32_t form) except -1:
         """Make the annotations and the URL of ``form`` the row's current ones."""
-        cdef uint32_t before = self.rows[id].current_form
+        cdef uint32_t old_form = self.rows[id].current_form
         self.rows[id].current_form = form
-        if before != NOTHING and before != form and not self.forms[before].is_known:
-            self._drop_form(before)
+        if old_form != NOTHING and old_form != form and not self.forms[old_form].is_known:
+            self._drop_form(old_form)
         return 0
 
     cdef void _drop_unless_current(self, uint32_t id, uint32_t form) noexcept:
@@ -378,11 +368,11 @@ cdef class Table:
         """Return the form whose bytes have this hash, or NOTHING."""
         cdef uint32_t tag = tag_of(hash)
         cdef Slots* slots = section_of(&self.by_bytes, tag)
-        cdef uint32_t place = slots_home(slots, tag)
-        while slots.at[place].id != NOTHING:
-            if slots.at[place].tag == tag and self.forms[slots.at[place].id].hash == hash:
-                return slots.at[place].id
-            place = slots_next(slots, place)
+        cdef uint32_t slot = slots_home(slots, tag)
+        while slots.at[slot].id != NOTHING:
+            if slots.at[slot].tag == tag and self.forms[slots.at[slot].id].hash == hash:
+                return slots.at[slot].id
+            slot = slots_next(slots, slot)
         return NOTHING
 
     cdef uint32_t new_form(self, uint32_t id) except? 0xFFFFFFFF:
@@ -407,15 +397,15 @@ cdef class Table:
     cdef int remember_form(self, uint32_t number) except -1:
         """Index a form, so that :meth:`find_form` finds it."""
         cdef Form* form = &self.forms[number]
-        cdef uint32_t other = form.sibling
+        cdef uint32_t sibling = form.sibling
         cdef int count = 1
         slots_add(section_of(&self.by_bytes, tag_of(form.hash)), tag_of(form.hash), number)
         form.is_known = True
         if self.states[form.row] & CROWDED:  # a body may contain one alert in any number of forms
             return 0
-        while other != NOTHING:
+        while sibling != NOTHING:
             count += 1
-            other = self.forms[other].sibling
+            sibling = self.forms[sibling].sibling
         if count > FORMS_MAX:
             self.crowded.append(self.look_at(form.row))
             self.states[form.row] |= CROWDED
@@ -435,20 +425,20 @@ cdef class Table:
 
     cdef int _trim(self) except -1:
         """Forget the oldest forms of rows that have too many."""
-        cdef StoredAlert seen
-        cdef uint32_t other, next
+        cdef StoredAlert alert
+        cdef uint32_t sibling, next
         cdef int count
         crowded, self.crowded = self.crowded, []
-        for seen in crowded:
+        for alert in crowded:
             count = 0
-            self.states[seen.row] &= ~<int>CROWDED
-            other = self.rows[seen.row].forms
-            while other != NOTHING:
-                next = self.forms[other].sibling
+            self.states[alert.row] &= ~<int>CROWDED
+            sibling = self.rows[alert.row].forms
+            while sibling != NOTHING:
+                next = self.forms[sibling].sibling
                 count += 1
-                if count > FORMS_MAX and other != self.rows[seen.row].current_form:
-                    self._drop_form(other)
-                other = next
+                if count > FORMS_MAX and sibling != self.rows[alert.row].current_form:
+                    self._drop_form(sibling)
+                sibling = next
         return 0
 
     cdef void _drop_form(self, uint32_t number) noexcept:
@@ -514,17 +504,17 @@ cdef class Table:
 
     cdef inline bint _is_behind(self, Ordered* at, uint64_t fingerprint, uint32_t row) noexcept:
         cdef uint32_t high = <uint32_t>(fingerprint >> 32)
-        cdef uint64_t its
+        cdef uint64_t row_fingerprint
         if at.high != high:
             return at.high > high
-        its = self.rows[at.row].fingerprint
-        return its > fingerprint or (its == fingerprint and at.row > row)
+        row_fingerprint = self.rows[at.row].fingerprint
+        return row_fingerprint > fingerprint or (row_fingerprint == fingerprint and at.row > row)
 
     # Forgetting
 
     def collect(self, at_ns, uint32_t start, uint32_t count, *, bint only_idle=False):
         cdef Instant at = instant_of(at_ns, 0)
-        cdef uint32_t id, end = min(self.rows_size, start + count), gone = 0
+        cdef uint32_t id, end = min(self.rows_size, start + count), removed = 0
         cdef Row* row
         for id in range(start, end):
             row = &self.rows[id]
@@ -534,11 +524,11 @@ cdef class Table:
                 if max(row.incident.until_us, micros(&row.ends)) + self.quiet_us <= micros(&at):
                     row.incident.began_us = 0  # It has ended, and need not be set aside.
                 self._forget(id)
-                gone += 1
+                removed += 1
         if end < self.rows_size:
-            return end, gone
+            return end, removed
         self._compact()
-        return 0, gone
+        return 0, removed
 
     cdef int _note_if_short(self, uint32_t id, Instant* ended, Instant* now) except -1:
         """Keep an alert for the history that has fired until this report. A flush may have notified it."""
@@ -582,18 +572,18 @@ cdef class Table:
 
     cdef int _compact(self) except -1:
         """Remove rows that are no longer stored from the order. :meth:`sweep` frees them."""
-        cdef size_t from_, to = 0, sorted_size = 0
+        cdef size_t position, kept_count = 0, sorted_size = 0
         cdef uint32_t id
-        for from_ in range(self.order_size):
-            id = self.order[from_].row
+        for position in range(self.order_size):
+            id = self.order[position].row
             if self.states[id] & STORED:
-                self.order[to] = self.order[from_]
-                to += 1
-                if from_ < self.sorted_size:
+                self.order[kept_count] = self.order[position]
+                kept_count += 1
+                if position < self.sorted_size:
                     sorted_size += 1
             else:
                 self.states[id] &= ~<int>ORDERED
-        self.order_size = to
+        self.order_size = kept_count
         self.sorted_size = sorted_size
         return 0
 
@@ -665,34 +655,36 @@ cdef class Table:
 
     def sources(self, uint32_t start, uint32_t count):
         cdef uint32_t id, end = min(self.rows_size, start + count)
-        cdef list found = []
+        cdef list alerts = []
         for id in range(start, end):
             if self.states[id] & STORED and (self.all_are_sources or self.marks_of(id) & POOL_SOURCE_ANCHOR):
-                found.append(self.look_at(id))
-        return (end if end < self.rows_size else 0), found
+                alerts.append(self.look_at(id))
+        cdef uint32_t next_start = end if end < self.rows_size else 0
+        return next_start, alerts
 
     def having(self, list pairs, uint32_t start, uint32_t count):
         cdef uint32_t id, end = min(self.rows_size, start + count)
-        cdef list wanted = [], found = []
+        cdef list required_pairs = [], alerts = []
         try:
             for name, value in pairs:
-                wanted.append(self.pool.intern_text(name, value))
+                required_pairs.append(self.pool.intern_text(name, value))
             for id in range(start, end):
-                if self.states[id] & STORED and has_all(&self.rows[id], wanted):
-                    found.append(self.look_at(id))
+                if self.states[id] & STORED and has_all(&self.rows[id], required_pairs):
+                    alerts.append(self.look_at(id))
         finally:
-            for pair in wanted:
+            for pair in required_pairs:
                 self.pool.drop(pair)
-        return (end if end < self.rows_size else 0), found
+        cdef uint32_t next_start = end if end < self.rows_size else 0
+        return next_start, alerts
 
     # For Python
 
     cdef StoredAlert look_at(self, uint32_t id):
-        cdef StoredAlert seen = StoredAlert.__new__(StoredAlert)
-        seen.table = self
-        seen.row = id
+        cdef StoredAlert alert = StoredAlert.__new__(StoredAlert)
+        alert.table = self
+        alert.row = id
         self.rows[id].refs += 1
-        return seen
+        return alert
 
     cdef dict _texts(self, const uint32_t* pairs, uint32_t size):
         cdef dict texts = {}
@@ -702,9 +694,10 @@ cdef class Table:
         return texts
 
     cdef tuple incident_of(self, uint32_t id):
-        """Return a row's incident as ``set_aside`` keeps it. An alert from disk may fire on time that was lent to it."""
+        """Return a row's incident as ``set_aside`` keeps it. A restored alert counts as firing until its end."""
         cdef Row* row = &self.rows[id]
-        cdef int64_t until_us = max(row.incident.until_us, end_micros(&row.ends) if self.states[id] & RESTORED else 0)
+        cdef int64_t lease_end_us = end_micros(&row.ends) if self.states[id] & RESTORED else 0
+        cdef int64_t until_us = max(row.incident.until_us, lease_end_us)
         return row.incident.began_us, until_us, has_ended(row, &row.updated)
 
     cdef tuple fields(self, uint32_t id):
@@ -723,7 +716,9 @@ cdef class Table:
 
     def __iter__(self):
         self.sort_order()
-        return iter([self.look_at(self.order[i].row) for i in range(self.order_size) if self.states[self.order[i].row] & STORED])
+        return iter([
+            self.look_at(self.order[i].row) for i in range(self.order_size) if self.states[self.order[i].row] & STORED
+        ])
 
     def take_news(self):
         news, self.news = self.news, []

@@ -13,30 +13,32 @@ cdef struct Verdicts:
     uint64_t recycled
 
 
-cdef inline int verdicts_follow(Verdicts* known, uint32_t count, uint64_t recycled, const uint32_t* last) except -1:
+cdef inline int verdicts_follow(
+    Verdicts* verdicts, uint32_t count, uint64_t recycled, const uint32_t* last_recycled
+) except -1:
     # Make room for so many numbers, and clear the entries of reused numbers, of which the latest are given.
     cdef uint32_t size, id
     cdef void* moved
-    if known.size < count or is_roomy(known.size, count):
+    if verdicts.size < count or is_roomy(verdicts.size, count):
         size = count + count // 8 + 1024
-        moved = realloc(known.by_id, size)
+        moved = realloc(verdicts.by_id, size)
         if moved == NULL:
             raise MemoryError
-        known.by_id = <uint8_t*>moved
-        if size > known.size:
-            memset(known.by_id + known.size, 0, size - known.size)
-        known.size = size
-    if known.recycled != recycled:
-        if recycled - known.recycled > RECYCLED_KNOWN:
-            memset(known.by_id, 0, known.size)
-            known.recycled = recycled
-        while known.recycled != recycled:
-            id = last[known.recycled % RECYCLED_KNOWN]
-            if id < known.size:
-                known.by_id[id] = 0
-            known.recycled += 1
+        verdicts.by_id = <uint8_t*>moved
+        if size > verdicts.size:
+            memset(verdicts.by_id + verdicts.size, 0, size - verdicts.size)
+        verdicts.size = size
+    if verdicts.recycled != recycled:
+        if recycled - verdicts.recycled > RECYCLED_KNOWN:
+            memset(verdicts.by_id, 0, verdicts.size)
+            verdicts.recycled = recycled
+        while verdicts.recycled != recycled:
+            id = last_recycled[verdicts.recycled % RECYCLED_KNOWN]
+            if id < verdicts.size:
+                verdicts.by_id[id] = 0
+            verdicts.recycled += 1
     return 0
 
 
-cdef inline int verdicts_refresh(Verdicts* known, Pool pool) except -1:
-    return verdicts_follow(known, pool.pairs_size, pool.recycled, pool.last_recycled)
+cdef inline int verdicts_refresh(Verdicts* verdicts, Pool pool) except -1:
+    return verdicts_follow(verdicts, pool.pairs_size, pool.recycled, pool.last_recycled)

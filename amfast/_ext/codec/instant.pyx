@@ -14,15 +14,23 @@ cdef enum:
     NS = 1000000000
 
 
+cdef inline int64_t floor_divide(int64_t dividend, int64_t divisor) noexcept nogil:
+    """Divide and round down. Here ``//`` is C's division, which rounds towards zero."""
+    if dividend < 0:
+        dividend -= divisor - 1
+    return dividend // divisor
+
+
 cdef inline int64_t days_of(int64_t year, int month, int day) noexcept nogil:
     """Return the days since 1970-01-01 in the proleptic Gregorian calendar. Years are counted from March."""
     cdef int64_t era, of_era
     cdef int of_year
     if month <= 2:
         year -= 1
-    era = (year if year >= 0 else year - 399) // 400
+    era = floor_divide(year, 400)
     of_era = year - era * 400
-    of_year = (153 * (month - 3 if month > 2 else month + 9) + 2) // 5 + day - 1
+    cdef int months_since_march = month - 3 if month > 2 else month + 9
+    of_year = (153 * months_since_march + 2) // 5 + day - 1
     return era * 146097 + of_era * 365 + of_era // 4 - of_era // 100 + of_year - 719468
 
 
@@ -38,7 +46,9 @@ cdef inline int number(const uint8_t* text, int digits) noexcept nogil:
 
 cdef inline int days_in(int year, int month) noexcept nogil:
     if month == 2:
-        return 29 if year % 4 == 0 and (year % 100 != 0 or year % 400 == 0) else 28
+        if year % 4 == 0 and (year % 100 != 0 or year % 400 == 0):
+            return 29
+        return 28
     return 30 if month in (4, 6, 9, 11) else 31
 
 
@@ -88,7 +98,9 @@ cdef bint read_instant(const uint8_t* text, Py_ssize_t size, Instant* out) noexc
             return False
         at += 1
         # One digit is enough for an hour.
-        first = 1 if end - at >= 2 and at[1] == c":" else 2
+        first = 2
+        if end - at >= 2 and at[1] == c":":
+            first = 1
         if end - at < first + 3 or at[first] != c":":
             return False
         hour, minute = number(at, <int>first), number(at + first + 1, 2)
@@ -173,7 +185,8 @@ cdef inline uint8_t* write_zone(uint8_t* out, Instant* time) noexcept nogil:
         out[0] = c"Z"
         return out + 1
     out[0] = c"+" if time.offset_s > 0 else c"-"
-    minutes = (time.offset_s if time.offset_s > 0 else -time.offset_s) // 60
+    cdef int32_t distance_s = time.offset_s if time.offset_s > 0 else -time.offset_s
+    minutes = distance_s // 60
     out = digits(out + 1, minutes // 60, 2)
     out[0] = c":"
     return digits(out + 1, minutes % 60, 2)
@@ -188,7 +201,7 @@ cdef uint8_t* write_second(uint8_t* out, Instant* time) noexcept nogil:
         rest += DAY_S
         days -= 1
     days += 719468
-    era = (days if days >= 0 else days - 146096) // 146097
+    era = floor_divide(days, 146097)
     of_era = <int>(days - era * 146097)
     year_of_era = (of_era - of_era // 1460 + of_era // 36524 - of_era // 146096) // 365
     of_year = of_era - (365 * year_of_era + year_of_era // 4 - year_of_era // 100)

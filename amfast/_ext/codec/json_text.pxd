@@ -42,7 +42,7 @@ cdef extern from *:
     const uint8_t amf_growth[256]
 
 
-cdef inline int escaped_size(const uint8_t* at, size_t left) noexcept nogil:
+cdef inline int escaped_size(const uint8_t* at, size_t bytes_left) noexcept nogil:
     # Return the size of the escape for the character at ``at``, or 0 if it needs none.
     cdef uint8_t byte = at[0]
     if byte < 0x20:
@@ -51,7 +51,7 @@ cdef inline int escaped_size(const uint8_t* at, size_t left) noexcept nogil:
         return 2
     if byte == c"<" or byte == c">" or byte == c"&":
         return 6
-    if byte == 0xE2 and left >= 3 and at[1] == 0x80 and (at[2] == 0xA8 or at[2] == 0xA9):
+    if byte == 0xE2 and bytes_left >= 3 and at[1] == 0x80 and (at[2] == 0xA8 or at[2] == 0xA9):
         return 6
     return 0
 

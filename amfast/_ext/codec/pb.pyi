@@ -1,4 +1,6 @@
-"""Protobuf codec of silences, log entries, cluster parts and gossip frames (docs/development/alertmanager/storage.md, Messages).
+"""Protobuf codec of silences, log entries, cluster parts and gossip frames.
+
+See docs/development/alertmanager/storage.md, Messages.
 
 Every decoder is all or nothing and raises ValueError; times are nanoseconds since the Unix epoch, a missing one
 is 0. Records are delimited: a varint length, then the message.
@@ -97,7 +99,10 @@ def full_state_head(key: str, size: int) -> bytes:
 
 def encode_full_state(parts: Sequence[tuple[str, bytes]]) -> bytes: ...
 def decode_gossip_frame(data: bytes) -> tuple[str, int, str, bytes]:
-    """Decode a MemberlistMessage into version, kind, from_addr and msg (docs/development/alertmanager/gossip.md, TLS)."""
+    """Decode a MemberlistMessage into version, kind, from_addr and msg.
+
+    See docs/development/alertmanager/gossip.md, TLS.
+    """
 
 def encode_gossip_frame(version: str, kind: int, from_addr: str, msg: bytes) -> bytes:
     """Encode a MemberlistMessage, without a length prefix."""

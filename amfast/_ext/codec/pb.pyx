@@ -163,15 +163,15 @@ cdef Reader _content(bytes record, str problem) except *:
     """Return a reader for field 1 of a record, the silence or the entry. ``record`` must outlive the reader."""
     cdef Reader reader = reader_of(record), content
     cdef uint64_t tag
-    cdef bint found = False
+    cdef bint has_content = False
     while reader.at < reader.end:
         tag = read_tag(&reader)
         if tag == (1 << 3 | BYTES):
             content = read_nested(&reader)
-            found = True
+            has_content = True
         else:
             skip_field(&reader, tag)
-    if not found:
+    if not has_content:
         raise ValueError(problem)
     return content
 
@@ -217,7 +217,9 @@ cdef inline unsigned char* bytes_before(unsigned char* at, bytes value) noexcept
 cdef unsigned char* text_before(unsigned char* at, int field, str value) except NULL:
     cdef Py_ssize_t size = 0
     cdef const char* text = PyUnicode_AsUTF8AndSize(value, &size)
-    return head_before(<unsigned char*>memcpy(at - size, text, size), field, at) if size else at
+    if size == 0:
+        return at
+    return head_before(<unsigned char*>memcpy(at - size, text, size), field, at)
 
 
 cdef unsigned char* time_before(unsigned char* at, int field, value) except NULL:
@@ -302,7 +304,8 @@ cdef object _read_silence(Reader reader, object expires_at_ns):
             updated_at = _read_time(&reader)
         elif tag == (7 << 3 | BYTES):
             pair = _read_text_pair(&reader)
-            old_comment = old_comment or pair
+            if old_comment is None:
+                old_comment = pair
         elif tag == (8 << 3 | BYTES):
             created_by = read_text(&reader)
         elif tag == (9 << 3 | BYTES):
@@ -394,8 +397,9 @@ cdef bytes _silence(silence, expires_at_ns, bytes envelope):
         at = text_before(text_before(at, 9, silence.comment), 8, silence.created_by)
         at = time_before(time_before(at, 5, silence.updated_at_ns), 4, silence.ends_at_ns)
         at = time_before(at, 3, silence.starts_at_ns)
-        for matcher in reversed(sets[0] if sets else ()):  # in the old place as well
-            at = _matcher_before(at, 2, matcher)
+        if sets:  # Older readers know only field 2, which gets the first set.
+            for matcher in reversed(sets[0]):
+                at = _matcher_before(at, 2, matcher)
         at = head_before(text_before(at, 1, silence.id), 1, part)
         at = varint_before(at, end - at)
         return at[:end - at]
@@ -503,11 +507,11 @@ def decode_entries(bytes data not None):
         if count == 1:
             entries.append(entry)
             continue
-        whose = entry.group_key, entry.receiver, entry.integration, entry.idx & 0xFFFF, entry.timestamp_ns, count
-        parts.setdefault(whose, {})[entry.idx >> NUMBER_SHIFT] = entry
-    for whose, numbered in parts.items():
+        entry_key = entry.group_key, entry.receiver, entry.integration, entry.idx & 0xFFFF, entry.timestamp_ns, count
+        parts.setdefault(entry_key, {})[entry.idx >> NUMBER_SHIFT] = entry
+    for entry_key, numbered in parts.items():
         # Peers that do not know about split entries keep each record on its own, so some records may be missing.
-        if len(numbered) == whose[5] and max(numbered) == len(numbered) - 1:
+        if len(numbered) == entry_key[5] and max(numbered) == len(numbered) - 1:
             entries.append(_joined([numbered[number] for number in sorted(numbered)]))
     return entries
 
@@ -520,7 +524,7 @@ cdef object _joined(list parts):
     return parts[0]._replace(firing=tuple(firing), resolved=tuple(resolved))
 
 
-# An entry is written from its end to its start, so that each length is known when its place comes.
+# An entry is written from its end to its start, so that each length is known before it has to be written.
 
 cdef unsigned char* hashes_before(unsigned char* at, int field, tuple hashes) except NULL:
     cdef unsigned char* end = at
@@ -612,9 +616,9 @@ cdef str _read_part(Reader reader, Reader* data):
 
 
 def decode_part(bytes data not None):
-    cdef Reader found
-    key = _read_part(reader_of(data), &found)
-    return key, found.at[:found.end - found.at]
+    cdef Reader content
+    key = _read_part(reader_of(data), &content)
+    return key, content.at[:content.end - content.at]
 
 
 def encode_part(str key not None, bytes data not None):
@@ -626,7 +630,7 @@ def encode_part(str key not None, bytes data not None):
 
 
 def decode_full_state(bytes data not None):
-    cdef Reader reader = reader_of(data), found
+    cdef Reader reader = reader_of(data), content
     cdef const unsigned char* start = reader.at
     cdef uint64_t tag
     cdef list parts = []
@@ -634,8 +638,8 @@ def decode_full_state(bytes data not None):
     while reader.at < reader.end:
         tag = read_tag(&reader)
         if tag == (1 << 3 | BYTES):
-            key = _read_part(read_nested(&reader), &found)
-            parts.append((key, view[found.at - start:found.end - start]))  # not copied, as it may have megabytes
+            key = _read_part(read_nested(&reader), &content)
+            parts.append((key, view[content.at - start:content.end - start]))  # not copied, as it may have megabytes
         else:
             skip_field(&reader, tag)
     return parts

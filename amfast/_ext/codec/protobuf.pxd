@@ -129,9 +129,9 @@ cdef inline unsigned char* put_varint(unsigned char* at, uint64_t value) noexcep
 
 
 cdef inline int append(bytearray out, const void* data, Py_ssize_t size) except -1:
-    cdef Py_ssize_t had = PyByteArray_GET_SIZE(out)
-    PyByteArray_Resize(out, had + size)
-    memcpy(PyByteArray_AS_STRING(out) + had, data, size)
+    cdef Py_ssize_t old_size = PyByteArray_GET_SIZE(out)
+    PyByteArray_Resize(out, old_size + size)
+    memcpy(PyByteArray_AS_STRING(out) + old_size, data, size)
     return 0
 
 

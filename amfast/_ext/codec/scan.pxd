@@ -20,8 +20,8 @@ cdef extern from *:
         __m128i special = _mm_or_si128(
             _mm_or_si128(_mm_cmpeq_epi8(text, _mm_set1_epi8('"')), _mm_cmpeq_epi8(text, _mm_set1_epi8('\\\\'))),
             _mm_cmplt_epi8(text, _mm_set1_epi8(0x20))); /* signed, so bytes from 0x80 on are below too */
-        int found = _mm_movemask_epi8(special);
-        if (found) return at + __builtin_ctz((unsigned)found);
+        int mask = _mm_movemask_epi8(special);
+        if (mask) return at + __builtin_ctz((unsigned)mask);
         at += 16;
       }
     #endif
@@ -75,7 +75,10 @@ cdef struct Text:
 
 
 cdef inline bint fail(Scan* scan, Fault fault) noexcept nogil:
-    scan.fault = fault if scan.at < scan.end or fault == TOO_DEEP or fault == NO_MEMORY else ENDED
+    if scan.at < scan.end or fault == TOO_DEEP or fault == NO_MEMORY:
+        scan.fault = fault
+    else:
+        scan.fault = ENDED
     return False
 
 

@@ -69,11 +69,12 @@ cdef bint skip_value(Scan* scan, int depth, Kind* kind) noexcept nogil:
 
 
 cdef inline int hex_of(const uint8_t* at) noexcept nogil:
-    cdef int value = 0, i
+    cdef int value = 0, digit, i
     cdef uint8_t byte
     for i in range(4):
         byte = at[i]
-        value = value * 16 + (byte - 48 if byte <= 57 else (byte | 0x20) - 87)
+        digit = byte - 48 if byte <= 57 else (byte | 0x20) - 87
+        value = value * 16 + digit
     return value
 
 

@@ -42,7 +42,7 @@ def scan_silences(data: bytes) -> list[SilenceRecord]:
 def scan_news(data: bytes, known: dict[str, SilenceRecord]) -> list[SilenceRecord]:
     """Scan records, and omit those that are ``known`` unchanged, or in a later version that is kept as long."""
 
-def same_matchers(one: SilenceRecord, other: SilenceRecord) -> bool:
+def same_matchers(first: SilenceRecord, second: SilenceRecord) -> bool:
     """Return whether two records have their matchers in identical bytes."""
 
 def kept_as_long(record: SilenceRecord, other: SilenceRecord) -> SilenceRecord:

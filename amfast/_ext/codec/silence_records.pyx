@@ -91,7 +91,7 @@ cdef class SilenceRecord:
         cdef bytes data = self.data
         cdef Reader reader = reader_of(data)
         _scan_record(read_nested(&reader), needs)
-        return needs.found
+        return needs.set_needs
 
     @property
     def starts_at_ns(self):
@@ -142,54 +142,54 @@ cdef struct Arrived:
     PyObject* id
 
 
-cdef int _by_arrival(const void* one, const void* other) noexcept nogil:
-    cdef long a = (<const Arrived*>one).arrival, b = (<const Arrived*>other).arrival
+cdef int _by_arrival(const void* first, const void* second) noexcept nogil:
+    cdef long a = (<const Arrived*>first).arrival, b = (<const Arrived*>second).arrival
     return (a > b) - (a < b)
 
 
 def in_order(list ids not None, dict known not None):
     cdef Py_ssize_t i, count = 0, size = len(ids)
-    cdef Arrived* found = <Arrived*>malloc((size + 1) * sizeof(Arrived))
-    if found == NULL:
+    cdef Arrived* arrivals = <Arrived*>malloc((size + 1) * sizeof(Arrived))
+    if arrivals == NULL:
         raise MemoryError
     try:
         for i in range(size):
-            found[i].arrival = (<SilenceRecord?>known[ids[i]]).arrival
-            found[i].id = <PyObject*>ids[i]
-        qsort(found, size, sizeof(Arrived), _by_arrival)
+            arrivals[i].arrival = (<SilenceRecord?>known[ids[i]]).arrival
+            arrivals[i].id = <PyObject*>ids[i]
+        qsort(arrivals, size, sizeof(Arrived), _by_arrival)
         for i in range(size):
-            if i == 0 or found[i].arrival != found[count - 1].arrival:
-                found[count] = found[i]
+            if i == 0 or arrivals[i].arrival != arrivals[count - 1].arrival:
+                arrivals[count] = arrivals[i]
                 count += 1
-        return tuple([<object>found[i].id for i in range(count)])
+        return tuple([<object>arrivals[i].id for i in range(count)])
     finally:
-        free(found)
+        free(arrivals)
 
 
 def active_of(tuple ids not None, dict known not None, int64_t now_ns):
     cdef PyObject* record
-    cdef list found = []
+    cdef list active_ids = []
     cdef Moment now = _instant(now_ns)
     for silence_id in ids:
         record = PyDict_GetItemWithError(known, silence_id)
         if record != NULL and _is_active(<SilenceRecord?><object>record, &now):
-            found.append(silence_id)
-    return ids if len(found) == len(ids) else tuple(found)
+            active_ids.append(silence_id)
+    return ids if len(active_ids) == len(ids) else tuple(active_ids)
 
 
 def join_records(records):
     cdef SilenceRecord record
-    cdef list known = list(records)
+    cdef list record_list = list(records)
     cdef bytes whole
     cdef unsigned char* out
     cdef Py_ssize_t size = 0, start = 0
-    for record in known:
+    for record in record_list:
         size += record.size
-    if len(known) == 1 and size == len(record.whole):
+    if len(record_list) == 1 and size == len(record.whole):
         return record.whole
     whole = PyBytes_FromStringAndSize(NULL, size)
     out = <unsigned char*><char*>whole
-    for record in known:
+    for record in record_list:
         memcpy(out + start, <const unsigned char*><const char*>record.whole + record.start, record.size)
         record.whole, record.start = whole, start
         start += record.size
@@ -202,7 +202,7 @@ cdef struct Remembered:
     uint64_t hash
     const unsigned char* at
     Py_ssize_t size
-    PyObject* found  # owned; NULL where nothing is remembered
+    PyObject* parsed  # owned; NULL where nothing is remembered
 
 
 @cython.final
@@ -212,25 +212,28 @@ cdef class _Memo:
     The bytes that are looked up must outlive the cache.
     """
 
-    cdef Remembered[REMEMBERED] places
+    cdef Remembered[REMEMBERED] slots
 
     def __dealloc__(self):
         cdef int i
         for i in range(REMEMBERED):
-            Py_XDECREF(self.places[i].found)
+            Py_XDECREF(self.slots[i].parsed)
 
     cdef PyObject* get(self, Reader text, uint64_t hash) noexcept:
         """Return the cached result for these bytes, or NULL."""
-        cdef Remembered* place = &self.places[hash % REMEMBERED]
-        if place.hash != hash or place.size != text.end - text.at or memcmp(place.at, text.at, place.size):
+        cdef Remembered* slot = &self.slots[hash % REMEMBERED]
+        if slot.hash != hash or slot.size != text.end - text.at or memcmp(slot.at, text.at, slot.size):
             return NULL
-        return place.found
+        return slot.parsed
 
-    cdef int put(self, Reader text, uint64_t hash, found) except -1:
-        cdef Remembered* place = &self.places[hash % REMEMBERED]
-        Py_INCREF(found)
-        Py_XDECREF(place.found)
-        place.hash, place.at, place.size, place.found = hash, text.at, text.end - text.at, <PyObject*>found
+    cdef int put(self, Reader text, uint64_t hash, parsed) except -1:
+        cdef Remembered* slot = &self.slots[hash % REMEMBERED]
+        Py_INCREF(parsed)
+        Py_XDECREF(slot.parsed)
+        slot.hash = hash
+        slot.at = text.at
+        slot.size = text.end - text.at
+        slot.parsed = <PyObject*>parsed
         return 0
 
 
@@ -244,7 +247,7 @@ cdef class _Needs:
 
     cdef object filed_by
     cdef _Memo matchers, names
-    cdef list owners, found  # for each set of matchers: the id of its silence, and what it needs
+    cdef list owners, set_needs  # for each set of matchers: the id of its silence, and what it needs
 
     def __cinit__(self, filed_by, bint remembers):
         self.filed_by = filed_by
@@ -252,12 +255,12 @@ cdef class _Needs:
             self.matchers = _Memo()
             self.names = _Memo()
         self.owners = []
-        self.found = []
+        self.set_needs = []
 
     cdef int note(self, str owner, tuple needs) except -1:
         if needs is not None:
             self.owners.append(owner)
-            self.found.append(needs)
+            self.set_needs.append(needs)
         return 0
 
     cdef object of(self, Reader* reader):
@@ -265,9 +268,9 @@ cdef class _Needs:
         if self.matchers is None:
             return self._read(matcher)
         cdef uint64_t hash = _hash(matcher)
-        cdef PyObject* known = self.matchers.get(matcher, hash)
-        if known != NULL:
-            return <object>known
+        cdef PyObject* cached = self.matchers.get(matcher, hash)
+        if cached != NULL:
+            return <object>cached
         need = self._read(matcher)
         self.matchers.put(matcher, hash, need)
         return need
@@ -311,9 +314,9 @@ cdef class _Needs:
         cdef Reader text, copy = reader[0]
         text = read_nested(reader)
         cdef uint64_t hash = _hash(text)
-        cdef PyObject* known = self.names.get(text, hash)
-        if known != NULL:
-            return <str>known
+        cdef PyObject* cached = self.names.get(text, hash)
+        if cached != NULL:
+            return <str>cached
         name = read_text(&copy)
         self.names.put(text, hash, name)
         return name
@@ -386,14 +389,14 @@ cdef struct Form:
     bint has_sets
 
 
-cdef int _read_silence(SilenceRecord found, Reader reader, _Needs needs, Form* form) except -1:
+cdef int _read_silence(SilenceRecord scanned, Reader reader, _Needs needs, Form* form) except -1:
     """Read a silence, and validate it as a full decoding would. ``needs`` may be None."""
     cdef uint64_t tag
     cdef list sets = []
     while reader.at < reader.end:
         tag = read_tag(&reader)
         if tag == (1 << 3 | BYTES):
-            found.id = read_text(&reader)
+            scanned.id = read_text(&reader)
         elif tag == (2 << 3 | BYTES):
             form.has_matchers = True
             if needs is None:
@@ -401,11 +404,11 @@ cdef int _read_silence(SilenceRecord found, Reader reader, _Needs needs, Form* f
             else:
                 needs.pass_over(&reader)
         elif tag == (3 << 3 | BYTES):
-            read_moment(&reader, &found.starts_at)
+            read_moment(&reader, &scanned.starts_at)
         elif tag == (4 << 3 | BYTES):
-            read_moment(&reader, &found.ends_at)
+            read_moment(&reader, &scanned.ends_at)
         elif tag == (5 << 3 | BYTES):
-            read_moment(&reader, &found.updated_at)
+            read_moment(&reader, &scanned.updated_at)
         elif tag == (7 << 3 | BYTES):
             form.has_old_comment = True
             _check_texts(&reader, 1)
@@ -421,45 +424,45 @@ cdef int _read_silence(SilenceRecord found, Reader reader, _Needs needs, Form* f
                 sets.append(needs.of_set(read_nested(&reader), 1))
         else:
             skip_field(&reader, tag)
-    for some in sets:
-        needs.note(found.id, some)
+    for set_needs in sets:
+        needs.note(scanned.id, set_needs)
     return 0
 
 
 cdef SilenceRecord _scan_record(Reader record, _Needs needs):
     """Fill in a record except for its bytes. A record in an old format also gets newly written bytes."""
-    cdef SilenceRecord found = SilenceRecord.__new__(SilenceRecord)
+    cdef SilenceRecord scanned = SilenceRecord.__new__(SilenceRecord)
     cdef Reader whole = record, reader
     cdef uint64_t tag
     cdef int contents = 0
     cdef Form form
     form.has_old_comment = form.has_matchers = form.has_sets = False
-    found.id = ""
+    scanned.id = ""
     while record.at < record.end:
         tag = read_tag(&record)
         if tag == (1 << 3 | BYTES):
             reader = read_nested(&record)
             contents += 1
         elif tag == (2 << 3 | BYTES):
-            read_moment(&record, &found.expires_at)
+            read_moment(&record, &scanned.expires_at)
         else:
             skip_field(&record, tag)
     if contents == 0:
         raise ValueError("a silence record holds no silence")
-    _read_silence(found, reader, needs, &form)
+    _read_silence(scanned, reader, needs, &form)
     if needs is not None and form.has_matchers and not form.has_sets:
-        needs.note(found.id, needs.of_set(reader, 2))
+        needs.note(scanned.id, needs.of_set(reader, 2))
     if contents > 1 or form.has_old_comment or form.has_matchers != form.has_sets:
-        found.whole = in_new_form(whole.at[:whole.end - whole.at])
-        found.size = len(found.whole)
-    return found
+        scanned.whole = in_new_form(whole.at[:whole.end - whole.at])
+        scanned.size = len(scanned.whole)
+    return scanned
 
 
 cdef list _scan(bytes data, _Needs needs, dict known):
     """Return the records as views of the data, except those that are ``known`` byte for byte."""
     cdef Reader reader = reader_of(data), record
     cdef Py_ssize_t start, size
-    cdef SilenceRecord found
+    cdef SilenceRecord scanned
     cdef list records = []
     while reader.at < reader.end:
         start = len(data) - (reader.end - reader.at)
@@ -467,11 +470,11 @@ cdef list _scan(bytes data, _Needs needs, dict known):
         size = len(data) - (reader.end - reader.at) - start
         if known is not None and _is_known(record, size, known):
             continue
-        found = _scan_record(record, needs)
-        found.arrival = len(records)
-        if found.whole is None:
-            found.whole, found.start, found.size = data, start, size
-        records.append(found)
+        scanned = _scan_record(record, needs)
+        scanned.arrival = len(records)
+        if scanned.whole is None:
+            scanned.whole, scanned.start, scanned.size = data, start, size
+        records.append(scanned)
     return records
 
 
@@ -500,7 +503,7 @@ def scan_silences(bytes data not None):
 
 
 def scan_news(bytes data not None, dict known not None):
-    cdef list found = []
+    cdef list news = []
     cdef SilenceRecord record, old
     for record in _scan(data, None, known):
         old = <SilenceRecord?>known.get(record.id, record)
@@ -509,9 +512,9 @@ def scan_news(bytes data not None, dict known not None):
             or _apart_ns(&old.updated_at, &record.updated_at) < 0
             or _apart_ns(&old.expires_at, &record.expires_at) < 0
         ):
-            found.append(record)
-    join_records(found)
-    return found
+            news.append(record)
+    join_records(news)
+    return news
 
 
 def scan_with_needs(bytes data not None, filed_by not None):
@@ -521,18 +524,18 @@ def scan_with_needs(bytes data not None, filed_by not None):
     for record in records:
         if record.size > DELIMITED_BYTES_MAX:
             raise ValueError("a record is over 4 MiB")
-    return records, needs.owners, needs.found
+    return records, needs.owners, needs.set_needs
 
 
 # Storing many at once
 
-cdef bint _next_matchers(Reader* silence, Reader* found) except -1:
+cdef bint _next_matchers(Reader* silence, Reader* matchers) except -1:
     """Advance to the next field with matchers."""
     cdef uint64_t tag
     while silence.at < silence.end:
         tag = read_tag(silence)
         if tag == (2 << 3 | BYTES) or tag == (11 << 3 | BYTES):
-            found[0] = read_nested(silence)
+            matchers[0] = read_nested(silence)
             return True
         skip_field(silence, tag)
     return False
@@ -552,23 +555,23 @@ cdef Reader _silence_in(SilenceRecord record) except *:
     raise ValueError("a silence record holds no silence")
 
 
-cdef bint _same_matchers(SilenceRecord one, SilenceRecord other) except -1:
-    cdef Reader silence = _silence_in(one), other_silence = _silence_in(other), matchers, others
+cdef bint _same_matchers(SilenceRecord first, SilenceRecord second) except -1:
+    cdef Reader silence = _silence_in(first), other_silence = _silence_in(second), matchers, other_matchers
     cdef bint has_more
     while True:
         has_more = _next_matchers(&silence, &matchers)
-        if _next_matchers(&other_silence, &others) != has_more:
+        if _next_matchers(&other_silence, &other_matchers) != has_more:
             return False
         if not has_more:
             return True
-        if matchers.end - matchers.at != others.end - others.at:
+        if matchers.end - matchers.at != other_matchers.end - other_matchers.at:
             return False
-        if memcmp(matchers.at, others.at, matchers.end - matchers.at):
+        if memcmp(matchers.at, other_matchers.at, matchers.end - matchers.at):
             return False
 
 
-def same_matchers(SilenceRecord one not None, SilenceRecord other not None):
-    return _same_matchers(one, other)
+def same_matchers(SilenceRecord first not None, SilenceRecord second not None):
+    return _same_matchers(first, second)
 
 
 cdef int _copy_fields(bytearray out, SilenceRecord record, bint expiry) except -1:
@@ -576,7 +579,7 @@ cdef int _copy_fields(bytearray out, SilenceRecord record, bint expiry) except -
     cdef Reader reader
     cdef const unsigned char* start
     cdef uint64_t tag
-    cdef bytes found = b""
+    cdef bytes expiry_field = b""
     reader.at = <const unsigned char*><const char*>record.whole + record.start
     reader.end = reader.at + record.size
     reader = read_nested(&reader)
@@ -585,10 +588,10 @@ cdef int _copy_fields(bytearray out, SilenceRecord record, bint expiry) except -
         tag = read_tag(&reader)
         skip_field(&reader, tag)
         if expiry and tag == (2 << 3 | BYTES):
-            found = start[:reader.at - start]  # the last one counts
+            expiry_field = start[:reader.at - start]  # the last one counts
         elif not expiry and tag != (2 << 3 | BYTES):
             out += start[:reader.at - start]
-    out += found
+    out += expiry_field
     return 0
 
 
@@ -599,7 +602,9 @@ cdef SilenceRecord _kept_as_long(SilenceRecord record, SilenceRecord other):
     _copy_fields(out, other, True)
     longer.whole = delimited(out)
     longer.size = len(longer.whole)
-    longer.id, longer.silence, longer.arrival = record.id, record.silence, record.arrival
+    longer.id = record.id
+    longer.silence = record.silence
+    longer.arrival = record.arrival
     longer.starts_at, longer.ends_at, longer.updated_at = record.starts_at, record.ends_at, record.updated_at
     longer.expires_at = other.expires_at
     return longer
@@ -610,7 +615,7 @@ def kept_as_long(SilenceRecord record not None, SilenceRecord other not None):
 
 
 def store_many(records not None, dict known not None, long arrivals, now_ns):
-    cdef list stored = [], others = []
+    cdef list stored = [], refused = []
     cdef SilenceRecord record, old
     cdef Moment now = _moment(now_ns)
     cdef Py_ssize_t changed = 0
@@ -625,7 +630,7 @@ def store_many(records not None, dict known not None, long arrivals, now_ns):
             record.arrival = arrivals + 1
         elif is_later:
             if not _same_matchers(old, record):
-                others.append(record)
+                refused.append(record)
                 continue
             if longer_ns < 0:
                 record = _kept_as_long(record, old)
@@ -633,14 +638,14 @@ def store_many(records not None, dict known not None, long arrivals, now_ns):
         elif longer_ns > 0:
             record = _kept_as_long(old, record)
         else:
-            continue  # a later one stands before it
+            continue  # The stored version is at least as new, and is kept at least as long.
         if _apart_ns(&record.expires_at, &now) < 0:
             continue
         if record.size > DELIMITED_BYTES_MAX:
-            others.append(record)
+            refused.append(record)
             continue
         arrivals += is_new
         changed += is_later
         known[record.id] = record
         stored.append(record)
-    return stored, others, changed
+    return stored, refused, changed

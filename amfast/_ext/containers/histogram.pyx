@@ -16,10 +16,11 @@ cdef enum:
 
 cdef double ZERO_MAX = 2.0 ** -128  # a value up to this counts as zero
 
+# The upper bound of each bucket of an octave, divided by the power of two above it.
 cdef double[OCTAVE] WITHIN = [
     0.5, 0.5452538663326288, 0.5946035575013605, 0.6484197773255048,
     0.7071067811865475, 0.7711054127039704, 0.8408964152537144, 0.9170040432046711,
-]  # what a bucket holds at most, divided by the power of two above it
+]
 
 
 @cython.final
@@ -72,7 +73,9 @@ cdef class Histogram:
 
     cdef int _reach(self, int key) except -1:
         """Extend the sparse buckets to cover a key, by whole octaves."""
-        cdef int first = key - key % OCTAVE if key % OCTAVE >= 0 else key - key % OCTAVE - OCTAVE
+        cdef int first = key - key % OCTAVE
+        if key % OCTAVE < 0:  # C's remainder has the sign of the key.
+            first -= OCTAVE
         cdef int end = first + OCTAVE
         cdef long long* wider
         if self._size:
@@ -84,7 +87,9 @@ cdef class Histogram:
         if self._size:
             memcpy(wider + (self._first - first), self._sparse, self._size * sizeof(long long))
         free(self._sparse)
-        self._sparse, self._first, self._size = wider, first, end - first
+        self._sparse = wider
+        self._first = first
+        self._size = end - first
         return 0
 
     def sparse(self):
@@ -92,11 +97,11 @@ cdef class Histogram:
         cdef int schema = SCHEMA
         if not self._is_native:
             return None
-        found = {self._first + i: self._sparse[i] for i in range(self._size) if self._sparse[i]}
-        while len(found) > SPARSE_MAX:
+        buckets = {self._first + i: self._sparse[i] for i in range(self._size) if self._sparse[i]}
+        while len(buckets) > SPARSE_MAX:
             schema -= 1
-            pairs = {}
-            for key, count in found.items():
-                pairs[(key + 1) >> 1] = pairs.get((key + 1) >> 1, 0) + count
-            found = pairs
-        return schema, self._zeros, found
+            merged = {}
+            for key, count in buckets.items():
+                merged[(key + 1) >> 1] = merged.get((key + 1) >> 1, 0) + count
+            buckets = merged
+        return schema, self._zeros, buckets

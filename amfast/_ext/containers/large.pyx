@@ -32,17 +32,17 @@ cdef class LargeDict:
         return <dict>self._parts[(<uint64_t>PyObject_Hash(key) * SPREAD) >> (64 - PART_BITS)]
 
     cpdef get(self, key):
-        cdef PyObject* found = PyDict_GetItemWithError(self._part(key), key)
-        return None if found == NULL else <object>found
+        cdef PyObject* stored = PyDict_GetItemWithError(self._part(key), key)
+        return None if stored == NULL else <object>stored
 
     def __getitem__(self, key):
         return self._part(key)[key]
 
     def __setitem__(self, key, value):
         cdef dict part = self._part(key)
-        cdef Py_ssize_t before = len(part)
+        cdef Py_ssize_t old_size = len(part)
         part[key] = value
-        self._count += len(part) - before
+        self._count += len(part) - old_size
         if self._count > WHOLE_MAX and len(self._parts) == 1:
             self._parts = [{} for _ in range(1 << PART_BITS)]
             for key, value in part.items():
@@ -50,10 +50,10 @@ cdef class LargeDict:
 
     def pop(self, key):
         cdef dict part = self._part(key)
-        cdef Py_ssize_t before = len(part)
-        found = part.pop(key, None)
-        self._count += len(part) - before
-        return found
+        cdef Py_ssize_t old_size = len(part)
+        stored = part.pop(key, None)
+        self._count += len(part) - old_size
+        return stored
 
     def __contains__(self, key):
         return key in self._part(key)

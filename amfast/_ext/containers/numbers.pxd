@@ -92,11 +92,18 @@ cdef inline bint is_free(Numbers* numbers, uint32_t number) noexcept nogil:
     return numbers.levels[0][number // 64] >> (number % 64) & 1
 
 
+cdef inline bint is_word_free(Numbers* numbers, uint32_t word) noexcept nogil:
+    return ~numbers.levels[0][word] == 0
+
+
 cdef inline uint32_t numbers_end(Numbers* numbers) noexcept nogil:
     # Return the number after the highest one that is taken.
     cdef uint32_t end = numbers.room
     while end and is_free(numbers, end - 1):
-        end -= 64 if end % 64 == 0 and ~numbers.levels[0][end // 64 - 1] == 0 else 1
+        if end % 64 == 0 and is_word_free(numbers, end // 64 - 1):
+            end -= 64
+        else:
+            end -= 1
     return end
 
 
@@ -109,7 +116,10 @@ cdef inline void numbers_empty(Numbers* numbers, void* records, size_t size) noe
             continue
         first = number
         while number < numbers.room and is_free(numbers, number):
-            number += 64 if number % 64 == 0 and ~numbers.levels[0][number // 64] == 0 else 1
+            if number % 64 == 0 and is_word_free(numbers, number // 64):
+                number += 64
+            else:
+                number += 1
         if (number - first) * size >= PAGE_BYTES:
             amf_empty_pages(<char*>records + first * size, <char*>records + number * size)
         number += 1

@@ -1,13 +1,13 @@
 # An open-addressed hash table from a tag to the number of a record, which the caller stores.
 #
-# Linear probing, removal by shifting back (Knuth, TAOCP 6.4, algorithm R), at most three quarters full. A tag belongs to
-# a slot by its highest bits, so tables of any size will do, and a larger one is filled from one end to the other. A
-# lookup walks the slots of a tag and compares the records:
+# Linear probing, removal by shifting back (Knuth, TAOCP 6.4, algorithm R), at most three quarters full. A tag belongs
+# to a slot by its highest bits, so tables of any size will do, and a larger one is filled from one end to the other.
+# A lookup walks the slots of a tag and compares the records:
 #
-#     place = slots_home(&slots, tag)
-#     while slots.at[place].id != NOTHING:
-#         if slots.at[place].tag == tag and is_it(slots.at[place].id): ...
-#         place = slots_next(&slots, place)
+#     slot = slots_home(&slots, tag)
+#     while slots.at[slot].id != NOTHING:
+#         if slots.at[slot].tag == tag and is_it(slots.at[slot].id): ...
+#         slot = slots_next(&slots, slot)
 
 from libc.stdint cimport uint32_t, uint64_t
 from libc.stdlib cimport free, malloc
@@ -38,15 +38,15 @@ cdef inline uint32_t slots_home(const Slots* slots, uint32_t tag) noexcept nogil
     return <uint32_t>(<uint64_t>tag * slots.size >> 32)
 
 
-cdef inline uint32_t slots_next(const Slots* slots, uint32_t place) noexcept nogil:
-    return place + 1 if place + 1 < slots.size else 0
+cdef inline uint32_t slots_next(const Slots* slots, uint32_t slot) noexcept nogil:
+    return slot + 1 if slot + 1 < slots.size else 0
 
 
 cdef inline int slots_resize(Slots* slots, uint32_t size) except -1:
     # Move everything to a table of ``size`` slots, of which at least one must stay free.
     cdef Slot* old = slots.at
     cdef uint32_t old_size = slots.size
-    cdef uint32_t i, place
+    cdef uint32_t i, slot
     cdef Slot* new = <Slot*>malloc(size * sizeof(Slot))
     if new == NULL:
         raise MemoryError
@@ -55,10 +55,10 @@ cdef inline int slots_resize(Slots* slots, uint32_t size) except -1:
     slots.size = size
     for i in range(old_size):
         if old[i].id != NOTHING:
-            place = slots_home(slots, old[i].tag)
-            while new[place].id != NOTHING:
-                place = slots_next(slots, place)
-            new[place] = old[i]
+            slot = slots_home(slots, old[i].tag)
+            while new[slot].id != NOTHING:
+                slot = slots_next(slots, slot)
+            new[slot] = old[i]
     free(old)
     return 0
 
@@ -83,39 +83,39 @@ cdef inline void slots_expect(Slots* slots, uint32_t tag) noexcept nogil:
 
 
 cdef inline int slots_add(Slots* slots, uint32_t tag, uint32_t id) except -1:
-    cdef uint32_t place
+    cdef uint32_t slot
     if <size_t>slots.used * 4 >= <size_t>slots.size * 3:
         slots_resize(slots, slots.size + max(slots.size // 4, min(slots.size, <uint32_t>STEP_MIN)))
-    place = slots_home(slots, tag)
-    while slots.at[place].id != NOTHING:
-        place = slots_next(slots, place)
-    slots.at[place].tag = tag
-    slots.at[place].id = id
+    slot = slots_home(slots, tag)
+    while slots.at[slot].id != NOTHING:
+        slot = slots_next(slots, slot)
+    slots.at[slot].tag = tag
+    slots.at[slot].id = id
     slots.used += 1
     return 0
 
 
-cdef inline uint32_t slots_between(const Slots* slots, uint32_t place, uint32_t later) noexcept nogil:
+cdef inline uint32_t slots_between(const Slots* slots, uint32_t slot, uint32_t later) noexcept nogil:
     # Return the number of probing steps from one slot to another.
-    return later - place if later >= place else later + slots.size - place
+    return later - slot if later >= slot else later + slots.size - slot
 
 
 cdef inline void slots_remove(Slots* slots, uint32_t tag, uint32_t id) noexcept nogil:
     # Remove the entry with this tag and id.
-    cdef uint32_t hole = slots_home(slots, tag), place, home
+    cdef uint32_t hole = slots_home(slots, tag), slot, home
     while slots.at[hole].id != id:
         if slots.at[hole].id == NOTHING:
             return
         hole = slots_next(slots, hole)
-    place = hole
+    slot = hole
     while True:
-        place = slots_next(slots, place)
-        if slots.at[place].id == NOTHING:
+        slot = slots_next(slots, slot)
+        if slots.at[slot].id == NOTHING:
             break
-        home = slots_home(slots, slots.at[place].tag)
+        home = slots_home(slots, slots.at[slot].tag)
         # A record may fill the hole unless its home lies cyclically behind the hole, up to where it is.
-        if slots_between(slots, home, place) >= slots_between(slots, hole, place):
-            slots.at[hole] = slots.at[place]
-            hole = place
+        if slots_between(slots, home, slot) >= slots_between(slots, hole, slot):
+            slots.at[hole] = slots.at[slot]
+            hole = slot
     slots.at[hole].id = NOTHING
     slots.used -= 1

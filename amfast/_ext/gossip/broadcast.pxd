@@ -14,9 +14,9 @@ cdef class Broadcasts:
     cdef uint64_t inserted
     cdef readonly uint64_t dropped
     cdef void _insert(self, Item item) noexcept
-    cdef void _remove(self, Py_ssize_t place) noexcept
-    cdef Py_ssize_t _place(self, const Item* item) noexcept
-    cdef int _know(self, int32_t owner) except -1
+    cdef void _remove(self, Py_ssize_t position) noexcept
+    cdef Py_ssize_t _position(self, const Item* item) noexcept
+    cdef int _make_room_for(self, int32_t owner) except -1
     cdef bint holds(self, int32_t owner) noexcept
     cdef void disown(self, int32_t owner) noexcept
     cdef int put(self, const uint8_t* message, Py_ssize_t size, int32_t owner) except -1

@@ -1,5 +1,8 @@
 # cython: freethreading_compatible=True
-"""The broadcast queue (docs/development/alertmanager/gossip.md, Queues): one sorted array, small enough to move entries about."""
+"""The broadcast queue: one sorted array, small enough to move entries about.
+
+See docs/development/alertmanager/gossip.md, Queues.
+"""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_GET_SIZE
 from libc.stdint cimport int32_t, uint8_t, uint16_t, uint32_t, uint64_t
@@ -25,7 +28,7 @@ def retransmits(int multiplier, Py_ssize_t members):
     return retransmit_limit(multiplier, members)
 
 
-cdef inline bint before(const Item* a, const Item* b) noexcept nogil:
+cdef inline bint comes_before(const Item* a, const Item* b) noexcept nogil:
     if a.transmits != b.transmits:
         return a.transmits < b.transmits
     if a.size != b.size:
@@ -47,33 +50,33 @@ cdef class Broadcasts:
     def __len__(self):
         return self.count
 
-    cdef Py_ssize_t _place(self, const Item* item) noexcept:
+    cdef Py_ssize_t _position(self, const Item* item) noexcept:
         """Return the position that an item has or would have."""
         cdef Py_ssize_t low = 0, high = self.count
         while low < high:
-            if before(&self.items[(low + high) // 2], item):
+            if comes_before(&self.items[(low + high) // 2], item):
                 low = (low + high) // 2 + 1
             else:
                 high = (low + high) // 2
         return low
 
     cdef void _insert(self, Item item) noexcept:
-        """Put an item in its place; there must be room."""
-        cdef Py_ssize_t place = self._place(&item)
-        memmove(&self.items[place + 1], &self.items[place], (self.count - place) * sizeof(Item))
-        self.items[place] = item
+        """Insert an item in order; there must be room."""
+        cdef Py_ssize_t position = self._position(&item)
+        memmove(&self.items[position + 1], &self.items[position], (self.count - position) * sizeof(Item))
+        self.items[position] = item
         self.count += 1
         if item.owner >= 0:
             self.owned[item.owner] = item
 
-    cdef void _remove(self, Py_ssize_t place) noexcept:
+    cdef void _remove(self, Py_ssize_t position) noexcept:
         """Forget an item without freeing its message."""
-        if self.items[place].owner >= 0:
-            self.owned[self.items[place].owner].number = 0
+        if self.items[position].owner >= 0:
+            self.owned[self.items[position].owner].number = 0
         self.count -= 1
-        memmove(&self.items[place], &self.items[place + 1], (self.count - place) * sizeof(Item))
+        memmove(&self.items[position], &self.items[position + 1], (self.count - position) * sizeof(Item))
 
-    cdef int _know(self, int32_t owner) except -1:
+    cdef int _make_room_for(self, int32_t owner) except -1:
         """Make room for one more owner in the table that finds an owner's item."""
         cdef Py_ssize_t grown = max(FIRST_CAPACITY, self.owners)
         cdef Item* larger
@@ -94,17 +97,17 @@ cdef class Broadcasts:
     cdef void disown(self, int32_t owner) noexcept:
         """Detach a queued message from ``owner``, whose number is about to be reused. The message is still sent."""
         if self.holds(owner):
-            self.items[self._place(&self.owned[owner])].owner = -1
+            self.items[self._position(&self.owned[owner])].owner = -1
             self.owned[owner].number = 0
 
     cdef int put(self, const uint8_t* message, Py_ssize_t size, int32_t owner) except -1:
         cdef Item item
         cdef Item* larger
         if owner >= 0:
-            self._know(owner)
+            self._make_room_for(owner)
         if self.holds(owner):
             free(self.owned[owner].message)
-            self._remove(self._place(&self.owned[owner]))
+            self._remove(self._position(&self.owned[owner]))
         if size > MESSAGE_BYTES_MAX:
             self.dropped += 1
             return 0
@@ -135,23 +138,23 @@ cdef class Broadcasts:
 
         ``lead`` is a type byte to put in front of each (the overhead has room for it), or -1.
         """
-        cdef Item again[TAKEN_MAX]  # requeued only after the walk, so that no message is twice in one packet
+        cdef Item requeued[TAKEN_MAX]  # requeued only after the walk, so that no message is twice in one packet
         cdef Item item, longest
-        cdef Py_ssize_t place = 0, fits
-        cdef int parts = 0, kept = 0, i
+        cdef Py_ssize_t position = 0, size_max
+        cdef int parts = 0, requeued_count = 0, i
         longest.number = <uint64_t>-1
-        while place < self.count and parts < parts_max and parts < TAKEN_MAX:
-            fits = limit - overhead
-            if fits <= 0:
+        while position < self.count and parts < parts_max and parts < TAKEN_MAX:
+            size_max = limit - overhead
+            if size_max <= 0:
                 break
             # Find the first item of this tier, or of a later one, that is short enough to fit.
-            longest.transmits = self.items[place].transmits
-            longest.size = fits
-            place = self._place(&longest)
-            if place == self.count or self.items[place].size > fits:
+            longest.transmits = self.items[position].transmits
+            longest.size = size_max
+            position = self._position(&longest)
+            if position == self.count or self.items[position].size > size_max:
                 continue  # none in this tier: look at the next one
-            item = self.items[place]
-            self._remove(place)
+            item = self.items[position]
+            self._remove(position)
             limit -= overhead + item.size
             sizes[parts] = item.size
             if lead >= 0:
@@ -165,10 +168,10 @@ cdef class Broadcasts:
             if item.transmits >= <uint32_t>max(retransmits, 1):
                 free(item.message)
             else:
-                again[kept] = item
-                kept += 1
-        for i in range(kept):
-            self._insert(again[i])
+                requeued[requeued_count] = item
+                requeued_count += 1
+        for i in range(requeued_count):
+            self._insert(requeued[i])
         return parts
 
     def push(self, bytes message not None, int32_t owner=-1):

@@ -1,4 +1,7 @@
-"""The layers around messages in a packet: compound, compress, checksum, label (docs/development/alertmanager/gossip.md, Layers)."""
+"""The layers around messages in a packet: compound, compress, checksum, label.
+
+See docs/development/alertmanager/gossip.md, Layers.
+"""
 
 from collections.abc import Sequence
 from typing import final

@@ -1,5 +1,8 @@
 # cython: freethreading_compatible=True
-"""Packets from messages: compound, compress, checksum and label layers (docs/development/alertmanager/gossip.md, Layers)."""
+"""Packets from messages: compound, compress, checksum and label layers.
+
+See docs/development/alertmanager/gossip.md, Layers.
+"""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from libc.stdint cimport uint8_t, uint16_t, uint32_t
@@ -29,7 +32,10 @@ cdef void _fill_crc() noexcept:
     for i in range(256):
         value = i
         for j in range(8):
-            value = (value >> 1) ^ (<uint32_t>CRC_POLYNOMIAL if value & 1 else 0)
+            if value & 1:
+                value = (value >> 1) ^ <uint32_t>CRC_POLYNOMIAL
+            else:
+                value >>= 1
         CRC[i] = value
     for i in range(256, 8 * 256):
         value = CRC[i - 256]
@@ -109,16 +115,17 @@ cdef class Packer:
             overhead, self.free, retransmits, PARTS_MAX - self.parts, self.bodies + self.used, &self.sizes[self.parts],
             lead,
         )
+        cdef int lead_bytes = 1 if lead >= 0 else 0  # Both the size and the overhead count the type byte.
         for i in range(self.parts, self.parts + taken):
             self.used += self.sizes[i]
-            self.free -= self.sizes[i] + overhead - (1 if lead >= 0 else 0)
+            self.free -= self.sizes[i] + overhead - lead_bytes
         self.parts += taken
 
     cdef Py_ssize_t finish(self, uint8_t* to, bint checksum) noexcept:
         """Write the added messages, at least one, as a packet into PACKET_BYTES_MAX bytes. Returns its size."""
         cdef uint8_t plain[ROOM_BYTES]
         cdef const uint8_t* content = self.bodies
-        cdef Py_ssize_t size = self.used, got
+        cdef Py_ssize_t size = self.used, compressed_size
         cdef uint8_t* start = to
         cdef uint8_t* checked
         cdef uint32_t crc
@@ -140,9 +147,9 @@ cdef class Packer:
         checked = to
         if checksum:
             to += CHECKSUM_BYTES
-        got = put_compressed(content, size, to, min(size - 1, ROOM_BYTES - SPARE_BYTES))
-        if got >= 0:
-            size = got
+        compressed_size = put_compressed(content, size, to, min(size - 1, ROOM_BYTES - SPARE_BYTES))
+        if compressed_size >= 0:
+            size = compressed_size
         else:
             memcpy(to, content, size)
         if checksum:

@@ -1,5 +1,8 @@
 # cython: freethreading_compatible=True
-"""LZW with the parameters of GIF and least significant bit first (docs/development/alertmanager/gossip.md, Compression)."""
+"""LZW with the parameters of GIF and least significant bit first.
+
+See docs/development/alertmanager/gossip.md, Compression.
+"""
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE
 from libc.stdint cimport uint8_t, uint16_t, uint32_t, uint64_t
@@ -109,7 +112,7 @@ cdef Py_ssize_t lzw_decode(const uint8_t* source, Py_ssize_t size, uint8_t* out,
     """Decompress into ``out``. Return the size, LZW_BROKEN, or LZW_NO_ROOM if the content exceeds ``room``.
 
     A new entry is the previous expansion and the byte after it, which stand side by side in the output: an
-    entry is therefore only a place and a length there.
+    entry is therefore only an offset and a length there.
     """
     cdef uint32_t starts[CODES]
     cdef uint32_t lengths[CODES]
@@ -177,23 +180,23 @@ def decompress(bytes data not None, Py_ssize_t size_max):
 
 
 cdef bytes unpacked(const uint8_t* source, Py_ssize_t size, Py_ssize_t size_max):
-    cdef Py_ssize_t got = LZW_NO_ROOM, room = min(size_max, 4 * size + 4096)
+    cdef Py_ssize_t decoded_size = LZW_NO_ROOM, room = min(size_max, 4 * size + 4096)
     cdef uint8_t* out = NULL
     cdef uint8_t* larger
     try:
-        while got == LZW_NO_ROOM:
+        while decoded_size == LZW_NO_ROOM:
             larger = <uint8_t*>realloc(out, max(room, 1))
             if larger == NULL:
                 raise MemoryError
             out = larger
             with nogil:
-                got = lzw_decode(source, size, out, room)
-            if got == LZW_NO_ROOM and room == size_max:
+                decoded_size = lzw_decode(source, size, out, room)
+            if decoded_size == LZW_NO_ROOM and room == size_max:
                 raise SizeError(f"the compressed part holds more than {size_max} bytes")
             room = min(size_max, room * 4)
-        if got < 0:
+        if decoded_size < 0:
             raise RemoteError("the compressed part is not a whole LZW stream")
-        return copied(out, got)
+        return copied(out, decoded_size)
     finally:
         with nogil:
             free(out)

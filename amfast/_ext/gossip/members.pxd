@@ -20,11 +20,11 @@ cdef struct Node:
     uint8_t state
     uint8_t ip[16]
     uint8_t vsn[6]
-    uint8_t accusers_max  # confirmations that shorten the timer, and one
+    uint8_t accusers_max  # the first accuser plus the confirmations that shorten the timer
     uint8_t accuser_count
     uint32_t incarnation
     int32_t next  # in its hash chain, or in the list of free ids
-    int32_t heap_place  # -1: no suspicion timer
+    int32_t heap_index  # -1: no suspicion timer
     int64_t changed_us
     int64_t suspected_us
     int64_t deadline_us
@@ -38,7 +38,7 @@ cdef class MemberTable:
     cdef int32_t* picks  # room for a random choice
     cdef int32_t* heap  # ids with a suspicion timer, the earliest first
     cdef int32_t* chains
-    cdef int32_t capacity, known, free_id, chain_count
+    cdef int32_t capacity, ids_used, free_id, chain_count
     cdef readonly int32_t count
     cdef int32_t heap_count
     cdef int32_t living  # neither dead nor left
@@ -56,4 +56,4 @@ cdef class MemberTable:
     cdef void arm(self, int32_t id, int64_t deadline_us) noexcept
     cdef void disarm(self, int32_t id) noexcept
     cdef bint _earlier(self, int32_t a, int32_t b) noexcept
-    cdef void _sift(self, int32_t place) noexcept
+    cdef void _sift(self, int32_t index) noexcept

@@ -27,7 +27,7 @@ cdef class MemberTable:
 
     def __dealloc__(self):
         cdef int32_t i
-        for i in range(self.known):
+        for i in range(self.ids_used):
             free(self.nodes[i].name)
             free(self.nodes[i].meta)
         free(self.nodes)
@@ -52,12 +52,12 @@ cdef class MemberTable:
 
     cdef void shuffle(self, int32_t* ids, int32_t size, int32_t picked) noexcept:
         """Bring a random choice of ``picked`` of the ids to the front, in random order."""
-        cdef int32_t i, other, held
+        cdef int32_t i, drawn, swapped
         for i in range(min(size, picked)):
-            other = i + self.below(size - i)
-            held = ids[i]
-            ids[i] = ids[other]
-            ids[other] = held
+            drawn = i + self.below(size - i)
+            swapped = ids[i]
+            ids[i] = ids[drawn]
+            ids[drawn] = swapped
 
     # The table.
 
@@ -102,37 +102,37 @@ cdef class MemberTable:
         return 0
 
     cdef int32_t insert(self, Slice name) except -2:
-        """Add a dead entry with incarnation 0 at a random place of the order. Returns -1 if the table is full."""
-        cdef int32_t id, chain, other
-        cdef uint8_t* held
+        """Add a dead entry with incarnation 0 at a random position of the order. Returns -1 if the table is full."""
+        cdef int32_t id, chain, drawn
+        cdef uint8_t* name_copy
         cdef Node* node
         if self.count >= MEMBERS_MAX:
             return -1
         if self.count == self.capacity:
             self._grow()
-        held = <uint8_t*>malloc(max(name.size, 1))
-        if held == NULL:
+        name_copy = <uint8_t*>malloc(max(name.size, 1))
+        if name_copy == NULL:
             raise MemoryError
         if self.free_id >= 0:
             id = self.free_id
             self.free_id = self.nodes[id].next
         else:
-            id = self.known
-            self.known += 1
+            id = self.ids_used
+            self.ids_used += 1
         node = &self.nodes[id]
         memset(node, 0, sizeof(Node))
-        memcpy(held, name.data, name.size)
-        node.name = held
+        memcpy(name_copy, name.data, name.size)
+        node.name = name_copy
         node.name_size = name.size
         node.state = S_DEAD
-        node.heap_place = -1
+        node.heap_index = -1
         chain = self.hash_of(name) & (self.chain_count - 1)
         node.next = self.chains[chain]
         self.chains[chain] = id
         self.count += 1
-        other = self.below(self.count)
-        self.order[self.count - 1] = self.order[other]
-        self.order[other] = id
+        drawn = self.below(self.count)
+        self.order[self.count - 1] = self.order[drawn]
+        self.order[drawn] = id
         return id
 
     cdef void reap(self, int32_t id) noexcept:
@@ -155,19 +155,22 @@ cdef class MemberTable:
         self.free_id = id
 
     cdef int set_meta(self, Node* node, Slice meta) except -1:
-        cdef uint8_t* held = NULL
+        cdef uint8_t* meta_copy = NULL
         if meta.size > 0:
-            held = <uint8_t*>malloc(meta.size)
-            if held == NULL:
+            meta_copy = <uint8_t*>malloc(meta.size)
+            if meta_copy == NULL:
                 raise MemoryError
-            memcpy(held, meta.data, meta.size)
+            memcpy(meta_copy, meta.data, meta.size)
         free(node.meta)
-        node.meta = held
+        node.meta = meta_copy
         node.meta_size = meta.size
         return 0
 
     cdef void set_state(self, Node* node, int state, int64_t now_us) noexcept:
-        self.living += (1 if state < S_DEAD else 0) - (1 if node.state < S_DEAD else 0)
+        if node.state < S_DEAD:
+            self.living -= 1
+        if state < S_DEAD:
+            self.living += 1
         node.state = state
         node.changed_us = now_us
 
@@ -178,39 +181,39 @@ cdef class MemberTable:
             return self.nodes[a].deadline_us < self.nodes[b].deadline_us
         return a < b
 
-    cdef void _sift(self, int32_t place) noexcept:
-        """Move the id at ``place`` up or down to where it belongs."""
-        cdef int32_t id = self.heap[place], other
-        while place > 0 and self._earlier(id, self.heap[(place - 1) // 2]):
-            self.heap[place] = self.heap[(place - 1) // 2]
-            self.nodes[self.heap[place]].heap_place = place
-            place = (place - 1) // 2
+    cdef void _sift(self, int32_t index) noexcept:
+        """Move the id at ``index`` up or down to where it belongs."""
+        cdef int32_t id = self.heap[index], child
+        while index > 0 and self._earlier(id, self.heap[(index - 1) // 2]):
+            self.heap[index] = self.heap[(index - 1) // 2]
+            self.nodes[self.heap[index]].heap_index = index
+            index = (index - 1) // 2
         while True:
-            other = 2 * place + 1
-            if other + 1 < self.heap_count and self._earlier(self.heap[other + 1], self.heap[other]):
-                other += 1
-            if other >= self.heap_count or not self._earlier(self.heap[other], id):
+            child = 2 * index + 1
+            if child + 1 < self.heap_count and self._earlier(self.heap[child + 1], self.heap[child]):
+                child += 1
+            if child >= self.heap_count or not self._earlier(self.heap[child], id):
                 break
-            self.heap[place] = self.heap[other]
-            self.nodes[self.heap[place]].heap_place = place
-            place = other
-        self.heap[place] = id
-        self.nodes[id].heap_place = place
+            self.heap[index] = self.heap[child]
+            self.nodes[self.heap[index]].heap_index = index
+            index = child
+        self.heap[index] = id
+        self.nodes[id].heap_index = index
 
     cdef void arm(self, int32_t id, int64_t deadline_us) noexcept:
         self.nodes[id].deadline_us = deadline_us
-        if self.nodes[id].heap_place < 0:
-            self.nodes[id].heap_place = self.heap_count
+        if self.nodes[id].heap_index < 0:
+            self.nodes[id].heap_index = self.heap_count
             self.heap[self.heap_count] = id
             self.heap_count += 1
-        self._sift(self.nodes[id].heap_place)
+        self._sift(self.nodes[id].heap_index)
 
     cdef void disarm(self, int32_t id) noexcept:
-        cdef int32_t place = self.nodes[id].heap_place
-        if place < 0:
+        cdef int32_t index = self.nodes[id].heap_index
+        if index < 0:
             return
-        self.nodes[id].heap_place = -1
+        self.nodes[id].heap_index = -1
         self.heap_count -= 1
-        if place < self.heap_count:
-            self.heap[place] = self.heap[self.heap_count]
-            self._sift(place)
+        if index < self.heap_count:
+            self.heap[index] = self.heap[self.heap_count]
+            self._sift(index)

@@ -11,14 +11,14 @@ cdef class State:
     cdef uint16_t bind_port
     cdef uint32_t incarnation  # the node's own incarnation number
     cdef int score
-    cdef bint left
+    cdef bint has_left
     cdef int64_t probe_interval_us
     cdef uint64_t refused, conflicts, refutations, table_full
     cdef Slice name_of(self, int id) noexcept
     cdef Slice meta_of(self, int id) noexcept
     cdef int note(self, str kind, int id, int64_t value) except -1
     cdef void change_score(self, int by) noexcept
-    cdef int start(self, int64_t now_us, Fields* own) except -1
+    cdef int start(self, int64_t now_us, Fields* own_claim) except -1
     cdef int announce(self, Fields* alive, int id) except -1
     cdef int spread(self, int kind, Slice accused, Slice accuser, uint32_t incarnation, int id) except -1
     cdef bint sane(self, Fields* alive) noexcept

@@ -86,8 +86,10 @@ cdef int64_t shortest_suspicion_us(Py_ssize_t members, int64_t probe_interval_us
     return SUSPICION_MULTIPLIER * <int64_t>(scale * 1000) * probe_interval_us // 1000
 
 
-cdef int64_t total_suspicion_us(int64_t shortest_us, int64_t longest_us, int confirmations, int wanted) noexcept nogil:
-    cdef double share = log(<double>confirmations + 1) / log(<double>wanted + 1)
+cdef int64_t total_suspicion_us(
+    int64_t shortest_us, int64_t longest_us, int confirmations, int confirmations_max
+) noexcept nogil:
+    cdef double share = log(<double>confirmations + 1) / log(<double>confirmations_max + 1)
     cdef double seconds = longest_us / 1e6 - share * ((longest_us - shortest_us) / 1e6)
     return max(shortest_us, <int64_t>floor(1000 * seconds) * 1000)
 
@@ -114,7 +116,9 @@ cdef class State:
 
     cdef Slice meta_of(self, int id) noexcept:
         cdef Node* node = &self.members.nodes[id]
-        return slice_of(node.meta if node.meta != NULL else node.name, node.meta_size)
+        if node.meta == NULL:  # Any pointer will do for an empty text, but NULL would be sent as nil.
+            return slice_of(node.name, node.meta_size)
+        return slice_of(node.meta, node.meta_size)
 
     cdef int note(self, str kind, int id, int64_t value) except -1:
         """Add an event about a member."""
@@ -150,14 +154,14 @@ cdef class State:
 
     # The rules.
 
-    cdef int start(self, int64_t now_us, Fields* own) except -1:
+    cdef int start(self, int64_t now_us, Fields* own_claim) except -1:
         """Enter the node itself; its id is 0."""
         self.incarnation += 1
-        own.number[N_INCARNATION] = self.incarnation
-        self.members.insert(own.text[T_NODE])
-        self._set_address(own, SELF)
+        own_claim.number[N_INCARNATION] = self.incarnation
+        self.members.insert(own_claim.text[T_NODE])
+        self._set_address(own_claim, SELF)
         self.note("alive", SELF, 0)
-        self._take_over(now_us, own, SELF)
+        self._take_over(now_us, own_claim, SELF)
         return 0
 
     cdef bint sane(self, Fields* alive) noexcept:
@@ -167,14 +171,17 @@ cdef class State:
         """
         cdef Slice name = alive.text[T_NODE]
         cdef Slice vsn = alive.text[T_VSN]
-        cdef const uint8_t* v = vsn.data
+        cdef const uint8_t* versions = vsn.data
         if name.size == 0 or name.size > NAME_BYTES_MAX or not is_utf8(name):
             return False
         if alive.text[T_META].size > META_BYTES_MAX or alive.text[T_ADDR].size not in (4, 16):
             return False
-        if vsn.size < VSN_BYTES or v[0] == 0 or v[0] > PROTOCOL or v[1] < PROTOCOL or v[2] != PROTOCOL:
+        if vsn.size < VSN_BYTES:
             return False
-        return v[3] == DELEGATE and v[5] == DELEGATE
+        # The bytes are the lowest, highest and current version of the protocol, and then the same of the delegate.
+        if versions[0] == 0 or versions[0] > PROTOCOL or versions[1] < PROTOCOL or versions[2] != PROTOCOL:
+            return False
+        return versions[3] == DELEGATE and versions[5] == DELEGATE
 
     cdef void _set_address(self, Fields* claim, int id) noexcept:
         cdef Node* node = &self.members.nodes[id]
@@ -184,12 +191,12 @@ cdef class State:
         memcpy(node.vsn, claim.text[T_VSN].data, VSN_BYTES)
 
     cdef int alive(self, int64_t now_us, Fields* claim) except -1:
-        """Apply an alive message (rule 9.1). ``claim`` has its fields; its port and versions are normalized."""
+        """Apply an alive message. ``claim`` has its fields; its port and versions are normalized."""
         cdef int id = self.members.find(claim.text[T_NODE])
         cdef uint32_t incarnation = claim.number[N_INCARNATION]
         cdef bint moved = False
         cdef Node* node
-        if id == SELF and self.left:
+        if id == SELF and self.has_left:
             return 0
         if not self.sane(claim) or (id < 0 and incarnation == 0):
             self.refused += 1
@@ -262,22 +269,22 @@ cdef class State:
     cdef int _take_over(self, int64_t now_us, Fields* claim, int id) except -1:
         """Accept the claim of an alive message, and forward it."""
         cdef Node* node = &self.members.nodes[id]
-        cdef int before = node.state
+        cdef int old_state = node.state
         cdef bint updated = not same(self.meta_of(id), claim.text[T_META])
         self.announce(claim, id)
         node.incarnation = claim.number[N_INCARNATION]
         self.members.set_meta(node, claim.text[T_META])
         self._set_address(claim, id)
-        if before != S_ALIVE:
+        if old_state != S_ALIVE:
             self.members.set_state(node, S_ALIVE, now_us)
-        if before >= S_DEAD:
+        if old_state >= S_DEAD:
             self.note("join", id, 0)
         elif updated:
             self.note("update", id, 0)
         return 0
 
     cdef int refute(self, uint32_t accused) except -1:
-        """Refute an accusation against this node, with a higher incarnation than it names (rule 9.4)."""
+        """Refute an accusation against this node, with a higher incarnation than it names."""
         self.change_score(1)
         self.refutations += 1
         self.renew(accused)
@@ -289,24 +296,24 @@ cdef class State:
         The counter skips 0 when it wraps, because no node would accept an alive message with incarnation 0.
         """
         cdef Node* node = &self.members.nodes[SELF]
-        cdef Fields own
+        cdef Fields own_claim
         self.incarnation += 1
         if accused >= self.incarnation:
             self.incarnation = accused + 1
         if self.incarnation == 0:
             self.incarnation = 1
         node.incarnation = self.incarnation
-        clear(&own)
-        own.text[T_NODE] = self.name_of(SELF)
-        own.text[T_ADDR] = slice_of(node.ip, node.ip_size)
-        own.text[T_META] = self.meta_of(SELF)
-        own.text[T_VSN] = slice_of(node.vsn, VSN_BYTES)
-        own.number[N_PORT] = node.port
-        own.number[N_INCARNATION] = node.incarnation
-        return self.announce(&own, SELF)
+        clear(&own_claim)
+        own_claim.text[T_NODE] = self.name_of(SELF)
+        own_claim.text[T_ADDR] = slice_of(node.ip, node.ip_size)
+        own_claim.text[T_META] = self.meta_of(SELF)
+        own_claim.text[T_VSN] = slice_of(node.vsn, VSN_BYTES)
+        own_claim.number[N_PORT] = node.port
+        own_claim.number[N_INCARNATION] = node.incarnation
+        return self.announce(&own_claim, SELF)
 
     cdef int suspect(self, int64_t now_us, Slice accused, Slice accuser, uint32_t incarnation) except -1:
-        """Apply a suspect message (rule 9.2)."""
+        """Apply a suspect message."""
         cdef int id = self.members.find(accused)
         cdef Node* node
         if id < 0:
@@ -317,7 +324,7 @@ cdef class State:
         if accuser.size > NAME_BYTES_MAX or not is_utf8(accuser):
             self.refused += 1
             return 0
-        if node.heap_place >= 0:
+        if node.heap_index >= 0:
             if self._confirm(now_us, id, accuser):
                 self.spread(M_SUSPECT, accused, accuser, incarnation, id)
             return 0
@@ -332,7 +339,7 @@ cdef class State:
         return self.note("suspect", id, 0)
 
     cdef void _arm(self, int64_t now_us, int id, Slice accuser) noexcept:
-        """Start the suspicion timer (10.5). A small cluster has no member to confirm, so its timer starts out short."""
+        """Start the suspicion timer. A small cluster has no member to confirm, so its timer starts out short."""
         cdef Node* node = &self.members.nodes[id]
         cdef int confirmations = CONFIRMATIONS if self.members.count - 2 >= CONFIRMATIONS else 0
         node.shortest_us = shortest_suspicion_us(self.members.count, self.probe_interval_us)
@@ -341,26 +348,27 @@ cdef class State:
         node.accusers[0] = self.members.hash_of(accuser)
         node.accuser_count = 1
         node.accusers_max = 1 + confirmations
-        self.members.arm(id, now_us + (node.longest_us if confirmations else node.shortest_us))
+        cdef int64_t timeout_us = node.longest_us if confirmations else node.shortest_us
+        self.members.arm(id, now_us + timeout_us)
 
     cdef bint _confirm(self, int64_t now_us, int id, Slice accuser) noexcept:
         """Count another accuser. Returns false if that changes nothing."""
         cdef Node* node = &self.members.nodes[id]
-        cdef uint64_t who = self.members.hash_of(accuser)
+        cdef uint64_t accuser_hash = self.members.hash_of(accuser)
         cdef int i
         if node.accuser_count >= node.accusers_max:
             return False
         for i in range(node.accuser_count):
-            if node.accusers[i] == who:
+            if node.accusers[i] == accuser_hash:
                 return False
-        node.accusers[node.accuser_count] = who
+        node.accusers[node.accuser_count] = accuser_hash
         node.accuser_count += 1
         self.members.arm(id, max(now_us, node.suspected_us + total_suspicion_us(
             node.shortest_us, node.longest_us, node.accuser_count - 1, node.accusers_max - 1)))
         return True
 
     cdef int dead(self, int64_t now_us, Slice accused, Slice accuser, uint32_t incarnation) except -1:
-        """Apply a dead message (rule 9.3). A member that declares itself dead has left."""
+        """Apply a dead message. A member that declares itself dead has left."""
         cdef int id = self.members.find(accused)
         cdef Node* node
         if id < 0:
@@ -374,7 +382,7 @@ cdef class State:
         self.members.disarm(id)
         if node.state >= S_DEAD:
             return 0
-        if id == SELF and not self.left:
+        if id == SELF and not self.has_left:
             return self.refute(incarnation)
         self.spread(M_DEAD, accused, accuser, incarnation, id)
         node.incarnation = incarnation
@@ -394,8 +402,8 @@ cdef class State:
         return 0
 
     cdef void reap(self, int64_t now_us) noexcept:
-        """Forget members that died or left long ago (9.6), and shuffle the rest."""
-        cdef int32_t i, id, kept = 0
+        """Forget members that died or left long ago, and shuffle the rest."""
+        cdef int32_t i, id, kept_count = 0
         cdef Node* node
         for i in range(self.members.count):
             id = self.members.order[i]
@@ -404,15 +412,15 @@ cdef class State:
                 self.queue.disown(id)
                 self.members.reap(id)
             else:
-                self.members.order[kept] = id
-                kept += 1
-        self.members.count = kept
-        self.members.shuffle(self.members.order, kept, kept)
+                self.members.order[kept_count] = id
+                kept_count += 1
+        self.members.count = kept_count
+        self.members.shuffle(self.members.order, kept_count, kept_count)
 
     # Push/pull.
 
     cdef bytes push_pull_head(self, bint join, Py_ssize_t state_size):
-        """Return a push/pull message with the whole table, up to where the user state begins (4.8)."""
+        """Return a push/pull message with the whole table, up to where the user state begins."""
         cdef MemberTable members = self.members
         cdef Fields fields
         cdef Py_ssize_t room = BODY_BYTES_MAX
@@ -448,18 +456,18 @@ cdef class State:
             free(message)
 
     def _check_versions(self, message):
-        """Refuse a merge unless all current versions are within the ranges of all living members (rule 12.2)."""
+        """Refuse a merge unless all current versions are within the ranges of all living members."""
         cdef MemberTable members = self.members
         cdef int lowest = 0, highest = 255, d_lowest = 0, d_highest = 255
         cdef int32_t i
-        cdef const uint8_t* v
+        cdef const uint8_t* member_vsn
         versions = [message.versions[i] for i in range(len(message.nodes)) if message.nodes[i].state == S_ALIVE]
         local = []
         for i in range(members.count):
-            v = members.nodes[members.order[i]].vsn
-            local.append(v[:VSN_BYTES])
+            member_vsn = members.nodes[members.order[i]].vsn
+            local.append(member_vsn[:VSN_BYTES])
             if members.nodes[members.order[i]].state == S_ALIVE:
-                versions.append(v[:VSN_BYTES])
+                versions.append(member_vsn[:VSN_BYTES])
         for vsn in set(versions):
             if len(vsn) >= 5:
                 lowest = max(lowest, vsn[0])
@@ -472,7 +480,7 @@ cdef class State:
                 raise RemoteError("the peer's node list has incompatible protocol versions; nothing was merged")
 
     cdef int merge(self, int64_t now_us, message) except -1:
-        """Merge a peer's table (rule 12.3). A node that is dead to the peer is only suspected here."""
+        """Merge a peer's table. A node that is dead to the peer is only suspected here."""
         cdef Fields claim
         cdef Slice name
         cdef bytes ip, vsn, meta

@@ -1,4 +1,7 @@
-"""Messages on TCP streams: put together from pieces, and wrapped for sending (docs/development/alertmanager/gossip.md, Streams)."""
+"""Messages on TCP streams: put together from pieces, and wrapped for sending.
+
+See docs/development/alertmanager/gossip.md, Streams.
+"""
 
 from typing import NamedTuple, final
 

@@ -1,5 +1,8 @@
 # cython: freethreading_compatible=True
-"""One message from the bytes of a TCP stream, within memory bounds (docs/development/alertmanager/gossip.md, Streams)."""
+"""One message from the bytes of a TCP stream, within memory bounds.
+
+See docs/development/alertmanager/gossip.md, Streams.
+"""
 
 from typing import NamedTuple
 
@@ -100,13 +103,13 @@ cdef inline bytes bytes_of(Slice text, Py_ssize_t size_max):
 
 cdef class StreamReader:
     cdef bytes label
-    cdef bytearray held  # received bytes that are not parsed yet
+    cdef bytearray unparsed  # received bytes that are not parsed yet
     cdef bytes unpacked  # the unparsed bytes of a compressed message, after decompression
     cdef Phase phase
     cdef int kind
     cdef bint apart  # whether long messages are left to a thread
     cdef bint is_long
-    cdef bint is_left  # whether the current message is left to a thread
+    cdef bint is_in_thread  # whether the current message is left to a thread
     cdef bint join
     cdef Py_ssize_t at, passed
     cdef Py_ssize_t nodes_left, state_size
@@ -115,7 +118,7 @@ cdef class StreamReader:
 
     def __cinit__(self, label, bint apart=False):
         self.apart = apart
-        self.held = bytearray()
+        self.unparsed = bytearray()
         self.phase = AT_TYPE
         self.nodes = []
         self.versions = []
@@ -125,16 +128,16 @@ cdef class StreamReader:
             self.phase = AT_LABEL
 
     def feed(self, bytes data not None):
-        if self.phase == AT_END or self.is_long or self.is_left:
+        if self.phase == AT_END or self.is_long or self.is_in_thread:
             return None  # what a thread reads must not move
-        self.held += data
+        self.unparsed += data
         return self._read()
 
     def has_long(self):
         return self.is_long
 
     def read_long(self):
-        self.is_left = True
+        self.is_in_thread = True
         self.is_long = self.apart = False
         return self._read()
 
@@ -145,23 +148,23 @@ cdef class StreamReader:
             return None
         self.passed += self.at
         if self.phase == AT_END:
-            self.held, self.unpacked = bytearray(), None
+            self.unparsed, self.unpacked = bytearray(), None
         elif self.unpacked is not None:
             raise RemoteError("the message inside the compressed part is cut off")
         elif self.at > 0:
-            del self.held[:self.at]
+            del self.unparsed[:self.at]
         self.at = 0
         return self.message
 
     cdef const uint8_t* _start(self) noexcept:
         if self.unpacked is not None:
             return <const uint8_t*>PyBytes_AS_STRING(self.unpacked)
-        return <const uint8_t*>PyByteArray_AS_STRING(self.held)
+        return <const uint8_t*>PyByteArray_AS_STRING(self.unparsed)
 
     cdef Py_ssize_t _size(self) noexcept:
-        return PyByteArray_GET_SIZE(self.held) if self.unpacked is None else PyBytes_GET_SIZE(self.unpacked)
+        return PyByteArray_GET_SIZE(self.unparsed) if self.unpacked is None else PyBytes_GET_SIZE(self.unpacked)
 
-    cdef bint _leaves(self, bint is_long) noexcept:
+    cdef bint _leaves_to_thread(self, bint is_long) noexcept:
         """Return whether the received bytes are left to a thread."""
         self.is_long = self.apart and is_long
         return self.is_long
@@ -182,9 +185,10 @@ cdef class StreamReader:
 
     cdef bint _read_label(self) except -1:
         cdef Py_ssize_t size = PyBytes_GET_SIZE(self.label)
-        if not self.held.startswith(self.label[:len(self.held)]) or (size == 0 and self.held[:1] == b"\xf4"):
+        cdef bint has_unexpected_label = size == 0 and self.unparsed[:1] == b"\xf4"
+        if has_unexpected_label or not self.unparsed.startswith(self.label[:len(self.unparsed)]):
             raise LabelError("the peer has another --cluster.label, or one of the two has none")
-        if len(self.held) < max(size, 1):
+        if len(self.unparsed) < max(size, 1):
             return False
         self.at = size
         self.phase = AT_TYPE
@@ -224,13 +228,13 @@ cdef class StreamReader:
         cdef Py_ssize_t before = self.at
         cdef Verdict verdict = self._decode(M_COMPRESS, &fields)
         cdef bytes inner
-        if fields.text[T_BUF].size > COMPRESSED_BYTES_MAX or len(self.held) > COMPRESSED_BYTES_MAX:
+        if fields.text[T_BUF].size > COMPRESSED_BYTES_MAX or len(self.unparsed) > COMPRESSED_BYTES_MAX:
             raise SizeError(f"the compressed part is longer than {COMPRESSED_BYTES_MAX} bytes", answer=True)
         if verdict == SHORT:
             return False
         if verdict == BROKEN or fields.number[N_ALGO] != 0 or fields.text[T_BUF].size == 0:
             raise RemoteError("the compressed part is malformed", answer=True)
-        if self._leaves(fields.text[T_BUF].size >= PACKED_BYTES):
+        if self._leaves_to_thread(fields.text[T_BUF].size >= PACKED_BYTES):
             self.at = before  # it is decoded once more
             return False
         try:
@@ -324,7 +328,7 @@ cdef class StreamReader:
 
     cdef bint _read_state(self) except -1:
         cdef bytes state
-        if self._size() - self.at < self.state_size or self._leaves(self.state_size >= LONG_BYTES):
+        if self._size() - self.at < self.state_size or self._leaves_to_thread(self.state_size >= LONG_BYTES):
             return False
         state = copied(self._start() + self.at, self.state_size)
         if self.kind == M_USER:

@@ -24,7 +24,7 @@ cdef class Core:
     cdef IndirectPings relays  # pings for others
     cdef bytes name, ip, label, meta
     cdef SendBuffer outbox
-    cdef list wanted
+    cdef list pending_dials
     cdef int port
     cdef uint32_t seq_no
     cdef int64_t probe_interval_us, probe_timeout_us, gossip_interval_us, push_pull_interval_us, tcp_timeout_us
@@ -35,7 +35,7 @@ cdef class Core:
     # The probe under way, and where the next one looks.
     cdef ProbePhase phase
     cdef bint probe_due, tcp_answered
-    cdef int32_t probed, place
+    cdef int32_t probed, probe_position
     cdef uint32_t probe_seq_no, probed_incarnation
     cdef int64_t probe_sent_us, probe_direct_us, probe_until_us
     cdef int nacks_expected, nacks
@@ -43,7 +43,7 @@ cdef class Core:
     cdef Slice own_name(self) noexcept
     cdef Slice own_ip(self) noexcept
     cdef int64_t _push_pull_interval_us(self) noexcept
-    cdef int _choose(self, int wanted, Choice choice, int32_t other, int64_t now_us) noexcept
+    cdef int _choose(self, int count, Choice choice, int32_t excluded, int64_t now_us) noexcept
     cdef int _dial(self, str kind, int32_t id, uint32_t seq_no, int64_t deadline_us) except -1
     cdef bytes _ip_of(self, Node* node)
     cdef object _member(self, int32_t id)
@@ -53,7 +53,7 @@ cdef class Core:
     cdef int _probe_indirectly(self, int64_t now_us) except -1
     cdef int _probe_failed(self, int64_t now_us) except -1
     cdef int _take_ack(self, int64_t now_us, uint32_t seq_no) except -1
-    cdef int _relay(self, int64_t now_us, Fields* asked, Slice ip, int port) except -1
+    cdef int _relay(self, int64_t now_us, Fields* request, Slice ip, int port) except -1
     cdef int _answer_relay(self, int kind, Relay* relay) except -1
     cdef int _expire_relays(self, int64_t now_us) except -1
     cdef int _fill_packet(self) noexcept

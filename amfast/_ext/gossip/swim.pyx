@@ -1,5 +1,8 @@
 # cython: freethreading_compatible=True
-"""The membership core: probing, gossip and packets around the table of members (docs/development/alertmanager/gossip.md)."""
+"""The membership core: probing, gossip and packets around the table of members.
+
+See docs/development/alertmanager/gossip.md.
+"""
 
 from typing import NamedTuple
 
@@ -141,7 +144,7 @@ cdef class Core:
         self.unpacker = Unpacker(label)
         self.relays = IndirectPings()
         self.outbox = SendBuffer()
-        self.wanted = []
+        self.pending_dials = []
         self.hurried_us = -gossip_interval_us
         self.next_probe_us = self.next_gossip_us = self.next_push_pull_us = INT64_MAX
 
@@ -154,16 +157,16 @@ cdef class Core:
     # The node's life.
 
     def start(self, int64_t now_us):
-        cdef Fields own
+        cdef Fields own_claim
         if self.table.count > 0:
             return
-        clear(&own)
-        own.text[T_NODE] = self.own_name()
-        own.text[T_ADDR] = self.own_ip()
-        own.text[T_META] = slice_of(PyBytes_AS_STRING(self.meta), PyBytes_GET_SIZE(self.meta))
-        own.text[T_VSN] = slice_of(b"\x01\x05\x02\x00\x00\x00", VSN_BYTES)
-        own.number[N_PORT] = self.port
-        self.state.start(now_us, &own)
+        clear(&own_claim)
+        own_claim.text[T_NODE] = self.own_name()
+        own_claim.text[T_ADDR] = self.own_ip()
+        own_claim.text[T_META] = slice_of(PyBytes_AS_STRING(self.meta), PyBytes_GET_SIZE(self.meta))
+        own_claim.text[T_VSN] = slice_of(b"\x01\x05\x02\x00\x00\x00", VSN_BYTES)
+        own_claim.number[N_PORT] = self.port
+        self.state.start(now_us, &own_claim)
         self.now_us = now_us
         self.next_probe_us = now_us + self.probe_interval_us
         self.next_gossip_us = now_us + self.gossip_interval_us
@@ -174,18 +177,18 @@ cdef class Core:
         if len(meta) > META_BYTES_MAX:
             raise ValueError(f"meta data has at most {META_BYTES_MAX} bytes, this has {len(meta)}")
         self.meta = meta
-        if self.table.count > 0 and not self.state.left:
+        if self.table.count > 0 and not self.state.has_left:
             self.table.set_meta(&self.table.nodes[SELF], slice_of(PyBytes_AS_STRING(meta), PyBytes_GET_SIZE(meta)))
             self.state.renew(0)
 
     def leave(self, int64_t now_us):
-        if self.state.left or self.table.count == 0:
+        if self.state.has_left or self.table.count == 0:
             return
-        self.state.left = True
+        self.state.has_left = True
         self.state.dead(now_us, self.own_name(), self.own_name(), self.table.nodes[SELF].incarnation)
 
     def leaving_done(self):
-        return self.state.left and (self.table.living == 0 or not self.state.queue.holds(SELF))
+        return self.state.has_left and (self.table.living == 0 or not self.state.queue.holds(SELF))
 
     def broadcast(self, bytes payload not None):
         self.packer.begin()
@@ -253,7 +256,7 @@ cdef class Core:
                 self._dial("push_pull", self.table.picks[0], 0, now_us + self.tcp_timeout_us)
 
     cdef int64_t _push_pull_interval_us(self) noexcept:
-        """Return the interval of push/pull, which is added once more for each doubling over 32 entries (12.4)."""
+        """Return the interval of push/pull, which is added once more for each doubling over 32 entries."""
         cdef int64_t times = 1
         cdef int32_t members = PUSH_PULL_SCALE_FROM
         while members < self.table.count:
@@ -261,28 +264,28 @@ cdef class Core:
             times += 1
         return times * self.push_pull_interval_us
 
-    cdef int _choose(self, int wanted, Choice choice, int32_t other, int64_t now_us) noexcept:
-        """Put up to ``wanted`` random members, neither this node nor ``other``, at the front of ``table.picks``."""
+    cdef int _choose(self, int count, Choice choice, int32_t excluded, int64_t now_us) noexcept:
+        """Put up to ``count`` random members, neither this node nor ``excluded``, at the front of ``table.picks``."""
         cdef Node* node
-        cdef int32_t i, id, found = 0
+        cdef int32_t i, id, candidates = 0
         for i in range(self.table.count):
             id = self.table.order[i]
             node = &self.table.nodes[id]
-            if id == SELF or id == other:
+            if id == SELF or id == excluded:
                 continue
             if node.state == S_ALIVE or (choice == ANY_TO_GOSSIP and (
                 node.state == S_SUSPECT
                 or (node.state == S_DEAD and now_us - node.changed_us <= GOSSIP_TO_DEAD_US)
             )):
-                self.table.picks[found] = id
-                found += 1
-        self.table.shuffle(self.table.picks, found, wanted)
-        return min(found, wanted)
+                self.table.picks[candidates] = id
+                candidates += 1
+        self.table.shuffle(self.table.picks, candidates, count)
+        return min(candidates, count)
 
     cdef int _dial(self, str kind, int32_t id, uint32_t seq_no, int64_t deadline_us) except -1:
         cdef Node* node = &self.table.nodes[id]
         name = PyUnicode_DecodeUTF8(<char*>node.name, node.name_size, NULL)
-        self.wanted.append(Dial(kind, name, self._ip_of(node), node.port, seq_no, deadline_us))
+        self.pending_dials.append(Dial(kind, name, self._ip_of(node), node.port, seq_no, deadline_us))
         return 0
 
     cdef bytes _ip_of(self, Node* node):
@@ -295,13 +298,13 @@ cdef class Core:
         cdef int32_t looked = 0, id
         self.probe_due = False
         while looked < self.table.count:
-            if self.place >= self.table.count:
+            if self.probe_position >= self.table.count:
                 self.state.reap(now_us)
-                self.place = 0
+                self.probe_position = 0
                 looked += 1
                 continue
-            id = self.table.order[self.place]
-            self.place += 1
+            id = self.table.order[self.probe_position]
+            self.probe_position += 1
             looked += 1
             if id != SELF and self.table.nodes[id].state < S_DEAD:
                 return self._ping(now_us, id)
@@ -397,23 +400,24 @@ cdef class Core:
 
     # Pings for others.
 
-    cdef int _relay(self, int64_t now_us, Fields* asked, Slice ip, int port) except -1:
+    cdef int _relay(self, int64_t now_us, Fields* request, Slice ip, int port) except -1:
         cdef Fields fields
-        cdef Slice target = asked.text[T_TARGET], back = asked.text[T_SOURCE_ADDR]
-        cdef int target_port = asked.number[N_PORT] or self.state.bind_port
-        if is_ip(back) and asked.number[N_SOURCE_PORT] > 0:
-            port = asked.number[N_SOURCE_PORT]
+        cdef Slice target = request.text[T_TARGET], reply_ip = request.text[T_SOURCE_ADDR]
+        cdef int target_port = request.number[N_PORT] or self.state.bind_port
+        if is_ip(reply_ip) and request.number[N_SOURCE_PORT] > 0:
+            port = request.number[N_SOURCE_PORT]
         else:
-            back = ip
-        if not is_ip(back) or not self.relays.add(
-            now_us + self.probe_timeout_us, self.seq_no + 1, asked.number[N_SEQ_NO], asked.number[N_NACK], back, port
+            reply_ip = ip
+        if not is_ip(reply_ip) or not self.relays.add(
+            now_us + self.probe_timeout_us, self.seq_no + 1, request.number[N_SEQ_NO], request.number[N_NACK],
+            reply_ip, port,
         ):
             self.relays_refused += 1
             return 0
         self.seq_no += 1
-        if not is_ip(target) or asked.text[T_NODE].size > NAME_BYTES_MAX or not is_utf8(asked.text[T_NODE]):
+        if not is_ip(target) or request.text[T_NODE].size > NAME_BYTES_MAX or not is_utf8(request.text[T_NODE]):
             return 0  # the target is invalid; the nack reports that
-        self._fill_ping(&fields, self.seq_no, asked.text[T_NODE])
+        self._fill_ping(&fields, self.seq_no, request.text[T_NODE])
         return self._send(M_PING, &fields, target, target_port)
 
     cdef int _answer_relay(self, int kind, Relay* relay) except -1:
@@ -492,7 +496,7 @@ cdef class Core:
         self.unpacker.unpack(packet, size)
         if self.table.count > 0:
             for i in range(self.unpacker.count):
-                self._take(now_us, self.unpacker.found[i].data, self.unpacker.found[i].size, ip, port)
+                self._take(now_us, self.unpacker.slices[i].data, self.unpacker.slices[i].size, ip, port)
         return 0
 
     cdef int _take(self, int64_t now_us, const uint8_t* data, Py_ssize_t size, Slice ip, int port) except -1:
@@ -530,14 +534,14 @@ cdef class Core:
         return 0
 
     cdef int _take_ping(self, Fields* ping, Slice ip, int port) except -1:
-        cdef Slice back = ping.text[T_SOURCE_ADDR]
+        cdef Slice reply_ip = ping.text[T_SOURCE_ADDR]
         cdef Fields ack
         if ping.text[T_NODE].size > 0 and not same(ping.text[T_NODE], self.own_name()):
             self.ignored += 1
             return 0
-        if is_ip(back) and ping.number[N_SOURCE_PORT] > 0:
+        if is_ip(reply_ip) and ping.number[N_SOURCE_PORT] > 0:
             port = ping.number[N_SOURCE_PORT]
-            ip = back
+            ip = reply_ip
         elif not is_ip(ip) or port == 0:
             self.dropped += 1
             return 0
@@ -552,7 +556,7 @@ cdef class Core:
         return self.outbox.drain()
 
     def dials(self):
-        out, self.wanted = self.wanted, []
+        out, self.pending_dials = self.pending_dials, []
         return out
 
     def events(self):

@@ -130,29 +130,31 @@ cdef class UdpSocket:
     # In.
 
     def receive(self, Core core not None, int64_t now_us):
-        cdef int i, calls, got = 0
+        cdef int i, calls, datagrams = 0
         cdef Py_ssize_t total = 0
         for calls in range(CALLS_PER_WAKEUP):
-            got = self._read()
-            for i in range(got):
+            datagrams = self._read()
+            for i in range(datagrams):
                 total += self.inbound.messages[i].msg_len
                 self._take(core, now_us, i)
                 if core.outbox.count >= BATCH:  # a datagram can hold a thousand pings
                     self._write(core.outbox)
             self._write(core.outbox)
-            if 0 <= got < BATCH or total > BYTES_PER_WAKEUP or PyList_GET_SIZE(core.state.events) > EVENTS_PER_WAKEUP:
+            if 0 <= datagrams < BATCH:  # The socket is drained.
+                break
+            if total > BYTES_PER_WAKEUP or PyList_GET_SIZE(core.state.events) > EVENTS_PER_WAKEUP:
                 break
 
     cdef int _read(self) noexcept:
         """Read a batch, and return the number of datagrams, or -1 after an error that more may follow."""
-        cdef int i, got, error
+        cdef int i, datagrams, error
         for i in range(BATCH):
             self.inbound.messages[i].msg_hdr.msg_namelen = sizeof(Address)
         with nogil:
-            got = read_messages(self.fd, self.inbound.messages, BATCH)
+            datagrams = read_messages(self.fd, self.inbound.messages, BATCH)
             error = errno
-        if got >= 0:
-            return got
+        if datagrams >= 0:
+            return datagrams
         if error == EAGAIN:
             return 0
         if error != EINTR:
@@ -199,10 +201,10 @@ cdef class UdpSocket:
             first += count
         outbox.clear()
 
-    cdef bint _address(self, Datagram* entry, int place) noexcept:
+    cdef bint _address(self, Datagram* entry, int slot) noexcept:
         """Write a destination in the socket's address family. Returns false if that family cannot express it."""
-        cdef sockaddr_in6* v6 = &self.outbound.addresses[place].v6
-        cdef sockaddr_in* v4 = &self.outbound.addresses[place].v4
+        cdef sockaddr_in6* v6 = &self.outbound.addresses[slot].v6
+        cdef sockaddr_in* v4 = &self.outbound.addresses[slot].v4
         cdef const uint8_t* ip = entry.ip
         cdef int size = entry.ip_size
         if size == 16 and memcmp(ip, MAPPED, 12) == 0:
@@ -213,24 +215,24 @@ cdef class UdpSocket:
             v6.sin6_port = htons(entry.port)
             memcpy(v6.sin6_addr.s6_addr, MAPPED, 12)
             memcpy(v6.sin6_addr.s6_addr + 16 - size, ip, size)
-            self.outbound.messages[place].msg_hdr.msg_namelen = sizeof(sockaddr_in6)
+            self.outbound.messages[slot].msg_hdr.msg_namelen = sizeof(sockaddr_in6)
             return True
         v4.sin_family = AF_INET
         v4.sin_port = htons(entry.port)
         memcpy(&v4.sin_addr, ip, 4)
-        self.outbound.messages[place].msg_hdr.msg_namelen = sizeof(sockaddr_in)
+        self.outbound.messages[slot].msg_hdr.msg_namelen = sizeof(sockaddr_in)
         return size == 4
 
     cdef void _send(self, int count) noexcept:
         """Offer every datagram to the system once. What it refuses is lost, and does not hold up the rest."""
-        cdef int first = 0, done, error
+        cdef int first = 0, accepted, error
         while first < count:
             with nogil:
-                done = write_messages(self.fd, self.outbound.messages + first, count - first)
+                accepted = write_messages(self.fd, self.outbound.messages + first, count - first)
                 error = errno
-            if done > 0:
-                first += done
-                self.sent += done
+            if accepted > 0:
+                first += accepted
+                self.sent += accepted
             elif error == EAGAIN:  # there is no room for the others either
                 self.send_errors += count - first
                 return

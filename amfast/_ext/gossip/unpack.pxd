@@ -11,7 +11,7 @@ cdef class Unpacker:
     cdef Py_ssize_t inflated_size
     cdef readonly uint64_t dropped
     cdef int count
-    cdef Slice found[MESSAGES_MAX]
+    cdef Slice slices[MESSAGES_MAX]
     cdef int unpack(self, const uint8_t* data, Py_ssize_t size) except -1
     cdef int _layer(self, const uint8_t* data, Py_ssize_t size, int depth) except -1
     cdef int _compound(self, const uint8_t* data, Py_ssize_t size, int depth) except -1

@@ -1,4 +1,7 @@
-"""The messages in a received packet, within one budget for all its layers (docs/development/alertmanager/gossip.md, Layers)."""
+"""The messages in a received packet, within one budget for all its layers.
+
+See docs/development/alertmanager/gossip.md, Layers.
+"""
 
 from typing import final
 

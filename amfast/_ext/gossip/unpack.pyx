@@ -70,7 +70,7 @@ cdef class Unpacker:
         elif data[0] == M_COMPRESS:
             self._compressed(data, size, depth + 1)
         else:
-            self.found[self.count] = slice_of(data, size)
+            self.slices[self.count] = slice_of(data, size)
             self.count += 1
         return 0
 
@@ -96,7 +96,7 @@ cdef class Unpacker:
         cdef Reader reader
         cdef Slice packed
         cdef uint8_t* out
-        cdef Py_ssize_t got = -1
+        cdef Py_ssize_t decoded_size = -1
         if self.inflated == NULL:
             self.inflated = <uint8_t*>malloc(INFLATED_BYTES_MAX)
             if self.inflated == NULL:
@@ -106,15 +106,15 @@ cdef class Unpacker:
         reader.end = data + size
         if decode(M_COMPRESS, &reader, &fields) == WHOLE and fields.number[N_ALGO] == 0:
             packed = fields.text[T_BUF]
-            got = lzw_decode(packed.data, packed.size, out, INFLATED_BYTES_MAX - self.inflated_size)
-        if got < 0:
+            decoded_size = lzw_decode(packed.data, packed.size, out, INFLATED_BYTES_MAX - self.inflated_size)
+        if decoded_size < 0:
             self.inflated_size = INFLATED_BYTES_MAX
             self.dropped += 1
             return 0
-        self.inflated_size += got
-        return self._layer(out, got, depth)
+        self.inflated_size += decoded_size
+        return self._layer(out, decoded_size, depth)
 
     def messages(self, bytes packet not None):
         cdef int i
         self.unpack(<const uint8_t*>PyBytes_AS_STRING(packet), PyBytes_GET_SIZE(packet))
-        return [self.found[i].data[:self.found[i].size] for i in range(self.count)]
+        return [self.slices[i].data[:self.slices[i].size] for i in range(self.count)]

@@ -333,14 +333,14 @@ cdef inline Verdict read_field(Reader* reader, int field, Fields* fields) noexce
 
 cdef inline int field_named(const int8_t* row, int hint, const uint8_t* key, uint64_t size) noexcept nogil:
     """Return the index in ``row`` of the field with this key, or -1. Keys come sorted, so ``hint`` is mostly right."""
-    cdef int place
+    cdef int index
     if row[hint] >= 0 and FIELDS[row[hint]].size == size + 1 and memcmp(FIELDS[row[hint]].key + 1, key, size) == 0:
         return hint
-    place = 0
-    while row[place] >= 0:
-        if FIELDS[row[place]].size == size + 1 and memcmp(FIELDS[row[place]].key + 1, key, size) == 0:
-            return place
-        place += 1
+    index = 0
+    while row[index] >= 0:
+        if FIELDS[row[index]].size == size + 1 and memcmp(FIELDS[row[index]].key + 1, key, size) == 0:
+            return index
+        index += 1
     return -1
 
 
@@ -348,7 +348,7 @@ cdef Verdict decode_map(const int8_t* row, Reader* reader, uint64_t count, Field
     cdef Token token
     cdef Verdict verdict
     cdef const uint8_t* key
-    cdef int place, hint = 0
+    cdef int index, hint = 0
     while count > 0:
         count -= 1
         verdict = read_token(reader, &token)
@@ -361,10 +361,10 @@ cdef Verdict decode_map(const int8_t* row, Reader* reader, uint64_t count, Field
         key = reader.at
         reader.at += token.value
         reader.passed += token.value
-        place = field_named(row, hint, key, token.value)
-        if place >= 0:
-            hint = place + 1
-        verdict = read_field(reader, row[place] if place >= 0 else -1, fields)
+        index = field_named(row, hint, key, token.value)
+        if index >= 0:
+            hint = index + 1
+        verdict = read_field(reader, row[index] if index >= 0 else -1, fields)
         if verdict != WHOLE:
             return verdict
     return WHOLE
@@ -424,10 +424,14 @@ cdef uint8_t* put_number(uint8_t* to, int kind, int64_t number) noexcept nogil:
     if kind == KIND_INT:  # the signed family, which the current codec uses for positive numbers too
         if number <= 0x7FFF:
             return put_big_endian(to, 0xD1, number, 2)
-        return put_big_endian(to, 0xD2, number, 4) if number <= 0x7FFFFFFF else put_big_endian(to, 0xD3, number, 8)
+        if number <= 0x7FFFFFFF:
+            return put_big_endian(to, 0xD2, number, 4)
+        return put_big_endian(to, 0xD3, number, 8)
     if number <= 0xFF:
         return put_big_endian(to, 0xCC, number, 1)
-    return put_big_endian(to, 0xCD, number, 2) if number <= 0xFFFF else put_big_endian(to, 0xCE, number, 4)
+    if number <= 0xFFFF:
+        return put_big_endian(to, 0xCD, number, 2)
+    return put_big_endian(to, 0xCE, number, 4)
 
 
 cdef inline bint left_out(int field, const Fields* fields) noexcept nogil:

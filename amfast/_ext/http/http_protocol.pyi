@@ -44,7 +44,7 @@ class ServerShared:
 @type_check_only
 class _BodyBuffer(Protocol):
     def room(self) -> memoryview:
-        """Return the place for the next bytes of the body."""
+        """Return the buffer for the next bytes of the body."""
 
 @type_check_only
 class _Owner(Protocol):

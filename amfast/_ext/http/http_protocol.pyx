@@ -158,7 +158,8 @@ cdef class ConnectionIO:
             # The view is released below, before anything else is read into the pad.
             body = PyMemoryView_FromMemory(PyByteArray_AS_STRING(shared.pad) + body_at, start - body_at, PyBUF_READ)
             try:
-                answered = self._handle(owner, head.meaning, body, start - body_at, start == nbytes) and answered
+                if not self._handle(owner, head.meaning, body, start - body_at, start == nbytes):
+                    answered = False
             finally:
                 body.release()
         return answered

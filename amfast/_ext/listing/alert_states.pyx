@@ -122,7 +122,10 @@ cdef class AlertStates:
         state = &self.rows[id]
         if state.tag != tag:
             state.tag, state.since = tag, self.round
-        state.starts, state.mutes, state.severity, state.spot = row.starts, mutes, severity, spot
+        state.starts = row.starts
+        state.mutes = mutes
+        state.severity = severity
+        state.spot = spot
         return True
 
     cdef void _bring_labels_near(self, uint32_t first) noexcept:

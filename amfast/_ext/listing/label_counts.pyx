@@ -32,7 +32,7 @@ cdef class LabelCounts:
     cdef Listing listing
     cdef Table table
     cdef GroupRows group  # the group whose alerts are counted; None for all alerts
-    cdef uint32_t at  # the next row, or the next member of the group
+    cdef uint32_t at  # the next row of the table, or the next position in the group
     cdef uint32_t looked_to  # the next pair to search for a word
     cdef Label* labels  # indexed by pair; a counted pair is referenced, so that its number is not reused
     cdef uint32_t labels_size
@@ -41,7 +41,7 @@ cdef class LabelCounts:
     cdef uint32_t[MOST] best  # pairs, the best first
     cdef uint32_t best_size
     cdef dict by_silence
-    cdef list found
+    cdef list collected_labels
     cdef uint32_t counted
 
     def __cinit__(self, Listing listing not None, GroupRows group=None):
@@ -49,7 +49,7 @@ cdef class LabelCounts:
         self.group = group
         self.table = listing.table
         self.by_silence = {}
-        self.found = []
+        self.collected_labels = []
 
     def __dealloc__(self):
         cdef uint32_t i
@@ -81,7 +81,9 @@ cdef class LabelCounts:
         return 0
 
     cdef bint _is_done(self) noexcept:
-        return self.at >= (self.table.rows_size if self.group is None else self.group.size)
+        if self.group is None:
+            return self.at >= self.table.rows_size
+        return self.at >= self.group.size
 
     cdef uint32_t _next(self) except? 0xFFFFFFFF:
         """Return the next alert to count, or NOTHING if all are counted or the event loop should run."""
@@ -139,8 +141,10 @@ cdef class LabelCounts:
 
     def labels_with(self, TextSearch part not None, str name, uint32_t most):
         cdef Pool pool = self.table.pool
-        cdef bytes wanted = name.encode("utf-8", "surrogatepass")
-        cdef uint32_t number = pool.find_name(<const uint8_t*><const char*>wanted, len(wanted)) if name else NOTHING
+        cdef bytes encoded_name = name.encode("utf-8", "surrogatepass")
+        cdef uint32_t number = NOTHING
+        if name:
+            number = pool.find_name(<const uint8_t*><const char*>encoded_name, len(encoded_name))
         cdef uint32_t id, effort
         self._begin()
         while self.looked_to < self.labels_size and not (name and number == NOTHING):
@@ -154,8 +158,10 @@ cdef class LabelCounts:
                 if part.is_in(pool.pairs[id]):
                     self._compare(id, part, min(most, <uint32_t>MOST))
                 self.listing.effort += part.effort - effort
-        found = [self.best[i] for i in range(self.best_size)]
-        return [(pool.name_texts[self.labels[id].name], pool.value_text(id), self.labels[id].alerts) for id in found]
+        best_pairs = [self.best[i] for i in range(self.best_size)]
+        return [
+            (pool.name_texts[self.labels[id].name], pool.value_text(id), self.labels[id].alerts) for id in best_pairs
+        ]
 
     cdef int _compare(self, uint32_t id, TextSearch part, uint32_t most) except -1:
         """Insert a label into the ranking of the best ones so far."""
@@ -169,20 +175,22 @@ cdef class LabelCounts:
             self.best_size = min(self.best_size + 1, most)
         return 0
 
-    cdef bint _is_better(self, uint32_t one, uint32_t other, TextSearch part) noexcept:
+    cdef bint _is_better(self, uint32_t pair, uint32_t rival, TextSearch part) noexcept:
         cdef Pair** pairs = self.table.pool.pairs
-        cdef bint begins = part.begins(pairs[one])
-        if begins != part.begins(pairs[other]):
+        cdef bint begins = part.begins(pairs[pair])
+        if begins != part.begins(pairs[rival]):
             return begins
-        return self.labels[one].alerts > self.labels[other].alerts
+        return self.labels[pair].alerts > self.labels[rival].alerts
 
     def label_sets(self, Py_ssize_t most):
         cdef uint32_t id
         self._begin()
-        while len(self.found) < most and (id := self._next()) != NOTHING:
-            self.found.append(self.table._texts(self.table.rows[id].labels, self.table.rows[id].labels_size))
+        while len(self.collected_labels) < most and (id := self._next()) != NOTHING:
+            self.collected_labels.append(self.table._texts(self.table.rows[id].labels, self.table.rows[id].labels_size))
             self.listing.effort += ROW_EFFORT * (1 + self.table.rows[id].labels_size)
-        return self.found if len(self.found) == most or self._is_done() else None
+        if len(self.collected_labels) == most or self._is_done():
+            return self.collected_labels
+        return None
 
     def count_alerts(self):
         self._begin()

@@ -37,10 +37,10 @@ cdef class Listing:
     cdef uint8_t* passing  # by row, whether it passes the filter, for the rows checked so far
     cdef uint32_t passing_size
     cdef uint64_t rows_reused
-    cdef size_t portion_bytes  # that are enough for this one
+    cdef size_t portion_bytes  # the current portion ends at this size
     cdef uint32_t effort  # that went into the portion so far
     cdef uint32_t counted_to, unmuted, muted, unprocessed
-    cdef uint64_t touched  # so that no compiler leaves the touching out
+    cdef uint64_t touched  # keeps the compiler from dropping the reads that prefetch
     cdef bint has_begun, has_item
     cdef bint is_looking
     cdef public bint is_tagging
@@ -89,7 +89,7 @@ cdef class Listing:
     cdef bint _is_active(self, uint32_t id) noexcept
     cdef int _bring_groups_near(self) except -1
     cdef bint _open_group(self, GroupRows group) except -1
-    cdef bint _show_member(self, uint32_t id) except -1
+    cdef bint _show_group_alert(self, uint32_t id) except -1
     cdef bint _has_tail(self, GroupRows group) except -1
     cdef int _close_group(self, GroupRows group) except -1
     cdef void _pin(self) noexcept

@@ -2,7 +2,7 @@
 """Listings of alerts and groups as JSON, written from stored pieces, a portion at a time.
 
 Between two portions anything may change. A list of alerts goes on behind the last fingerprint it has shown; a group is
-shown as its members were when it began.
+shown with the alerts that it had when it began.
 
 See docs/development/alertmanager/api.md, Listing alerts.
 """
@@ -45,7 +45,7 @@ cdef enum:
     MUTE_EFFORT = 700  # for finding what mutes an alert, which may take a millisecond
     STATUS_EFFORT = 20  # for writing a status, which many alerts share
     COMPARISONS = 30000  # while a group is sorted
-    WHOLE_GROUP = 1024  # members that are shown in one portion, unless they have large labels
+    WHOLE_GROUP = 1024  # alerts of a group that are shown in one portion, unless they have large labels
 
 
 cdef inline uint32_t bring_text_near(Pair* pair) noexcept nogil:
@@ -114,11 +114,11 @@ cdef class Listing:
         cdef PyObject* portion = self.portion
         self.portion = NULL
         _PyBytes_Resize(&portion, self.size)
-        taken = <bytes>portion
+        written = <bytes>portion
         Py_XDECREF(portion)
         self.out = NULL
         self.size = self.room = 0
-        return taken
+        return written
 
     cdef int _write(self, bytes text) except -1:
         if self.is_tagging:
@@ -132,11 +132,11 @@ cdef class Listing:
     cdef void _tag_alert(self, uint32_t id, bytes receivers, bytes status) noexcept:
         """Add an alert's row and its count of changes to the tag, and its times in case the row was reused."""
         cdef Row* row = &self.table.rows[id]
-        cdef uint64_t known[3]
-        known[0] = <uint64_t>id << 32 | row.changes
-        known[1] = <uint64_t>hash(receivers)
-        known[2] = <uint64_t>hash(status)
-        self.tag = xxh64_with(<const uint8_t*>known, sizeof(known), self.tag, self.table.factor)
+        cdef uint64_t words[3]
+        words[0] = <uint64_t>id << 32 | row.changes
+        words[1] = <uint64_t>hash(receivers)
+        words[2] = <uint64_t>hash(status)
+        self.tag = xxh64_with(<const uint8_t*>words, sizeof(words), self.tag, self.table.factor)
         self.tag = xxh64_with(
             <const uint8_t*>row, <uint8_t*>&row.labels - <uint8_t*>row, self.tag, self.table.factor
         )
@@ -286,13 +286,13 @@ cdef class Listing:
 
     cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept:
         """Prefetch the labels of several alerts that the filter's first condition has yet to read."""
-        cdef const uint8_t* known = (<Condition>self.tests[0]).of_rows.by_id if self.tests else NULL
+        cdef const uint8_t* verdicts = (<Condition>self.tests[0]).of_rows.by_id if self.tests else NULL
         cdef uint64_t sum = 0
         cdef uint32_t id
         cdef Row* row
         for id in range(first, min(last, self.table.rows_size)):
             row = &self.table.rows[id]
-            if (known == NULL or known[id] == UNKNOWN) and row.labels != NULL and row.labels_size:
+            if (verdicts == NULL or verdicts[id] == UNKNOWN) and row.labels != NULL and row.labels_size:
                 sum += row.labels[0] + row.labels[row.labels_size - 1]
         self.touched = sum
 
@@ -301,23 +301,23 @@ cdef class Listing:
         cdef Row* row = &self.table.rows[id]
         cdef Condition test
         cdef TextSearch word
-        cdef uint32_t asked
+        cdef uint32_t cost_before
         cdef bint takes
         if id >= self.table.rows_size:
             return False
         for test in self.tests:
             if test.of_rows.by_id[id] == UNKNOWN and row.labels != NULL:
-                asked = test.asked
+                cost_before = test.match_calls
                 test.of_rows.by_id[id] = YES if test.takes(self.table.pool, row) else NO
-                self.effort += (test.asked - asked) * MATCH_EFFORT
+                self.effort += (test.match_calls - cost_before) * MATCH_EFFORT
             if test.of_rows.by_id[id] != YES:
                 return False
         if row.labels == NULL:
             return False
         for word in self.words:
-            asked = word.effort
+            cost_before = word.effort
             takes = word.is_in_alert(self.table, row)
-            self.effort += word.effort - asked
+            self.effort += word.effort - cost_before
             if not takes:
                 return False
         return True
@@ -371,16 +371,20 @@ cdef class Listing:
             silenced = () if row.silenced == NULL else self.mutes.active(<tuple>row.silenced)
             inhibited = () if row.inhibited == NULL else <tuple>row.inhibited
             # The tuples are kept alive, so that no other tuple gets the same address.
-            kept = (None if row.silenced == NULL else <tuple>row.silenced, inhibited)
+            referenced = (None if row.silenced == NULL else <tuple>row.silenced, inhibited)
             text = self.mutes.status_json(silenced, inhibited, self.muted_by)
             takes_silenced = self.silenced
             if silenced and self.acknowledged != self.silenced and self.mutes.are_acknowledgements(silenced):
                 takes_silenced = self.acknowledged
+            # The filter must allow each way in which the alert is muted, or allow active alerts if it is not muted.
             is_wanted = (self.active or silenced or inhibited) and (
                 (takes_silenced or not silenced) and (self.inhibited or not inhibited)
             )
-            state = SILENCED if silenced else INHIBITED if inhibited else ACTIVE
-            status = self.statuses[key] = (text, bool(is_wanted), bool(silenced or inhibited), state, kept)
+            if silenced:
+                state = SILENCED
+            else:
+                state = INHIBITED if inhibited else ACTIVE
+            status = self.statuses[key] = (text, bool(is_wanted), bool(silenced or inhibited), state, referenced)
             self.effort += STATUS_EFFORT
         self.last_status, self.last_silenced, self.last_inhibited = status, row.silenced, row.inhibited
         return status
@@ -393,15 +397,15 @@ cdef class Listing:
         """Whether an alert has to be asked about though none of its pairs is marked."""
         cdef Row* row = &self.table.rows[id]
         cdef CandidatePairs candidates
-        cdef uint32_t asked
-        cdef bint found
+        cdef uint32_t calls_before
+        cdef bint has_candidate
         if not isinstance(everywhere, CandidatePairs):
             return everywhere
         candidates = <CandidatePairs>everywhere
-        asked = candidates.asked
-        found = candidates.has_any(self.table.pool, row.labels, row.labels_size)
-        self.effort += (candidates.asked - asked) * MATCH_EFFORT
-        return found
+        calls_before = candidates.match_calls
+        has_candidate = candidates.has_any(self.table.pool, row.labels, row.labels_size)
+        self.effort += (candidates.match_calls - calls_before) * MATCH_EFFORT
+        return has_candidate
 
     cdef bint _see_mutes(self, uint32_t id) except -1:
         """Find what mutes an alert. Returns false if that must be continued in the next portion."""
@@ -409,18 +413,18 @@ cdef class Listing:
         cdef dict labels = None
         cdef Row* row = &self.table.rows[id]
         if row.silences_seen != self.silences_version:
-            found = None
+            muter_ids = None
             if marks & SILENCE_ANCHOR or self._is_candidate(self.silences_everywhere, id):
                 labels = self.table._texts(row.labels, row.labels_size)
-                found = self.searches.matching(labels, self.table.key_of(id))
-                if found is None:
+                muter_ids = self.searches.matching(labels, self.table.key_of(id))
+                if muter_ids is None:
                     return False
-                self.effort += MUTE_EFFORT + STATUS_EFFORT * len(found)
+                self.effort += MUTE_EFFORT + STATUS_EFFORT * len(muter_ids)
             row = &self.table.rows[id]
-            replace(&row.silenced, found)
+            replace(&row.silenced, muter_ids)
             row.silences_seen = 0 if self._is_unknown(id) else self.silences_version
         if row.rules_seen != self.rules_version:
-            found = None
+            muter_ids = None
             if not marks & NO_TARGET and (marks & TARGET_ANCHOR or self._is_candidate(self.rules_everywhere, id)):
                 if labels is None:
                     labels = self.table._texts(row.labels, row.labels_size)
@@ -428,12 +432,12 @@ cdef class Listing:
                     marks = TARGET if self.mutes.is_target(labels) else NO_TARGET
                     self.table.rows[id].marks |= marks
                 if marks & TARGET:
-                    found = self.searches.inhibiting(labels, self.table.key_of(id), id)
-                    if found is None:
+                    muter_ids = self.searches.inhibiting(labels, self.table.key_of(id), id)
+                    if muter_ids is None:
                         return False
                 self.effort += MUTE_EFFORT
             row = &self.table.rows[id]
-            replace(&row.inhibited, found)
+            replace(&row.inhibited, muter_ids)
             row.rules_seen = 0 if self._is_unknown(id) else self.rules_version
         return True
 
@@ -441,7 +445,7 @@ cdef class Listing:
 
     def alerts(self):
         cdef Ordered* at
-        cdef size_t place
+        cdef size_t position
         cdef uint32_t count, i
         cdef uint32_t block[BLOCK_ROWS]
         cdef uint32_t last_row
@@ -454,19 +458,19 @@ cdef class Listing:
         if is_first:
             self.has_begun = True
             self._write(b"[")
-            place = 0
+            position = 0
         else:
-            place = self.table.first_behind(self.last_fingerprint, self.last_row)
-        while place < self.table.sorted_size:
+            position = self.table.first_behind(self.last_fingerprint, self.last_row)
+        while position < self.table.sorted_size:
             if self.size >= self.portion_bytes or self.effort >= PORTION_EFFORT:
                 return self._portion()
             count = 0
             last_row, last_fingerprint = self.last_row, self.last_fingerprint
-            while place < self.table.sorted_size and count < BLOCK_ROWS and self.effort < PORTION_EFFORT:
-                at = &self.table.order[place]
+            while position < self.table.sorted_size and count < BLOCK_ROWS and self.effort < PORTION_EFFORT:
+                at = &self.table.order[position]
                 self.last_row = at.row
                 self.effort += 1
-                place += 1
+                position += 1
                 if self._is_out(at.row) or not self.table.states[at.row] & STORED:
                     continue
                 # A row that is known to pass is not read before it has been prefetched.
@@ -511,15 +515,18 @@ cdef class Listing:
         """Return the receivers of a place as JSON, or None if none of them passes the filter."""
         cdef Place* at
         if place == NOTHING:
-            return b"[]" if self.takes_receivers is None or self.takes_receivers(()) else None
+            if self.takes_receivers is None or self.takes_receivers(()):
+                return b"[]"
+            return None
         at = &self.places.places[place]
         if self.takes_receivers is None:
             return <bytes>at.receivers
-        found = self.receivers.get(place)
-        if found is None or found[0] is not <object>at.names:
+        cached = self.receivers.get(place)
+        if cached is None or cached[0] is not <object>at.names:
             names = <object>at.names
-            found = self.receivers[place] = (names, <bytes>at.receivers if self.takes_receivers(names) else None)
-        return found[1]
+            receivers_json = <bytes>at.receivers if self.takes_receivers(names) else None
+            cached = self.receivers[place] = (names, receivers_json)
+        return cached[1]
 
     def count(self):
         cdef uint32_t id
@@ -596,7 +603,7 @@ cdef class Listing:
                     self._bring_near(self.shown + self.shown_at, last - self.shown_at)
                 self.effort += last - self.shown_at
                 while self.shown_at < last and self.size < 4 * self.portion_bytes and self.effort < PORTION_EFFORT:
-                    if not self._show_member(self.shown[self.shown_at]):
+                    if not self._show_group_alert(self.shown[self.shown_at]):
                         self._pin()
                         return self._portion()
                     self.shown_at += 1
@@ -612,7 +619,7 @@ cdef class Listing:
         return self._portion()
 
     cdef int _bring_groups_near(self) except -1:
-        """Prefetch the members of the next groups together, because most groups have few."""
+        """Prefetch the alerts of the next groups together, because most groups have few."""
         cdef uint32_t block[BLOCK_ROWS]
         cdef uint32_t count = 0, i
         cdef GroupRows group
@@ -631,7 +638,7 @@ cdef class Listing:
         return 0
 
     cdef bint _open_group(self, GroupRows group) except -1:
-        """Take a snapshot of a group's members. Returns false while they are still being sorted."""
+        """Take a snapshot of a group's rows. Returns false while they are still being sorted."""
         self.shown_size = self.shown_at = 0
         self.group_open = False
         if group.is_closed or (self.takes_receivers is not None and not self.takes_receivers((group.receiver,))):
@@ -656,8 +663,8 @@ cdef class Listing:
             self._pin()
         return True
 
-    cdef bint _show_member(self, uint32_t id) except -1:
-        """Write a member of a group if the filter wants it. Returns false if that is not known yet."""
+    cdef bint _show_group_alert(self, uint32_t id) except -1:
+        """Write an alert of a group if the filter wants it. Returns false if that is not known yet."""
         cdef bytes receivers
         if not self._passes(id):
             return True
@@ -683,11 +690,11 @@ cdef class Listing:
         if self.tail is None:
             if group.tail is not None and group.keeps_tail:
                 return True
-            made = group.make_tail(group)
-            if isinstance(made, bytes):
-                group.tail = made
+            tail = group.make_tail(group)
+            if isinstance(tail, bytes):
+                group.tail = tail
                 return True
-            self.tail = made
+            self.tail = tail
         try:
             next(self.tail)
         except StopIteration as end:
@@ -732,24 +739,24 @@ cdef class Listing:
             return <bytes>self.places.places[place].receivers
         if names is self.last_names:
             return self.last_receivers
-        found = self.receivers.get(names)
-        if found is None:
+        receivers_json = self.receivers.get(names)
+        if receivers_json is None:
             if self.takes_receivers is None:
-                taken = names
+                passing_names = names
             else:
-                taken = [name for name in names if self.takes_receivers((name,))]
-            found = self.receivers[names] = self.mutes.receivers_json(tuple(sorted(set(taken))))
-        self.last_names, self.last_receivers = names, found
-        return found
+                passing_names = [name for name in names if self.takes_receivers((name,))]
+            receivers_json = self.receivers[names] = self.mutes.receivers_json(tuple(sorted(set(passing_names))))
+        self.last_names, self.last_receivers = names, receivers_json
+        return receivers_json
 
 
-cdef inline int replace(PyObject** place, object found) except -1:
+cdef inline int replace(PyObject** field, object muter_ids) except -1:
     """Replace a stored tuple. An empty tuple is stored as NULL."""
-    cdef PyObject* old = place[0]
-    if not found:
-        place[0] = NULL
+    cdef PyObject* old = field[0]
+    if not muter_ids:
+        field[0] = NULL
     else:
-        Py_INCREF(found)
-        place[0] = <PyObject*>found
+        Py_INCREF(muter_ids)
+        field[0] = <PyObject*>muter_ids
     Py_XDECREF(old)
     return 0

@@ -22,7 +22,9 @@ from amfast._ext.listing.alert_states cimport (
 )
 from amfast._ext.alerts.grouping cimport GroupRows
 from amfast._ext.codec.instant cimport Instant, is_before, total_ns
-from amfast._ext.listing.listing cimport ACKNOWLEDGED, ACTIVE, INHIBITED, MUTED, PORTION_EFFORT, SILENCED, STATES, Listing
+from amfast._ext.listing.listing cimport (
+    ACKNOWLEDGED, ACTIVE, INHIBITED, MUTED, PORTION_EFFORT, SILENCED, STATES, Listing,
+)
 from amfast._ext.alerts.pieces cimport put, put_pairs
 from amfast._ext.alerts.pool cimport WORD_BYTES, Pool
 from amfast._ext.containers.sections cimport Sections, section_of, sections_free, sections_init
@@ -32,25 +34,25 @@ from amfast._ext.messages.message cimport hash_of
 
 cdef enum:
     UNMUTED = 1 << 16  # above any rank, because an active alert matters more than a muted one of any severity
-    GROUP_EFFORT = 25  # of all that is done for one, in rows
+    GROUP_EFFORT = 25  # the work for one group takes as long as looking at so many rows
     ROW_EFFORT = 2
     ROWS_AN_EFFORT = 8  # so many counted rows make one unit of effort
     EXAMPLES = 6
     NOT_TAKEN = 1  # the alert does not pass the matchers
     TAKEN = 2
 
-cdef struct Found:
+cdef struct Extremes:
     # The worst severity and the oldest start among some alerts of a group.
     int32_t severity  # 0 for none yet, else its number plus one
     Instant starts
 
 cdef struct Tally:
     uint32_t[STATES] counts
-    Found unmuted
-    Found quiet
+    Extremes unmuted
+    Extremes quiet
 
 cdef struct GroupTally:
-    void* members  # only compared by address; AlertStates keeps it alive
+    void* group  # only compared by address; AlertStates keeps it alive
     bint is_wanted  # whether the group passes the filter
     Tally tally
 
@@ -66,35 +68,38 @@ cdef inline uint32_t tag_of(GroupRows group) noexcept:
     return <uint32_t>((<uint64_t><size_t><void*>group * 0x9E3779B97F4A7C15ULL) >> 32)
 
 
-cdef inline void note(Found* found, int32_t severity, Instant* starts, const int32_t* ranks) noexcept:
-    if found.severity == 0 or is_before(starts, &found.starts):
-        found.starts = starts[0]
-    if found.severity == 0 or ranks[severity - 1] > ranks[found.severity - 1]:
-        found.severity = severity
+cdef inline void note(Extremes* extremes, int32_t severity, Instant* starts, const int32_t* ranks) noexcept:
+    if extremes.severity == 0 or is_before(starts, &extremes.starts):
+        extremes.starts = starts[0]
+    if extremes.severity == 0 or ranks[severity - 1] > ranks[extremes.severity - 1]:
+        extremes.severity = severity
 
 
-cdef inline void note_all(Found* found, Found* others, const int32_t* ranks) noexcept:
-    if others.severity:
-        note(found, others.severity, &others.starts, ranks)
+cdef inline void note_all(Extremes* extremes, Extremes* part, const int32_t* ranks) noexcept:
+    if part.severity:
+        note(extremes, part.severity, &part.starts, ranks)
 
 
 cdef void add_tally(Tally* sum, Tally* part, bint is_muted, const int32_t* ranks) noexcept:
     cdef int state
     for state in range(STATES):
-        sum.counts[MUTED if is_muted and state == ACTIVE else state] += part.counts[state]
+        if is_muted and state == ACTIVE:
+            sum.counts[<int>MUTED] += part.counts[state]
+        else:
+            sum.counts[state] += part.counts[state]
     note_all(&sum.quiet if is_muted else &sum.unmuted, &part.unmuted, ranks)
     note_all(&sum.quiet, &part.quiet, ranks)
 
 
 cdef tuple facts_of(Tally* tally):
-    cdef Found* found = &tally.unmuted if tally.unmuted.severity else &tally.quiet
-    if found.severity == 0:
+    cdef Extremes* extremes = &tally.unmuted if tally.unmuted.severity else &tally.quiet
+    if extremes.severity == 0:
         return ()
     return (
         (tally.counts[0], tally.counts[1], tally.counts[2], tally.counts[3], tally.counts[4]),
-        found.severity - 1,
-        total_ns(&found.starts),
-        found.starts.offset_s,
+        extremes.severity - 1,
+        total_ns(&extremes.starts),
+        extremes.starts.offset_s,
     )
 
 
@@ -119,7 +124,7 @@ cdef class _Shared:
 
     cdef int narrow(self, const uint32_t* pairs, uint32_t size) except -1:
         """Keep only the pairs that are also among these. Both lists are in name order."""
-        cdef uint32_t i, j, kept = 0
+        cdef uint32_t i, j, kept_count = 0
         if not self.has_begun:
             self.has_begun = True
             self.pairs = <uint32_t*>malloc((size + 1) * sizeof(uint32_t))
@@ -135,11 +140,11 @@ cdef class _Shared:
             while j < size and pairs[j] != self.pairs[i]:
                 j += 1
             if j < size:
-                self.pairs[kept] = self.pairs[i]
-                kept += 1
+                self.pairs[kept_count] = self.pairs[i]
+                kept_count += 1
             else:
                 self.pool.drop(self.pairs[i])
-        self.size = kept
+        self.size = kept_count
         return 0
 
     cdef bytes json(self):
@@ -147,21 +152,21 @@ cdef class _Shared:
 
     cdef bytes json_besides(self, const uint32_t* pairs, uint32_t size):
         """Return as JSON the pairs of an alert that the others do not share."""
-        cdef uint32_t* others = <uint32_t*>malloc((size + 1) * sizeof(uint32_t))
+        cdef uint32_t* unshared = <uint32_t*>malloc((size + 1) * sizeof(uint32_t))
         cdef uint32_t i, j, count = 0
-        if others == NULL:
+        if unshared == NULL:
             raise MemoryError
         for i in range(size):
             j = 0
             while j < self.size and self.pairs[j] != pairs[i]:
                 j += 1
             if j == self.size:
-                others[count] = pairs[i]
+                unshared[count] = pairs[i]
                 count += 1
         try:
-            return json_of(self.pool, others, count)
+            return json_of(self.pool, unshared, count)
         finally:
-            free(others)
+            free(unshared)
 
 
 cdef bytes json_of(Pool pool, const uint32_t* pairs, uint32_t size):
@@ -199,7 +204,7 @@ cdef class SummaryWriter:
     cdef Sections by_group  # finds the tally of each group
     cdef GroupTally* tallies
     cdef uint32_t tallies_size, tallies_room
-    cdef uint32_t at  # the next spot, or the next member of the group under way
+    cdef uint32_t at  # the next spot, or the next position in the group under way
     cdef _Shared labels, notes
     cdef StoredAlert oldest  # the oldest of the worst alerts so far
     cdef int32_t weight  # the rank of ``oldest``
@@ -240,7 +245,9 @@ cdef class SummaryWriter:
         cdef Listing listing = self.listing
         listing._refresh()
         self.states.begin_step(listing)
-        return self._count_rows() and self._add_up()
+        if not self._count_rows():
+            return False
+        return self._add_up()
 
     cdef bint _count_rows(self) except -1:
         """Count each alert once. Returns false if rows remain."""
@@ -280,7 +287,9 @@ cdef class SummaryWriter:
                 &alert.starts,
                 states.ranks,
             )
-            self.totals[alert.severity * STATES + (MUTED if state == ACTIVE and spot.is_muted else state)] += 1
+            if state == ACTIVE and spot.is_muted:
+                state = MUTED
+            self.totals[alert.severity * STATES + state] += 1
         self.passing.round = states.round
         return True
 
@@ -289,13 +298,13 @@ cdef class SummaryWriter:
 
     cdef inline bint _takes(self, uint32_t id, uint32_t since) except -1:
         """Return whether an alert passes the filter. Only the matchers' result is cached, as annotations can change."""
-        cdef uint8_t* known = &self.passing.by_row[id]
+        cdef uint8_t* verdict = &self.passing.by_row[id]
         if self.listing.tests_size == 0:
             return True
-        if known[0] == 0 or since > self.passing.round or self.listing.words:
+        if verdict[0] == 0 or since > self.passing.round or self.listing.words:
             self.listing.effort += 1
-            known[0] = TAKEN if self.listing._fulfils(id) else NOT_TAKEN
-        return known[0] == TAKEN
+            verdict[0] = TAKEN if self.listing._fulfils(id) else NOT_TAKEN
+        return verdict[0] == TAKEN
 
     cdef int _look_at_groups(self, Spot* spot, tuple groups) except -1:
         cdef GroupRows group
@@ -312,35 +321,38 @@ cdef class SummaryWriter:
         cdef Slots* slots = section_of(&self.by_group, tag)
         cdef uint32_t at = slots_home(slots, tag)
         while slots.at[at].id != NOTHING:
-            if slots.at[at].tag == tag and self.tallies[slots.at[at].id].members == <void*>group:
+            if slots.at[at].tag == tag and self.tallies[slots.at[at].id].group == <void*>group:
                 return &self.tallies[slots.at[at].id]
             at = slots_next(slots, at)
         return NULL
 
     cdef Tally* _tally_of(self, GroupRows group) noexcept:
         """Return the tally of a group, or NULL if the filter excludes the group or all its alerts."""
-        cdef GroupTally* found = self._find(group)
-        return &found.tally if found != NULL and found.is_wanted else NULL
+        cdef GroupTally* group_tally = self._find(group)
+        if group_tally == NULL or not group_tally.is_wanted:
+            return NULL
+        return &group_tally.tally
 
     cdef bint _is_wanted(self, GroupRows group) except -1:
         """Return whether a group passes the filter, and make sure that it has a tally."""
         cdef uint32_t room = self.tallies_room * 2 + 64, tag = tag_of(group)
-        cdef GroupTally* found = self._find(group)
+        cdef GroupTally* group_tally = self._find(group)
         cdef void* grown
-        if found != NULL:
-            return found.is_wanted
+        if group_tally != NULL:
+            return group_tally.is_wanted
         if self.tallies_size == self.tallies_room:
             grown = realloc(self.tallies, room * sizeof(GroupTally))
             if grown == NULL:
                 raise MemoryError
             self.tallies = <GroupTally*>grown
             self.tallies_room = room
-        found = &self.tallies[self.tallies_size]
-        memset(found, 0, sizeof(GroupTally))
-        found.members, found.is_wanted = <void*>group, self.takes(group)
+        group_tally = &self.tallies[self.tallies_size]
+        memset(group_tally, 0, sizeof(GroupTally))
+        group_tally.group = <void*>group
+        group_tally.is_wanted = self.takes(group)
         slots_add(section_of(&self.by_group, tag), tag, self.tallies_size)
         self.tallies_size += 1
-        return found.is_wanted
+        return group_tally.is_wanted
 
     cdef bint _add_up(self) except -1:
         """Add the counts to their groups. Returns false if some remain."""
@@ -430,10 +442,10 @@ cdef class SummaryWriter:
             self.acknowledgements = set()
             self.examples = []
             self.values_by_name = {name: set() for name in names}
-        cdef list asked = []
+        cdef list value_sets = []
         for name in names:
             encoded = name.encode()
-            asked.append((self.table.pool.find_name(encoded, len(encoded)), self.values_by_name[name]))
+            value_sets.append((self.table.pool.find_name(encoded, len(encoded)), self.values_by_name[name]))
         while self.at < group.size:
             if self.listing.effort >= PORTION_EFFORT:
                 return None
@@ -455,7 +467,7 @@ cdef class SummaryWriter:
             if state == ACTIVE and not is_muted:
                 weight += UNMUTED
             row = &self.table.rows[id]
-            for name_number, values in asked:
+            for name_number, values in value_sets:
                 pair = self.table.label(id, name_number)
                 (<set>values).add("" if pair == NOTHING else self.table.pool.value_text(pair))
                 self.listing.effort += ROW_EFFORT
@@ -472,15 +484,15 @@ cdef class SummaryWriter:
             if (
                 self.oldest is None
                 or weight > self.weight
-                or weight == self.weight and self._is_older(row, &self.table.rows[self.oldest.row])
+                or (weight == self.weight and self._is_older(row, &self.table.rows[self.oldest.row]))
             ):
                 self.oldest, self.weight = self.table.look_at(id), weight
                 self.listing.effort += GROUP_EFFORT
-        result = ()
+        texts = ()
         if self.oldest is not None:
             row = &self.table.rows[self.oldest.row]
             form = &self.table.forms[row.current_form]
-            result = (
+            texts = (
                 self.labels.json(),
                 self.notes.json(),
                 self.labels.json_besides(row.labels, row.labels_size),
@@ -488,13 +500,13 @@ cdef class SummaryWriter:
             )
         self.labels = self.notes = self.oldest = None
         self.at = 0
-        return result
+        return texts
 
-    cdef bint _is_older(self, Row* one, Row* other) noexcept:
+    cdef bint _is_older(self, Row* row, Row* oldest) noexcept:
         """Return whether an alert began before the oldest so far. Ties are broken in the same way on all nodes."""
-        if is_before(&one.starts, &other.starts):
+        if is_before(&row.starts, &oldest.starts):
             return True
-        return not is_before(&other.starts, &one.starts) and one.fingerprint < other.fingerprint
+        return not is_before(&oldest.starts, &row.starts) and row.fingerprint < oldest.fingerprint
 
     def total(self, int severity):
         return tuple([self.totals[severity * STATES + state] for state in range(STATES)])
@@ -502,10 +514,12 @@ cdef class SummaryWriter:
     cdef inline int _state(self, int mutes) noexcept:
         """Return the state under which an alert with these mutes is counted, or -1 if the filter excludes it."""
         cdef Listing listing = self.listing
+        if mutes & IS_INHIBITED and not listing.inhibited:
+            return -1
         if mutes & IS_SILENCED:
-            return SILENCED if listing.silenced and (listing.inhibited or not mutes & IS_INHIBITED) else -1
+            return SILENCED if listing.silenced else -1
         if mutes & IS_ACKNOWLEDGED:
-            return ACKNOWLEDGED if listing.acknowledged and (listing.inhibited or not mutes & IS_INHIBITED) else -1
+            return ACKNOWLEDGED if listing.acknowledged else -1
         if mutes & IS_INHIBITED:
-            return INHIBITED if listing.inhibited else -1
+            return INHIBITED
         return ACTIVE if listing.active else -1

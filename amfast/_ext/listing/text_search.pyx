@@ -33,6 +33,7 @@ cdef class TextSearch:
         cdef list lower = [encoded(char) for char in text.lower()]
         cdef list upper = [encoded(char.upper()) for char in text.lower()]
         self.lower = b"".join(lower)
+        # Both texts are compared byte by byte, so a capital that has another length in UTF-8 is not used.
         self.upper = b"".join([big if len(big) == len(small) else small for big, small in zip(upper, lower)])
 
     def __dealloc__(self):

@@ -15,17 +15,17 @@ cdef enum:
     UNMUTED = 1 << 16  # more than any rank: an active alert comes before all muted ones, however bad those are
     ROW_EFFORT = 3
 
-cdef struct Kept:
+cdef struct Candidate:
     int32_t weight
     uint32_t row
     uint64_t fingerprint
     Instant starts
 
 
-cdef int by_order(const void* one, const void* other) noexcept nogil:
+cdef int by_order(const void* first, const void* second) noexcept nogil:
     """Order the worst first, and among those the oldest. Ties are broken in the same way on all nodes."""
-    cdef Kept* a = <Kept*>one
-    cdef Kept* b = <Kept*>other
+    cdef Candidate* a = <Candidate*>first
+    cdef Candidate* b = <Candidate*>second
     if a.weight != b.weight:
         return -1 if a.weight > b.weight else 1
     if is_before(&a.starts, &b.starts):
@@ -43,8 +43,9 @@ cdef class WorstAlerts:
     cdef Table table
     cdef GroupRows group
     cdef uint32_t most
-    cdef uint32_t looked_to  # the next member to scan
-    cdef Kept* kept  # up to twice as many as are wanted; then they are sorted, and the second half is dropped
+    cdef uint32_t looked_to  # the next position in the group to scan
+    # Up to twice as many as are wanted; then they are sorted, and the second half is dropped.
+    cdef Candidate* candidates
     cdef uint32_t size
     cdef bint was_cut  # whether candidates were dropped, so that anything behind the last wanted one can be skipped
     cdef uint32_t written_to
@@ -59,14 +60,14 @@ cdef class WorstAlerts:
         self.group = group
         self.most = most
         self.matching, self.inhibitors = {}, {}
-        self.kept = <Kept*>malloc((2 * <size_t>most + 1) * sizeof(Kept))
-        if self.kept == NULL:
+        self.candidates = <Candidate*>malloc((2 * <size_t>most + 1) * sizeof(Candidate))
+        if self.candidates == NULL:
             raise MemoryError
 
     def __dealloc__(self):
-        if self.kept != NULL:
+        if self.candidates != NULL:
             self._cut(0)
-        free(self.kept)
+        free(self.candidates)
 
     cdef int _begin(self) except -1:
         """Refresh what may have changed while the event loop ran."""
@@ -119,10 +120,14 @@ cdef class WorstAlerts:
 
     cdef int _keep(self, uint32_t id, bint is_unmuted) except -1:
         cdef Row* row = &self.table.rows[id]
-        cdef Kept* kept = &self.kept[self.size]
-        kept.weight = self.states.ranks[self.states.severity_of(id)] + (UNMUTED if is_unmuted else 0)
-        kept.row, kept.fingerprint, kept.starts = id, row.fingerprint, row.starts
-        if self.was_cut and by_order(kept, &self.kept[self.most - 1]) > 0:
+        cdef Candidate* candidate = &self.candidates[self.size]
+        candidate.weight = self.states.ranks[self.states.severity_of(id)]
+        if is_unmuted:
+            candidate.weight += UNMUTED
+        candidate.row = id
+        candidate.fingerprint = row.fingerprint
+        candidate.starts = row.starts
+        if self.was_cut and by_order(candidate, &self.candidates[self.most - 1]) > 0:
             return 0
         row.refs += 1
         self.size += 1
@@ -132,14 +137,14 @@ cdef class WorstAlerts:
         return 0
 
     cdef void _sort(self) noexcept:
-        qsort(self.kept, self.size, sizeof(Kept), by_order)
+        qsort(self.candidates, self.size, sizeof(Candidate), by_order)
         self._cut(self.most)
 
     cdef void _cut(self, uint32_t size) noexcept:
         cdef uint32_t id
         while self.size > size:
             self.size -= 1
-            id = self.kept[self.size].row
+            id = self.candidates[self.size].row
             self.table.rows[id].refs -= 1
             self.table.let_go(id)
 
@@ -151,7 +156,7 @@ cdef class WorstAlerts:
         self._begin()
         listing._reserve(1)
         while self.written_to < self.size and listing.size < PORTION_BYTES:
-            id = self.kept[self.written_to].row
+            id = self.candidates[self.written_to].row
             self.written_to += 1
             status = listing._status(id)
             if status is None:

@@ -22,7 +22,8 @@ cdef enum:
     NAME_MAX = 64
     CASES_MAX = 4  # of one character: θ, ϑ, Θ and ϴ
 
-cdef const char** NAMED = [  # and the ranges of each, as pairs
+# Each name of a class is followed by its ranges, as pairs of a first and a last character.
+cdef const char** NAMED = [
     b"alnum", b"09AZaz", b"alpha", b"AZaz", b"ascii", b"\x01\x7f", b"blank", b"\t\t  ", b"cntrl", b"\x01\x1f\x7f\x7f",
     b"digit", b"09", b"graph", b"!~", b"lower", b"az", b"print", b" ~", b"punct", b"!/:@[`{~", b"space", b"\t\r  ",
     b"upper", b"AZ", b"word", b"09AZ__az", b"xdigit", b"09AFaf", b"d", b"09", b"w", b"09AZ__az", b"s", b"\t\n\f\r  ",
@@ -65,12 +66,12 @@ cdef void add_range(Ranges* ranges, int32_t first, int32_t last) noexcept nogil:
 
 
 cdef int _compare(const void* a, const void* b) noexcept nogil:
-    cdef int32_t one = (<const Range*>a).first, other = (<const Range*>b).first
-    return (one > other) - (one < other)
+    cdef int32_t a_first = (<const Range*>a).first, b_first = (<const Range*>b).first
+    return (a_first > b_first) - (a_first < b_first)
 
 
 cdef void sort_ranges(Ranges* ranges) noexcept nogil:
-    """Put them in order, and join those that touch."""
+    """Sort the ranges, and join those that touch."""
     cdef Range* at = ranges.at
     cdef size_t i = 1, size = 1
     while i < ranges.size and at[i].first > at[i - 1].last + 1:
@@ -88,7 +89,7 @@ cdef void sort_ranges(Ranges* ranges) noexcept nogil:
 
 
 cdef void negate_ranges(Ranges* ranges) noexcept nogil:
-    """Put all other characters in the place of ranges that are in order."""
+    """Replace sorted ranges with their complement."""
     cdef size_t i, size = 0
     cdef int32_t first = 0, behind
     for i in range(ranges.size):
@@ -104,7 +105,7 @@ cdef void negate_ranges(Ranges* ranges) noexcept nogil:
 
 # Cases
 
-cdef void _add_cases(Ranges* ranges, int32_t first, int32_t last, int left) noexcept nogil:
+cdef void _add_cases(Ranges* ranges, int32_t first, int32_t last, int rounds_left) noexcept nogil:
     cdef int low = 0, high = CASES_SIZE, middle
     cdef int32_t start, end
     while low < high:  # the first run that does not end before
@@ -122,8 +123,8 @@ cdef void _add_cases(Ranges* ranges, int32_t first, int32_t last, int left) noex
             start -= (start - CASES[low].first) & 1
             end += 1 - ((end - CASES[low].first) & 1)
         add_range(ranges, start, end)
-        if left > 1:
-            _add_cases(ranges, start, end, left - 1)
+        if rounds_left > 1:
+            _add_cases(ranges, start, end, rounds_left - 1)
         low += 1
 
 
@@ -142,6 +143,7 @@ cdef bint add_named(Ranges* ranges, const uint8_t* name, size_t size) noexcept n
     cdef const uint8_t* pair
     while NAMED[i] != NULL:
         if _is(NAMED[i], name, size):
+            # "cntrl" and "ascii" include NUL, which the C strings of the table cannot hold.
             if name[0] == c"c" or (name[0] == c"a" and name[1] == c"s"):
                 add_range(ranges, 0, 0)
             pair = <const uint8_t*>NAMED[i + 1]
@@ -153,12 +155,12 @@ cdef bint add_named(Ranges* ranges, const uint8_t* name, size_t size) noexcept n
     return False
 
 
-cdef inline int32_t _end_of(const uint32_t* runs, int size, int place) noexcept nogil:
-    return CHAR_MAX if place + 1 == size else <int32_t>(runs[place + 1] >> 8) - 1
+cdef inline int32_t _end_of(const uint32_t* runs, int size, int index) noexcept nogil:
+    return CHAR_MAX if index + 1 == size else <int32_t>(runs[index + 1] >> 8) - 1
 
 
 cdef void _add_categories(Ranges* ranges, char first, const char* seconds) noexcept nogil:
-    """Add all that begin with a letter, and go on with one of some if there are any."""
+    """Add the Unicode categories with this first letter, and a second one among ``seconds`` unless that is NULL."""
     cdef int i
     cdef uint32_t chosen = 0
     for i in range(CATEGORY_NAMES_SIZE):
@@ -203,7 +205,7 @@ cdef bint add_property(Ranges* ranges, const uint8_t* name, size_t size, bint* h
         j += 2
     if _is(b"lc", folded, length):
         _add_categories(ranges, c"l", b"ult")
-        has_cases[0] = False  # to Go it has none
+        has_cases[0] = False  # Go does not fold the case of this category.
         return True
     if length == 1 or length == 2:
         folded[length] = 0

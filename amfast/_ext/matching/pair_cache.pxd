@@ -23,7 +23,7 @@ cdef class Condition:
     cdef bint without  # the verdict on an alert that lacks the label
     cdef Verdicts verdicts
     cdef Verdicts of_rows  # so that a repeated list, as of a dashboard, reads no labels
-    cdef uint32_t asked  # how often, so far
+    cdef uint32_t match_calls  # counts the calls of matchers, from which listings estimate their effort
     cdef uint32_t label_at  # where the last alert had the label
 
     cdef Verdict _work_out(self, Pool pool, uint32_t id) except *
@@ -55,6 +55,6 @@ cdef class CandidatePairs(PairTest):
     cdef Prefilter prefilter
     cdef list added  # label names in UTF-8, each with the test of a pattern that came later
     cdef Verdicts verdicts
-    cdef uint32_t asked  # how often, so far
+    cdef uint32_t match_calls  # counts the calls of matchers, from which listings estimate their effort
 
     cdef uint8_t _ask_added(self, Pool pool, uint32_t id, uint8_t verdict) except *

@@ -12,7 +12,7 @@ from amfast._ext.alerts.table cimport PairTest, Row
 from amfast._ext.alerts.verdicts cimport verdicts_refresh
 
 cdef enum:
-    BYTES_A_CALL = 1024  # of a value, that are searched in the time of a call
+    BYTES_A_CALL = 1024  # searching so many bytes of a value costs as much as one call of Python
     PREFILTER_BYTES = 256  # a prefilter rules out no longer value
     PREFILTER_STEPS = 1000  # nor one that takes longer to search, as it runs for all alerts of a request at once
 
@@ -48,12 +48,12 @@ cdef class Condition:
                 memcmp(pair.bytes + pair.value_at, <const char*>self.value, len(self.value)) == 0
             )
             return YES if hit == self.wants_equal else NO
-        self.asked += 1 + pair.value_size // BYTES_A_CALL
+        self.match_calls += 1 + pair.value_size // BYTES_A_CALL
         value = pool.value_text(id)
-        found = self.matches(value)
-        if found is None:
+        is_match = self.matches(value)
+        if is_match is None:
             raise UndecidedError(self.matches, value)
-        return YES if found else NO
+        return YES if is_match else NO
 
 
 @cython.final
@@ -85,7 +85,8 @@ cdef class CandidatePairs(PairTest):
     """A pair that matches nothing is cached as ``NO`` plus the number of patterns that had been added by then."""
 
     def __cinit__(self, may_match, Prefilter prefilter=None):
-        self.may_match, self.prefilter = may_match, prefilter
+        self.may_match = may_match
+        self.prefilter = prefilter
         self.added = []
 
     def __dealloc__(self):
@@ -100,7 +101,7 @@ cdef class CandidatePairs(PairTest):
             if verdict == latest:
                 continue
             if verdict == UNKNOWN:
-                self.asked += 1
+                self.match_calls += 1
                 verdict = latest
                 if self.prefilter is None or not self.prefilter.rules_out(pool, pairs[i]):
                     if self.may_match(pool.name_texts[pool.pairs[pairs[i]].name], pool.value_text(pairs[i])):
@@ -117,11 +118,11 @@ cdef class CandidatePairs(PairTest):
         """Try only the patterns that were added after the verdict on a pair was cached."""
         cdef Name* name = &pool.names[pool.pairs[id].name]
         cdef Py_ssize_t i, count = len(self.added)
-        cdef bytes its_name
+        cdef bytes tested_name
         for i in range(verdict - NO, count):
-            its_name, may_match = <tuple>self.added[i]
-            if is_name(name, <const uint8_t*>PyBytes_AS_STRING(its_name), PyBytes_GET_SIZE(its_name)):
-                self.asked += 1
+            tested_name, may_match = <tuple>self.added[i]
+            if is_name(name, <const uint8_t*>PyBytes_AS_STRING(tested_name), PyBytes_GET_SIZE(tested_name)):
+                self.match_calls += 1
                 if may_match(pool.value_text(id)):
                     return YES
         return <uint8_t>(NO + count)

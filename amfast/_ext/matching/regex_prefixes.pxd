@@ -10,77 +10,81 @@ from libc.stdlib cimport calloc, free, realloc
 from amfast._ext.matching.regex_program cimport ASSERT, CHAR, CLASS, JUMP, OP, OP_BITS, SPLIT, Program, Step
 
 cdef enum:
-    FEW_ALTERNATIVES = 3  # are left as they are
+    FEW_ALTERNATIVES = 3  # a choice of up to so many gets no tree
     STAR_STEPS = 3  # of `.*`
-    UNSHARED = 0xFFFFFFFFU  # in place of what an alternative goes on with
+    UNSHARED = 0xFFFFFFFFU  # stands for a next step that cannot be shared
 
 cdef struct Alternative:
     uint32_t at  # its next step
-    uint32_t other  # of its branch
+    uint32_t sibling  # the next alternative of the same branch
 
 cdef struct Branch:
     # Alternatives that go on alike.
-    uint32_t what  # as of a step; with SPLIT or JUMP for any number of a character or of a class
+    uint32_t code  # as `Step.code`, except that SPLIT means a starred character, and JUMP a starred class
     uint32_t first, count
     uint32_t fork  # the step that leads to it
-    uint32_t place  # in `Tree.places`
+    uint32_t bucket  # in `Tree.buckets`
 
 cdef struct Tree:
     Program* program
     Alternative* alternatives
     Branch* branches  # that are yet to be added
     uint32_t size
-    uint32_t* places  # branches by what they go on with; it is never emptied, as each branch knows its place
+    uint32_t* buckets  # a hash table of branches by code; it is never emptied, as each branch knows its bucket
     uint32_t mask
 
 
 cdef inline uint32_t _alternatives_at(const Program* program, uint32_t step) noexcept nogil:
-    # Of the choice that begins there; 0 if none does.
-    cdef uint32_t what = program.steps[step].what
-    return what >> OP_BITS if what & OP == SPLIT else 0
+    # Return the number of alternatives of the choice that begins at a step, or 0 if none begins there.
+    cdef uint32_t code = program.steps[step].code
+    return code >> OP_BITS if code & OP == SPLIT else 0
 
 
 cdef inline uint32_t _next_of(const Step* step) noexcept nogil:
-    # What an alternative goes on with, as `Branch.what`.
-    cdef uint32_t op = step.what & OP, repeated
+    # What an alternative goes on with, as `Branch.code`.
+    cdef uint32_t op = step.code & OP, repeated
     if op == CHAR or op == CLASS or op == ASSERT:
-        return step.what
-    if step.what == SPLIT and step.away == STAR_STEPS and step[2].what == JUMP and step[2].away == -2:
-        repeated = step[1].what & OP
-        if repeated == CHAR or repeated == CLASS:
-            return step[1].what - repeated + (SPLIT if repeated == CHAR else JUMP)
+        return step.code
+    if step.code == SPLIT and step.away == STAR_STEPS and step[2].code == JUMP and step[2].away == -2:
+        repeated = step[1].code & OP
+        if repeated == CHAR:
+            return step[1].code - repeated + SPLIT
+        if repeated == CLASS:
+            return step[1].code - repeated + JUMP
     return UNSHARED
 
 
 cdef inline void _lead(Program* program, uint32_t op, uint32_t to) noexcept nogil:
-    program.steps[program.size].what = op
+    program.steps[program.size].code = op
     program.steps[program.size].away = <int32_t>to - <int32_t>program.size
     program.size += 1
 
 
 cdef inline void _sort_out(Tree* tree, uint32_t first, uint32_t count) noexcept nogil:
     # Put alternatives into new branches by what they go on with.
-    cdef uint32_t base = tree.size, what, place, found, other
+    cdef uint32_t base = tree.size, code, bucket, branch, sibling
     for _ in range(count):
-        what = _next_of(&tree.program.steps[tree.alternatives[first].at])
-        place = <uint32_t>(what * <uint64_t>0x9E3779B97F4A7C15ULL >> 32) & tree.mask
-        found = tree.size
-        while what != UNSHARED:
-            found = tree.places[place]
-            if not base <= found < tree.size or tree.branches[found].place != place:
-                found = tree.places[place] = tree.size
+        code = _next_of(&tree.program.steps[tree.alternatives[first].at])
+        bucket = <uint32_t>(code * <uint64_t>0x9E3779B97F4A7C15ULL >> 32) & tree.mask
+        branch = tree.size
+        while code != UNSHARED:
+            branch = tree.buckets[bucket]
+            if not base <= branch < tree.size or tree.branches[branch].bucket != bucket:
+                branch = tree.buckets[bucket] = tree.size
                 break
-            if tree.branches[found].what == what:
+            if tree.branches[branch].code == code:
                 break
-            place = (place + 1) & tree.mask
-        if found == tree.size:
-            tree.branches[found] = Branch(what, first, 0, 0, tree.mask + 1 if what == UNSHARED else place)
+            bucket = (bucket + 1) & tree.mask
+        if branch == tree.size:
+            if code == UNSHARED:
+                bucket = tree.mask + 1  # outside of the table, so that no other alternative joins this branch
+            tree.branches[branch] = Branch(code, first, 0, 0, bucket)
             tree.size += 1
-        other = tree.alternatives[first].other
-        tree.alternatives[first].other = tree.branches[found].first
-        tree.branches[found].first = first
-        tree.branches[found].count += 1
-        first = other
+        sibling = tree.alternatives[first].sibling
+        tree.alternatives[first].sibling = tree.branches[branch].first
+        tree.branches[branch].first = first
+        tree.branches[branch].count += 1
+        first = sibling
 
 
 cdef inline void _fork(Tree* tree, uint32_t base) noexcept nogil:
@@ -101,19 +105,20 @@ cdef inline void _add_branch(Tree* tree) noexcept nogil:
     # Add what the alternatives of the latest branch go on with, and the fork behind it.
     cdef Program* program = tree.program
     cdef Branch branch = tree.branches[tree.size - 1]
-    cdef uint32_t op = branch.what & OP, one = branch.first, i, base
-    cdef uint32_t size = STAR_STEPS if op == SPLIT or op == JUMP else 1
+    cdef uint32_t op = branch.code & OP, alternative = branch.first, i, base
+    cdef bint is_star = op == SPLIT or op == JUMP
+    cdef uint32_t size = STAR_STEPS if is_star else 1
     tree.size -= 1
     if branch.fork + 1 == program.size:  # it would lead to the next step
         program.size -= 1
     else:
         program.steps[branch.fork].away = program.size - branch.fork
     for i in range(size):
-        program.steps[program.size + i] = program.steps[tree.alternatives[one].at + i]
+        program.steps[program.size + i] = program.steps[tree.alternatives[alternative].at + i]
     program.size += size
     for _ in range(branch.count):
-        tree.alternatives[one].at += size
-        one = tree.alternatives[one].other
+        tree.alternatives[alternative].at += size
+        alternative = tree.alternatives[alternative].sibling
     base = tree.size
     _sort_out(tree, branch.first, branch.count)
     _fork(tree, base)
@@ -150,15 +155,16 @@ cdef inline bint share_prefixes(Program* program) noexcept nogil:
         tree.mask = 2 * tree.mask + 1
     tree.alternatives = <Alternative*>calloc(widest, sizeof(Alternative))
     tree.branches = <Branch*>calloc(widest, sizeof(Branch))
-    tree.places = <uint32_t*>calloc(tree.mask + 1, sizeof(uint32_t))
+    tree.buckets = <uint32_t*>calloc(tree.mask + 1, sizeof(uint32_t))
     steps = realloc(program.steps, 2 * size * sizeof(Step))
     if steps != NULL:
         program.steps, program.room = <Step*>steps, 2 * size
-    is_done = steps != NULL and tree.alternatives != NULL and tree.branches != NULL and tree.places != NULL
-    for i in range(size if is_done else 0):
-        if _alternatives_at(program, i) > FEW_ALTERNATIVES:
-            _add_tree(&tree, i, _alternatives_at(program, i))
+    is_done = steps != NULL and tree.alternatives != NULL and tree.branches != NULL and tree.buckets != NULL
+    if is_done:
+        for i in range(size):
+            if _alternatives_at(program, i) > FEW_ALTERNATIVES:
+                _add_tree(&tree, i, _alternatives_at(program, i))
     free(tree.alternatives)
     free(tree.branches)
-    free(tree.places)
+    free(tree.buckets)
     return is_done

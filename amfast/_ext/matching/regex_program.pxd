@@ -9,12 +9,12 @@ cdef enum:
     CLASS  # takes one of several
     SPLIT  # goes on behind this and elsewhere
     JUMP  # goes on elsewhere
-    ASSERT  # goes on where something is true of a place in the text
+    ASSERT  # goes on where something is true of a position in the text
     FOUND
     OP_BITS = 3
     OP = (1 << OP_BITS) - 1
 
-cdef enum:  # what is asserted of a place
+cdef enum:  # what is asserted of a position
     TEXT_START
     TEXT_END
     LINE_START
@@ -23,10 +23,10 @@ cdef enum:  # what is asserted of a place
     NO_WORD_EDGE
 
 cdef struct Step:
-    # One of the above. Above its bits are the character, the number of the class, what is asserted, or in the first
-    # SPLIT of a choice how many alternatives that has.
-    uint32_t what
-    int32_t away  # where else to go on, from here
+    # The lowest OP_BITS are the operation. The bits above are its operand: the character, the number of the class,
+    # the assertion, or, in the first SPLIT of a choice, the number of alternatives.
+    uint32_t code
+    int32_t away  # the target of a SPLIT or JUMP, relative to this step
 
 cdef struct CharClass:
     uint64_t[2] ascii
@@ -41,10 +41,10 @@ cdef struct Program:
     Range* ranges
     uint32_t ranges_size, ranges_room
     size_t ranges_read  # how many ranges of characters the reader has worked through
-    bint starts_anywhere  # in a text, and not only where that does
-    bint is_one_group  # but for an assertion before it and one behind
+    bint starts_anywhere  # whether a match may begin after the start of the text
+    bint is_one_group  # whether the expression has the form ^(...)$
     const char* fault  # what is wrong, NULL if nothing; an empty text if there is no memory
-    const uint8_t* faulty  # and what in the expression is
+    const uint8_t* faulty  # the part of the expression that is wrong
     size_t faulty_size
 
 

@@ -27,11 +27,11 @@ from amfast._ext.codec.xxh64 cimport xxh64
 cdef enum:
     STEPS_MAX = 8 << 20  # Go takes 3.4 million parts, of which each may need two steps or three
     RANGES_MAX = 16 << 20  # as Go
-    HEIGHT_MAX = 1000  # of parts in each other, as Go
-    REPEATS_MAX = 1000  # of anything, also in each other, as Go
-    MOVED_MAX = 64  # steps that are moved to save one
-    REMEMBERED = 256  # classes
-    NEIGHBOURS = 8  # places at which one of them may be
+    HEIGHT_MAX = 1000  # the deepest nesting of parts, as in Go
+    REPEATS_MAX = 1000  # the largest count of a repetition, and the largest product of nested ones, as in Go
+    MOVED_MAX = 64  # a group of up to so many steps is moved to drop its unused first step
+    REMEMBERED = 256  # slots in the cache of classes
+    NEIGHBOURS = 8  # slots of that cache that a lookup probes
 
 cdef enum:  # flags
     FOLDS = 1  # letters stand for both cases
@@ -56,21 +56,21 @@ cdef struct Sum:
     # Parts that stand behind each other, or are alternatives.
     uint32_t count
     uint32_t height
-    Part last  # and what all have in common
+    Part last  # its ``repeats`` is the largest of all parts
 
 cdef struct Group:
     uint32_t start
     uint32_t slot  # before the alternative at hand
     uint32_t jump  # the last one to the end, each of which has the distance to the one before; 0 if there is none
-    uint8_t flags  # outside of it
+    uint8_t flags  # the flags to restore when the group ends
     bint is_captured
     Sum sequence, choice
     Part part  # the last one, which an operator may follow
 
-cdef struct Known:
+cdef struct CachedClass:
     const uint8_t* at
     uint32_t size
-    uint32_t what
+    uint32_t code
     uint8_t flags
 
 cdef struct Source:
@@ -85,22 +85,24 @@ cdef struct Source:
     const uint8_t* repeat  # the operator that was read last, NULL if something else was
     bint may_name  # there may be an end of a name such as [:alpha:]
     Ranges chars  # of the class at hand
-    Ranges some  # of one of its parts
+    Ranges part_chars  # of one of its parts
     size_t work  # ranges that were made
-    Known[REMEMBERED] known  # classes by their text
+    CachedClass[REMEMBERED] class_cache  # classes by their text
 
 
 cdef bint _fail(Source* source, const char* fault, const uint8_t* start, const uint8_t* end) noexcept nogil:
     if source.program.fault == NULL:
-        source.program.fault, source.program.faulty, source.program.faulty_size = fault, start, end - start
+        source.program.fault = fault
+        source.program.faulty = start
+        source.program.faulty_size = end - start
     return False
 
 
-cdef bint _grow(Source* source, void** at, uint32_t* room, size_t wanted, size_t size) noexcept nogil:
+cdef bint _grow(Source* source, void** at, uint32_t* room, size_t count, size_t size) noexcept nogil:
     """Make room for so many things of a size."""
     cdef void* grown
-    cdef size_t more = wanted + wanted // 2 + 16
-    if wanted <= room[0]:
+    cdef size_t more = count + count // 2 + 16
+    if count <= room[0]:
         return True
     grown = realloc(at[0], more * size)
     if grown == NULL:
@@ -117,11 +119,11 @@ cdef bint _make_room(Source* source, size_t more) noexcept nogil:
     return _grow(source, <void**>&program.steps, &program.room, program.size + more, sizeof(Step))
 
 
-cdef bint _add_step(Source* source, uint32_t op, uint32_t what, int32_t away) noexcept nogil:
+cdef bint _add_step(Source* source, uint32_t op, uint32_t operand, int32_t away) noexcept nogil:
     cdef Program* program = source.program
     if program.size == program.room and not _make_room(source, 1):
         return False
-    program.steps[program.size].what = op | what << OP_BITS
+    program.steps[program.size].code = op | operand << OP_BITS
     program.steps[program.size].away = away
     program.size += 1
     return True
@@ -130,17 +132,18 @@ cdef bint _add_step(Source* source, uint32_t op, uint32_t what, int32_t away) no
 # Parts
 
 cdef Part _part(Source* source) noexcept nogil:
-    """One that begins here."""
+    """Return a new part that begins at the next step."""
     cdef Part part
     part.start = source.program.size
     part.height = part.repeats = 1
     part.kind = OTHER
-    part.is_there, part.has_slot = True, False
+    part.is_there = True
+    part.has_slot = False
     return part
 
 
 cdef void _sum_up(Sum* sum, Part* part, uint8_t kind) noexcept nogil:
-    """Add a part to a sequence or choice; one of the same kind would be as one with it."""
+    """Add a part to a sequence or choice. A part of the same kind is flattened into it, and adds no height."""
     cdef uint32_t height = part.height - (part.kind == kind)
     if kind == SEQUENCE and part.kind == PLAIN and sum.count and sum.last.kind == PLAIN:
         return
@@ -162,8 +165,8 @@ cdef Part _summed(Sum* sum, uint8_t kind) noexcept nogil:
     return part
 
 
-cdef inline void _settle(Group* group) noexcept nogil:
-    """No operator follows the last part."""
+cdef inline void _end_part(Group* group) noexcept nogil:
+    """Add the last part to its sequence, now that no repetition operator can follow it."""
     if group.part.is_there:
         _sum_up(&group.sequence, &group.part, SEQUENCE)
         group.part.is_there = False
@@ -171,7 +174,7 @@ cdef inline void _settle(Group* group) noexcept nogil:
 
 cdef inline void _begin_part(Source* source) noexcept nogil:
     cdef Group* group = &source.groups[source.depth - 1]
-    _settle(group)
+    _end_part(group)
     group.part = _part(source)
 
 
@@ -183,13 +186,14 @@ cdef bint _open(Source* source, bint is_captured) noexcept nogil:
     source.depth += 1
     memset(group, 0, sizeof(Group))
     group.start = group.slot = source.program.size
-    group.flags, group.is_captured = source.flags, is_captured
+    group.flags = source.flags
+    group.is_captured = is_captured
     return _add_step(source, JUMP, 0, 1)
 
 
 cdef void _end_alternative(Group* group) noexcept nogil:
     cdef Part part
-    _settle(group)
+    _end_part(group)
     part = _summed(&group.sequence, SEQUENCE)
     _sum_up(&group.choice, &part, CHOICE)
 
@@ -197,14 +201,15 @@ cdef void _end_alternative(Group* group) noexcept nogil:
 cdef bint _next_alternative(Source* source) noexcept nogil:
     cdef Group* group = &source.groups[source.depth - 1]
     cdef Program* program = source.program
-    cdef uint32_t here = program.size
+    cdef uint32_t jump_at = program.size
     _end_alternative(group)
-    if not _add_step(source, JUMP, 0, here - group.jump if group.jump else 0) or not _add_step(source, JUMP, 0, 1):
+    cdef uint32_t to_previous_jump = jump_at - group.jump if group.jump else 0
+    if not _add_step(source, JUMP, 0, to_previous_jump) or not _add_step(source, JUMP, 0, 1):
         return False
-    group.jump = here
-    program.steps[group.slot].what = SPLIT
-    program.steps[group.slot].away = here + 1 - group.slot
-    group.slot = here + 1
+    group.jump = jump_at
+    program.steps[group.slot].code = SPLIT
+    program.steps[group.slot].away = jump_at + 1 - group.slot
+    group.slot = jump_at + 1
     return True
 
 
@@ -217,7 +222,7 @@ cdef bint _close(Source* source) noexcept nogil:
     cdef int32_t before
     _end_alternative(&group)
     if jump:
-        program.steps[group.start].what = SPLIT | group.choice.count << OP_BITS
+        program.steps[group.start].code = SPLIT | group.choice.count << OP_BITS
     part = _summed(&group.choice, CHOICE)
     while jump:
         before = program.steps[jump].away
@@ -227,12 +232,14 @@ cdef bint _close(Source* source) noexcept nogil:
     if source.depth == 1 and source.end_of_first == NULL:
         source.end_of_first = source.at
     source.flags = group.flags
-    part.start, part.is_there = group.start, True
+    part.start = group.start
+    part.is_there = True
     part.has_slot = group.jump == 0
     if group.is_captured:
         part.height += 1
         part.kind = OTHER
     size = program.size - group.start
+    # The first step was reserved for a choice or a repetition. A short group that needs neither drops it.
     if part.has_slot and size <= MOVED_MAX and (source.at == source.end or memchr(b"*+?{", source.at[0], 4) == NULL):
         program.size -= 1
         memmove(&program.steps[group.start], &program.steps[group.start + 1], (size - 1) * sizeof(Step))
@@ -241,7 +248,7 @@ cdef bint _close(Source* source) noexcept nogil:
         return True
     if part.height > HEIGHT_MAX:
         return _fail(source, b"expression nests too deeply", source.start, source.end)
-    _settle(&source.groups[source.depth - 1])
+    _end_part(&source.groups[source.depth - 1])
     source.groups[source.depth - 1].part = part
     return True
 
@@ -249,14 +256,14 @@ cdef bint _close(Source* source) noexcept nogil:
 # Repetitions
 
 cdef bint _set_slot(Source* source, Part* part, uint32_t op, int32_t away) noexcept nogil:
-    """Have a part begin with a step, whose distance is from there."""
+    """Put a step at the start of a part. ``away`` counts from that step."""
     cdef Program* program = source.program
     cdef uint32_t size = program.size - part.start
     if not part.has_slot:
         if not _add_step(source, JUMP, 0, 1):
             return False
         memmove(&program.steps[part.start + 1], &program.steps[part.start], size * sizeof(Step))
-    program.steps[part.start].what, program.steps[part.start].away = op, away
+    program.steps[part.start].code, program.steps[part.start].away = op, away
     part.has_slot = False
     return True
 
@@ -274,7 +281,9 @@ cdef bint _copy(Source* source, Part* part, int least, int most) noexcept nogil:
         return False
     if least == 0:
         if most < 0:
-            return _set_slot(source, part, SPLIT, size + 2) and _add_step(source, JUMP, 0, -<int32_t>size - 1)
+            if not _set_slot(source, part, SPLIT, size + 2):
+                return False
+            return _add_step(source, JUMP, 0, -<int32_t>size - 1)
         if not _set_slot(source, part, SPLIT, copies * (size + 1)):
             return False
         start = part.start + 1
@@ -290,7 +299,7 @@ cdef bint _copy(Source* source, Part* part, int least, int most) noexcept nogil:
 
 
 cdef bint _repeat(Source* source, const uint8_t* operator, int least, int most) noexcept nogil:
-    """Repeat the last part, as the operator says behind which the reader is."""
+    """Repeat the last part as the operator that was just read demands."""
     cdef Part* part = &source.groups[source.depth - 1].part
     cdef int times = least if most < 0 else most
     if source.at < source.end and source.at[0] == c"?":
@@ -312,7 +321,7 @@ cdef bint _repeat(Source* source, const uint8_t* operator, int least, int most) 
 
 
 cdef int _number(const uint8_t** at, const uint8_t* end) noexcept nogil:
-    """Read a number that may be of a repetition; -1 if there is none, else no more than just too many."""
+    """Read the count of a repetition, capped at REPEATS_MAX + 1. Return -1 if there is none."""
     cdef int number = 0
     if at[0] == end or not c"0" <= at[0][0] <= c"9":
         return -1
@@ -352,11 +361,11 @@ cdef int32_t _escaped(Source* source) noexcept nogil:
     return char
 
 
-cdef bint _keep_class(Source* source, uint32_t* what) noexcept nogil:
-    """What a step takes that takes one of the characters at hand, which are in order."""
+cdef bint _keep_class(Source* source, uint32_t* code) noexcept nogil:
+    """Store the sorted ``source.chars`` as a class, and set ``code`` to that of a step which matches them."""
     cdef Program* program = source.program
     cdef Ranges* chars = &source.chars
-    cdef CharClass* made
+    cdef CharClass* char_class
     cdef size_t i
     cdef int32_t char
     source.work += chars.size
@@ -365,7 +374,7 @@ cdef bint _keep_class(Source* source, uint32_t* what) noexcept nogil:
     if source.work > RANGES_MAX:
         return _fail(source, b"expression too large", source.start, source.end)
     if chars.size == 1 and chars.at[0].first == chars.at[0].last:
-        what[0] = CHAR | chars.at[0].first << OP_BITS
+        code[0] = CHAR | chars.at[0].first << OP_BITS
         return True
     if not (
         _grow(
@@ -376,59 +385,63 @@ cdef bint _keep_class(Source* source, uint32_t* what) noexcept nogil:
         )
     ):
         return False
-    made = &program.classes[program.classes_size]
-    memset(made, 0, sizeof(CharClass))
-    made.start = program.ranges_size
+    char_class = &program.classes[program.classes_size]
+    memset(char_class, 0, sizeof(CharClass))
+    char_class.start = program.ranges_size
     for i in range(chars.size):
         char = chars.at[i].first
         while char <= chars.at[i].last and char < 0x80:
-            made.ascii[char >> 6] |= <uint64_t>1 << (char & 63)
+            char_class.ascii[char >> 6] |= <uint64_t>1 << (char & 63)
             char += 1
         if chars.at[i].last >= 0x80:
             program.ranges[program.ranges_size] = chars.at[i]
             program.ranges_size += 1
-    made.size = program.ranges_size - made.start
-    what[0] = CLASS | program.classes_size << OP_BITS
+    char_class.size = program.ranges_size - char_class.start
+    code[0] = CLASS | program.classes_size << OP_BITS
     program.classes_size += 1
     return True
 
 
-cdef inline bint _is_known(Source* source, Known* known, const uint8_t* start, const uint8_t* end) noexcept nogil:
+cdef inline bint _is_cached(
+    Source* source, CachedClass* cached, const uint8_t* start, const uint8_t* end
+) noexcept nogil:
     """Whether a class was read before that had the same text."""
     return (
-        known.size == end - start
-        and known.flags == source.flags
-        and known.at != NULL
-        and memcmp(known.at, start, end - start) == 0
+        cached.size == end - start
+        and cached.flags == source.flags
+        and cached.at != NULL
+        and memcmp(cached.at, start, end - start) == 0
     )
 
 
-cdef Known* _known_of(Source* source, const uint8_t* start, const uint8_t* end) noexcept nogil:
+cdef CachedClass* _cache_slot(Source* source, const uint8_t* start, const uint8_t* end) noexcept nogil:
     """Where a class is remembered, or is to be. Alternatives share a step only if its class was read once for all."""
     cdef uint64_t first = xxh64(start, end - start, source.flags) % REMEMBERED, i
-    cdef Known* known
+    cdef CachedClass* cached
     for i in range(first, first + NEIGHBOURS):
-        known = &source.known[i % REMEMBERED]
-        if known.at == NULL or _is_known(source, known, start, end):
-            return known
-    return &source.known[first]
+        cached = &source.class_cache[i % REMEMBERED]
+        if cached.at == NULL or _is_cached(source, cached, start, end):
+            return cached
+    return &source.class_cache[first]
 
 
 cdef bint _add_class(Source* source, const uint8_t* start, bint is_negative) noexcept nogil:
-    """Add a step that takes the characters at hand, of which the text goes from a place up to here."""
-    cdef Known* known = _known_of(source, start, source.at)
-    if not _is_known(source, known, start, source.at):
+    """Add a step that takes one of ``source.chars``. Their text reaches from ``start`` to ``source.at``."""
+    cdef CachedClass* cached = _cache_slot(source, start, source.at)
+    if not _is_cached(source, cached, start, source.at):
         sort_ranges(&source.chars)
         if is_negative:
             negate_ranges(&source.chars)
-        if not _keep_class(source, &known.what):
+        if not _keep_class(source, &cached.code):
             return False
-        known.at, known.size, known.flags = start, <uint32_t>(source.at - start), source.flags
-    return _add_step(source, known.what & OP, known.what >> OP_BITS, 1)
+        cached.at = start
+        cached.size = <uint32_t>(source.at - start)
+        cached.flags = source.flags
+    return _add_step(source, cached.code & OP, cached.code >> OP_BITS, 1)
 
 
 cdef bint _char(Source* source, int32_t char, const uint8_t* start) noexcept nogil:
-    """Add a part that is one character, written from a place up to here."""
+    """Add a part that is one character, whose text reaches from ``start`` to ``source.at``."""
     _begin_part(source)
     source.groups[source.depth - 1].part.kind = PLAIN
     if source.flags & FOLDS:
@@ -441,20 +454,23 @@ cdef bint _char(Source* source, int32_t char, const uint8_t* start) noexcept nog
 
 
 cdef void _take_over(Source* source, bint has_cases, bint is_negative) noexcept nogil:
-    """Add a part of a class to it."""
+    """Add ``source.part_chars`` to the class that is being read."""
     cdef size_t i
     if has_cases and source.flags & FOLDS:
-        add_cases(&source.some)
+        add_cases(&source.part_chars)
     if is_negative:
-        sort_ranges(&source.some)
-        negate_ranges(&source.some)
-    for i in range(source.some.size):
-        add_range(&source.chars, source.some.at[i].first, source.some.at[i].last)
-    source.chars.is_out_of_memory = source.chars.is_out_of_memory or source.some.is_out_of_memory
+        sort_ranges(&source.part_chars)
+        negate_ranges(&source.part_chars)
+    for i in range(source.part_chars.size):
+        add_range(&source.chars, source.part_chars.at[i].first, source.part_chars.at[i].last)
+    source.chars.is_out_of_memory = source.chars.is_out_of_memory or source.part_chars.is_out_of_memory
 
 
 cdef int _group_of_chars(Source* source) noexcept nogil:
-    r"""Add what ``\d``, ``\pL`` or ``[:alpha:]`` stands for; 0 with nothing read if it is none, -1 if it is a wrong one."""
+    r"""Add what ``\d``, ``\pL`` or ``[:alpha:]`` stands for.
+
+    Returns 1 if such a class was read, 0 if there is none here, and -1 if it is invalid.
+    """
     cdef const uint8_t* start = source.at
     cdef const uint8_t* name
     cdef const uint8_t* end
@@ -463,7 +479,7 @@ cdef int _group_of_chars(Source* source) noexcept nogil:
     if source.end - start < 2:
         return 0
     letter = start[1] | 0x20
-    source.some.size = 0
+    source.part_chars.size = 0
     if start[0] == c"[" and start[1] == c":" and source.end - start > 2:
         end = find_two(start + 2, source.end, c":", c"]") if source.may_name else NULL
         if end == NULL:
@@ -472,7 +488,7 @@ cdef int _group_of_chars(Source* source) noexcept nogil:
         source.at = end + 2
         is_negative = start[2] == c"^"
         name = start + 2 + is_negative
-        if end - name < 2 or not add_named(&source.some, name, end - name):
+        if end - name < 2 or not add_named(&source.part_chars, name, end - name):
             _fail(source, b"invalid character class range", start, source.at)
             return -1
     elif start[0] != c"\\":
@@ -480,7 +496,7 @@ cdef int _group_of_chars(Source* source) noexcept nogil:
     elif memchr(b"dswDSW", start[1], 6) != NULL:
         source.at += 2
         is_negative = start[1] & 0x20 == 0
-        add_named(&source.some, &letter, 1)
+        add_named(&source.part_chars, &letter, 1)
     elif start[1] == c"p" or start[1] == c"P":
         source.at += 2
         is_negative = start[1] == c"P"
@@ -499,13 +515,13 @@ cdef int _group_of_chars(Source* source) noexcept nogil:
         if name < end and name[0] == c"^":
             is_negative = not is_negative
             name += 1
-        if not add_property(&source.some, name, end - name, &has_cases):
+        if not add_property(&source.part_chars, name, end - name, &has_cases):
             _fail(source, b"invalid character class range", start, source.at)
             return -1
     else:
         return 0
     _take_over(source, has_cases, is_negative)
-    source.work += source.some.size
+    source.work += source.part_chars.size
     if source.work > RANGES_MAX:
         _fail(source, b"expression too large", source.start, source.end)
         return -1
@@ -524,17 +540,17 @@ cdef bint _bracket(Source* source) noexcept nogil:
     cdef const uint8_t* item
     cdef bint is_negative, is_first = True
     cdef int32_t first, last
-    cdef int found
+    cdef int outcome
     source.at += 1
     source.chars.size = 0
     is_negative = source.at < source.end and source.at[0] == c"^"
     source.at += is_negative
     while source.at == source.end or source.at[0] != c"]" or is_first:
         is_first = False
-        found = _group_of_chars(source)
-        if found < 0:
+        outcome = _group_of_chars(source)
+        if outcome < 0:
             return False
-        if found:
+        if outcome:
             continue
         item = source.at
         first = last = _class_char(source, start)
@@ -548,8 +564,8 @@ cdef bint _bracket(Source* source) noexcept nogil:
             if last < first:
                 return _fail(source, b"invalid character class range", item, source.at)
         if source.flags & FOLDS:
-            source.some.size = 0
-            add_range(&source.some, first, last)
+            source.part_chars.size = 0
+            add_range(&source.part_chars, first, last)
             _take_over(source, True, False)
         else:
             add_range(&source.chars, first, last)
@@ -558,22 +574,23 @@ cdef bint _bracket(Source* source) noexcept nogil:
     return _add_class(source, start, is_negative)
 
 
-# Everything
+# The whole expression
 
-cdef bint _assert(Source* source, uint32_t what, int size) noexcept nogil:
+cdef bint _assert(Source* source, uint32_t assertion, int size) noexcept nogil:
     source.at += size
     _begin_part(source)
-    return _add_step(source, ASSERT, what, 1)
+    return _add_step(source, ASSERT, assertion, 1)
 
 
 cdef bint _backslash(Source* source) noexcept nogil:
     cdef const uint8_t* start = source.at
     cdef const uint8_t* end
+    cdef const uint8_t* quoted_end
     cdef const uint8_t* before
     cdef uint8_t letter = start[1] if source.end - start > 1 else 0
-    cdef int found
+    cdef int outcome
     cdef int32_t char
-    cdef Known* known
+    cdef CachedClass* cached
     if letter == c"A":
         return _assert(source, TEXT_START, 2)
     if letter == c"z":
@@ -585,27 +602,32 @@ cdef bint _backslash(Source* source) noexcept nogil:
     if letter == c"Q":
         source.at += 2
         end = find_two(source.at, source.end, c"\\", c"E")
-        while source.at < (source.end if end == NULL else end):
+        quoted_end = source.end if end == NULL else end
+        while source.at < quoted_end:
             before = source.at
             char = next_char(&source.at)
             if not _char(source, char, before):
                 return False
-        source.at += 0 if end == NULL else 2
+        if end != NULL:
+            source.at += 2
         return True
-    if letter == c"p" and source.end - start > 2 and c"A" <= start[2] <= c"Z":  # many come again
-        known = _known_of(source, start, start + 3)
-        if _is_known(source, known, start, start + 3):
+    if letter == c"p" and source.end - start > 2 and c"A" <= start[2] <= c"Z":  # Try the cache before the tables.
+        cached = _cache_slot(source, start, start + 3)
+        if _is_cached(source, cached, start, start + 3):
             source.at += 3
             _begin_part(source)
-            return _add_step(source, known.what & OP, known.what >> OP_BITS, 1)
+            return _add_step(source, cached.code & OP, cached.code >> OP_BITS, 1)
     source.chars.size = 0
-    found = _group_of_chars(source)
-    if found:
-        if found > 0:
-            _begin_part(source)
-        return found > 0 and _add_class(source, start, False)
+    outcome = _group_of_chars(source)
+    if outcome < 0:
+        return False
+    if outcome:
+        _begin_part(source)
+        return _add_class(source, start, False)
     char = _escaped(source)
-    return char >= 0 and _char(source, char, start)
+    if char < 0:
+        return False
+    return _char(source, char, start)
 
 
 cdef bint _is_name(const uint8_t* at, const uint8_t* end) noexcept nogil:
@@ -630,7 +652,9 @@ cdef bint _parenthesis(Source* source) noexcept nogil:
         source.at += 1
         return _open(source, True)
     source.at += 2
-    name = start + 4 if source.end - start > 4 and start[2] == c"P" and start[3] == c"<" else NULL
+    name = NULL
+    if source.end - start > 4 and start[2] == c"P" and start[3] == c"<":
+        name = start + 4
     if source.end - start > 3 and start[2] == c"<":
         name = start + 3
     if name != NULL:
@@ -719,7 +743,8 @@ cdef bint _read(Source* source) noexcept nogil:
         least = most = -1
         if byte == c"*" or byte == c"+" or byte == c"?":
             source.at += 1
-            least, most = byte == c"+", 1 if byte == c"?" else -1
+            least = 1 if byte == c"+" else 0
+            most = 1 if byte == c"?" else -1
         elif byte == c"{" and not _count(source, &least, &most):
             least = -1
         if least > REPEATS_MAX or most > REPEATS_MAX or -1 < most < least:
@@ -738,7 +763,9 @@ cdef bint _read(Source* source) noexcept nogil:
     source.program.is_one_group = source.end_of_first + 1 == source.end
     if not (_close(source) and _add_step(source, FOUND, 0, 0)):
         return False
-    return share_prefixes(source.program) or _fail(source, b"", source.start, source.start)
+    if not share_prefixes(source.program):
+        return _fail(source, b"", source.start, source.start)
+    return True
 
 
 cdef bint read_program(const uint8_t* text, size_t size, Program* program) noexcept nogil:
@@ -749,12 +776,13 @@ cdef bint read_program(const uint8_t* text, size_t size, Program* program) noexc
     memset(&source, 0, sizeof(Source))
     source.start = source.at = text
     source.end = text + size
-    source.program, source.may_name = program, True
+    source.program = program
+    source.may_name = True
     is_read = _read(&source)
     program.ranges_read = source.work
     free(source.groups)
     free(source.chars.at)
-    free(source.some.at)
+    free(source.part_chars.at)
     return is_read
 
 

@@ -1,8 +1,8 @@
 # cython: freethreading_compatible=True
-"""Regular expressions as automata of which only those states are made that values come to: any takes linear time.
+"""Searches for regular expressions in linear time, with an automaton whose states are built when a value needs them.
 
-A state has the steps of a program at which threads are that a text up to some place has left. Whether an assertion
-holds there may depend on the next character, so those wait in the state.
+A thread is one way through the expression's program. A state is the set of steps at which the threads stand after some
+prefix of the text. An assertion such as ``$`` may depend on the next character, so its thread waits in the state.
 """
 
 cimport cython
@@ -41,17 +41,17 @@ cdef enum:
     STATES_BYTES_PER_STEP = 32
     LENT_BYTES = 16 << 20  # more while a thread searches: a state is made in the time of a thousand characters
     KEPT_BYTES_MAX = 64 << 20  # of all automata between searches
-    STEP_CHARS = 4  # that pass through known states in the time of one step
-    STATE_STEPS = 16  # in whose time a state is allocated
+    STEP_CHARS = 4  # so many characters pass through known states in the time of one step
+    STATE_STEPS = 16  # allocating a state takes as long as so many steps
     # Most of ten thousand silences are searched once or twice, and their automata would take 100 MB. So a program of
     # up to FEW_STEPS keeps its automaton only after FEW_SEARCHES.
     FEW_STEPS = 256
     FEW_SEARCHES = 8
     HUGE_STEPS = 1 << 17  # The automaton of a larger program is made only by a search that has the time.
     FAR_SIZE = 256
-    LARGE = 4096  # bytes of an expression, beyond which others may go on while it is read
+    LARGE = 4096  # bytes of an expression, beyond which it is compiled without the interpreter's lock
 
-cdef enum:  # what there is beside a place
+cdef enum:  # what precedes or follows a position in the text
     EDGE  # of the text
     NEWLINE
     WORD
@@ -85,7 +85,7 @@ cdef struct Automaton:
     uint32_t size, room
     size_t bytes
     size_t lent  # bytes that the states may have beyond their share
-    uint32_t* places  # states by their tags
+    uint32_t* slots  # states by their tags
     uint32_t mask
     uint32_t round  # how often the states were forgotten
     uint32_t first  # the state before any character, NOTHING if there is none yet
@@ -93,39 +93,42 @@ cdef struct Automaton:
     uint32_t* seen  # by step, when it was reached last
     uint32_t now
     uint32_t* stack
-    Threads here, there
+    Threads current, advanced  # before and after the character that is being read
     Far[FAR_SIZE] far
     int64_t work  # steps that were looked at
-    int64_t most  # that may be; then everything is broken off
+    int64_t most  # the search is broken off when ``work`` exceeds this
     uint32_t widest  # threads that there were at one time
 
 cdef size_t kept_bytes = 0  # by all automata together
 
 
 cdef Automaton* _new_automaton(const Program* program) noexcept nogil:
-    cdef Automaton* made = <Automaton*>calloc(1, sizeof(Automaton))
+    cdef Automaton* automaton = <Automaton*>calloc(1, sizeof(Automaton))
     cdef size_t size = program.size
-    if made == NULL:
+    if automaton == NULL:
         return NULL
-    made.program = program
-    made.seen = <uint32_t*>calloc(6 * size, sizeof(uint32_t))
-    made.mask, made.first = 63, NOTHING
-    made.places = <uint32_t*>malloc((made.mask + 1) * sizeof(uint32_t))
-    if made.seen == NULL or made.places == NULL:
-        free(made.seen)
-        free(made.places)
-        free(made)
+    automaton.program = program
+    automaton.seen = <uint32_t*>calloc(6 * size, sizeof(uint32_t))
+    automaton.mask = 63
+    automaton.first = NOTHING
+    automaton.slots = <uint32_t*>malloc((automaton.mask + 1) * sizeof(uint32_t))
+    if automaton.seen == NULL or automaton.slots == NULL:
+        free(automaton.seen)
+        free(automaton.slots)
+        free(automaton)
         return NULL
-    made.stack = made.seen + size
-    made.here.at, made.here.waiting = made.seen + 2 * size, made.seen + 3 * size
-    made.there.at, made.there.waiting = made.seen + 4 * size, made.seen + 5 * size
-    memset(made.places, 0xFF, (made.mask + 1) * sizeof(uint32_t))
-    memset(made.far, 0xFF, sizeof(made.far))
-    return made
+    automaton.stack = automaton.seen + size
+    automaton.current.at = automaton.seen + 2 * size
+    automaton.current.waiting = automaton.seen + 3 * size
+    automaton.advanced.at = automaton.seen + 4 * size
+    automaton.advanced.waiting = automaton.seen + 5 * size
+    memset(automaton.slots, 0xFF, (automaton.mask + 1) * sizeof(uint32_t))
+    memset(automaton.far, 0xFF, sizeof(automaton.far))
+    return automaton
 
 
-cdef inline Automaton* _ready(Automaton* known, const Program* program) noexcept nogil:
-    return _new_automaton(program) if known == NULL else known
+cdef inline Automaton* _ready(Automaton* automaton, const Program* program) noexcept nogil:
+    return _new_automaton(program) if automaton == NULL else automaton
 
 
 cdef void _forget_states(Automaton* automaton) noexcept nogil:
@@ -136,7 +139,7 @@ cdef void _forget_states(Automaton* automaton) noexcept nogil:
     automaton.bytes = 0
     automaton.round += 1
     automaton.first = NOTHING
-    memset(automaton.places, 0xFF, (automaton.mask + 1) * sizeof(uint32_t))
+    memset(automaton.slots, 0xFF, (automaton.mask + 1) * sizeof(uint32_t))
     memset(automaton.far, 0xFF, sizeof(automaton.far))
 
 
@@ -144,7 +147,7 @@ cdef void _free_automaton(Automaton* automaton) noexcept nogil:
     if automaton != NULL:
         _forget_states(automaton)
         free(automaton.states)
-        free(automaton.places)
+        free(automaton.slots)
         free(automaton.seen)
         free(automaton)
 
@@ -156,7 +159,8 @@ cdef inline size_t _share_of(Automaton* automaton) noexcept nogil:
 
 cdef inline size_t _size_of(Automaton* automaton) noexcept nogil:
     """Bytes that were ever touched: most of a large program is never reached."""
-    return sizeof(Automaton) + automaton.bytes + sizeof(uint32_t) * (automaton.program.size + 5 * <size_t>automaton.widest)
+    cdef size_t touched_words = automaton.program.size + 5 * <size_t>automaton.widest
+    return sizeof(Automaton) + automaton.bytes + sizeof(uint32_t) * touched_words
 
 
 # Steps
@@ -167,13 +171,13 @@ cdef inline uint8_t _kind(int32_t char) noexcept nogil:
     return NEWLINE if char == c"\n" else OTHER
 
 
-cdef inline bint _takes(const Program* program, uint32_t what, int32_t char) noexcept nogil:
+cdef inline bint _takes(const Program* program, uint32_t code, int32_t char) noexcept nogil:
     cdef const CharClass* chars
     cdef const Range* ranges
     cdef uint32_t low = 0, high, middle
-    if what & OP == CHAR:
-        return <int32_t>(what >> OP_BITS) == char
-    chars = &program.classes[what >> OP_BITS]
+    if code & OP == CHAR:
+        return <int32_t>(code >> OP_BITS) == char
+    chars = &program.classes[code >> OP_BITS]
     if char < 128:
         return chars.ascii[char >> 6] >> (char & 63) & 1
     ranges = program.ranges + chars.start
@@ -187,60 +191,60 @@ cdef inline bint _takes(const Program* program, uint32_t what, int32_t char) noe
     return low < chars.size and ranges[low].first <= char
 
 
-cdef inline int _holds(uint32_t what, uint8_t before, uint8_t behind) noexcept nogil:
-    """Whether an assertion does; -1 if it depends on what is behind, and that is not known."""
-    if what == TEXT_START:
+cdef inline int _holds(uint32_t assertion, uint8_t before, uint8_t behind) noexcept nogil:
+    """Return whether an assertion holds, or -1 if that depends on the next character, which is not known yet."""
+    if assertion == TEXT_START:
         return before == EDGE
-    if what == LINE_START:
+    if assertion == LINE_START:
         return before == EDGE or before == NEWLINE
     if behind == UNKNOWN:
         return -1
-    if what == TEXT_END:
+    if assertion == TEXT_END:
         return behind == EDGE
-    if what == LINE_END:
+    if assertion == LINE_END:
         return behind == EDGE or behind == NEWLINE
-    return ((before == WORD) != (behind == WORD)) != (what == NO_WORD_EDGE)
+    return ((before == WORD) != (behind == WORD)) != (assertion == NO_WORD_EDGE)
 
 
-cdef bint _reach(Automaton* automaton, Threads* found, uint32_t first, uint8_t before, uint8_t behind) noexcept nogil:
-    """Note all steps to which a thread comes from one without taking a character; true if it is at the end.
+cdef bint _reach(Automaton* automaton, Threads* threads, uint32_t first, uint8_t before, uint8_t behind) noexcept nogil:
+    """Add to ``threads`` the steps that can be reached from ``first`` without taking a character.
 
-    Also true where it is broken off.
+    Returns true if the end of the program is reached, and also if the budget is used up.
     """
     cdef uint32_t* stack = automaton.stack
-    cdef uint32_t depth = 1, place, what
+    cdef uint32_t depth = 1, step_at, op
     cdef const Step* step
     cdef int holds
     stack[0] = first
     while depth:
         depth -= 1
-        place = stack[depth]
+        step_at = stack[depth]
         if automaton.work > automaton.most:
             return True
-        while automaton.seen[place] != automaton.now:
-            automaton.seen[place] = automaton.now
+        while automaton.seen[step_at] != automaton.now:
+            automaton.seen[step_at] = automaton.now
             automaton.work += 1
-            step = &automaton.program.steps[place]
-            what = step.what & OP
-            if what == JUMP:
-                place += step.away
-            elif what == SPLIT:
-                stack[depth] = place + step.away
+            step = &automaton.program.steps[step_at]
+            op = step.code & OP
+            if op == JUMP:
+                step_at += step.away
+            elif op == SPLIT:
+                stack[depth] = step_at + step.away
                 depth += 1
-                place += 1
-            elif what == ASSERT:
-                holds = _holds(step.what >> OP_BITS, before, behind)
+                step_at += 1
+            elif op == ASSERT:
+                holds = _holds(step.code >> OP_BITS, before, behind)
                 if holds < 0:
-                    found.waiting[found.waiting_size] = place
-                    found.waiting_size += 1
+                    threads.waiting[threads.waiting_size] = step_at
+                    threads.waiting_size += 1
                 if holds <= 0:
                     break
-                place += 1
-            elif what == FOUND:
+                step_at += 1
+            elif op == FOUND:
                 return True
             else:
-                found.at[found.size] = place
-                found.size += 1
+                threads.at[threads.size] = step_at
+                threads.size += 1
                 break
     return False
 
@@ -251,45 +255,46 @@ cdef inline uint32_t* _steps_of(State* state) noexcept nogil:
     return <uint32_t*>(state + 1)
 
 
-cdef bint _make_places(Automaton* automaton) noexcept nogil:
-    """Have twice as many for states."""
-    cdef uint32_t mask = 2 * automaton.mask + 1, i, place
-    cdef uint32_t* places = <uint32_t*>malloc((<size_t>mask + 1) * sizeof(uint32_t))
-    if places == NULL:
+cdef bint _grow_slots(Automaton* automaton) noexcept nogil:
+    """Double the hash table of states. Returns false if there is no memory."""
+    cdef uint32_t mask = 2 * automaton.mask + 1, i, slot
+    cdef uint32_t* slots = <uint32_t*>malloc((<size_t>mask + 1) * sizeof(uint32_t))
+    if slots == NULL:
         return False
-    memset(places, 0xFF, (<size_t>mask + 1) * sizeof(uint32_t))
+    memset(slots, 0xFF, (<size_t>mask + 1) * sizeof(uint32_t))
     for i in range(automaton.size):
-        place = automaton.states[i].tag & mask
-        while places[place] != NOTHING:
-            place = (place + 1) & mask
-        places[place] = i
-    free(automaton.places)
-    automaton.places, automaton.mask = places, mask
+        slot = automaton.states[i].tag & mask
+        while slots[slot] != NOTHING:
+            slot = (slot + 1) & mask
+        slots[slot] = i
+    free(automaton.slots)
+    automaton.slots, automaton.mask = slots, mask
     return True
 
 
-cdef uint32_t _state(Automaton* automaton, Threads* found, uint8_t before) noexcept nogil:
+cdef uint32_t _state(Automaton* automaton, Threads* threads, uint8_t before) noexcept nogil:
     """The number of the state with these threads; NOTHING if there is no memory."""
-    cdef size_t size = found.size * sizeof(uint32_t), waiting = found.waiting_size * sizeof(uint32_t), bytes
-    cdef uint32_t tag, place
+    cdef size_t size = threads.size * sizeof(uint32_t), waiting = threads.waiting_size * sizeof(uint32_t), bytes
+    cdef uint32_t tag, slot
     cdef State* state
     cdef void* grown
-    before = before if found.waiting_size else OTHER
-    tag = <uint32_t>xxh64(<uint8_t*>found.at, size, xxh64(<uint8_t*>found.waiting, waiting, before))
-    place = tag & automaton.mask
-    while automaton.places[place] != NOTHING:
-        state = automaton.states[automaton.places[place]]
+    if threads.waiting_size == 0:
+        before = OTHER  # Only assertions look at the last character, so it need not tell states apart.
+    tag = <uint32_t>xxh64(<uint8_t*>threads.at, size, xxh64(<uint8_t*>threads.waiting, waiting, before))
+    slot = tag & automaton.mask
+    while automaton.slots[slot] != NOTHING:
+        state = automaton.states[automaton.slots[slot]]
         if (
             state.tag == tag
-            and state.size == found.size
-            and state.waiting == found.waiting_size
+            and state.size == threads.size
+            and state.waiting == threads.waiting_size
             and state.before == before
-            and memcmp(_steps_of(state), found.at, size) == 0
-            and memcmp(_steps_of(state) + found.size, found.waiting, waiting) == 0
+            and memcmp(_steps_of(state), threads.at, size) == 0
+            and memcmp(_steps_of(state) + threads.size, threads.waiting, waiting) == 0
         ):
-            return automaton.places[place]
-        place = (place + 1) & automaton.mask
-    automaton.widest = max(automaton.widest, found.size + found.waiting_size)
+            return automaton.slots[slot]
+        slot = (slot + 1) & automaton.mask
+    automaton.widest = max(automaton.widest, threads.size + threads.waiting_size)
     bytes = sizeof(State) + size + waiting
     if automaton.bytes + bytes > _share_of(automaton) + automaton.lent:
         _forget_states(automaton)
@@ -298,19 +303,22 @@ cdef uint32_t _state(Automaton* automaton, Threads* found, uint8_t before) noexc
         if grown == NULL:
             return NOTHING
         automaton.states, automaton.room = <State**>grown, 2 * automaton.room + 16
-    if 2 * automaton.size > automaton.mask and not _make_places(automaton):
+    if 2 * automaton.size > automaton.mask and not _grow_slots(automaton):
         return NOTHING
     state = <State*>malloc(bytes)
     if state == NULL:
         return NOTHING
-    state.size, state.waiting, state.tag, state.before = found.size, found.waiting_size, tag, before
+    state.size = threads.size
+    state.waiting = threads.waiting_size
+    state.tag = tag
+    state.before = before
     memset(state.next, 0xFF, sizeof(state.next))
-    memcpy(_steps_of(state), found.at, size)
-    memcpy(_steps_of(state) + found.size, found.waiting, waiting)
-    place = tag & automaton.mask
-    while automaton.places[place] != NOTHING:
-        place = (place + 1) & automaton.mask
-    automaton.places[place] = automaton.size
+    memcpy(_steps_of(state), threads.at, size)
+    memcpy(_steps_of(state) + threads.size, threads.waiting, waiting)
+    slot = tag & automaton.mask
+    while automaton.slots[slot] != NOTHING:
+        slot = (slot + 1) & automaton.mask
+    automaton.slots[slot] = automaton.size
     automaton.states[automaton.size] = state
     automaton.size += 1
     automaton.bytes += bytes
@@ -318,8 +326,8 @@ cdef uint32_t _state(Automaton* automaton, Threads* found, uint8_t before) noexc
     return automaton.size - 1
 
 
-cdef inline void _begin(Automaton* automaton, Threads* found) noexcept nogil:
-    found.size = found.waiting_size = 0
+cdef inline void _begin(Automaton* automaton, Threads* threads) noexcept nogil:
+    threads.size = threads.waiting_size = 0
     automaton.now += 1
     if automaton.now == 0:  # once in four billion times
         memset(automaton.seen, 0, automaton.program.size * sizeof(uint32_t))
@@ -329,27 +337,27 @@ cdef inline void _begin(Automaton* automaton, Threads* found) noexcept nogil:
 cdef uint32_t _first_state(Automaton* automaton) noexcept nogil:
     """The state before any character."""
     if automaton.first == NOTHING:
-        _begin(automaton, &automaton.there)
-        if _reach(automaton, &automaton.there, 0, EDGE, UNKNOWN):
+        _begin(automaton, &automaton.advanced)
+        if _reach(automaton, &automaton.advanced, 0, EDGE, UNKNOWN):
             return MATCHED
-        automaton.first = _state(automaton, &automaton.there, EDGE)
+        automaton.first = _state(automaton, &automaton.advanced, EDGE)
     return automaton.first
 
 
 cdef bint _go_on(Automaton* automaton, State* state, uint8_t behind) noexcept nogil:
-    """Let those threads go on that wait for what is behind; true if one comes to the end."""
-    cdef Threads* here = &automaton.here
+    """Advance the threads whose assertions wait for the next character. Returns true if one reaches the end."""
+    cdef Threads* current = &automaton.current
     cdef uint32_t* steps = _steps_of(state)
     cdef uint32_t i, step
-    _begin(automaton, here)
-    memcpy(here.at, steps, state.size * sizeof(uint32_t))
-    here.size = state.size
+    _begin(automaton, current)
+    memcpy(current.at, steps, state.size * sizeof(uint32_t))
+    current.size = state.size
     for i in range(state.size):
         automaton.seen[steps[i]] = automaton.now
     for i in range(state.waiting):
         step = steps[state.size + i]
-        if _holds(automaton.program.steps[step].what >> OP_BITS, state.before, behind) and _reach(
-            automaton, here, step + 1, state.before, behind
+        if _holds(automaton.program.steps[step].code >> OP_BITS, state.before, behind) and _reach(
+            automaton, current, step + 1, state.before, behind
         ):
             return True
     return False
@@ -358,7 +366,7 @@ cdef bint _go_on(Automaton* automaton, State* state, uint8_t behind) noexcept no
 cdef uint32_t _behind(Automaton* automaton, State* state, int32_t char) noexcept nogil:
     """The state that a character leads to."""
     cdef const Program* program = automaton.program
-    cdef Threads* there = &automaton.there
+    cdef Threads* advanced = &automaton.advanced
     cdef uint32_t* steps = _steps_of(state)
     cdef uint32_t i, size = state.size
     cdef uint8_t kind = _kind(char)
@@ -368,42 +376,42 @@ cdef uint32_t _behind(Automaton* automaton, State* state, int32_t char) noexcept
     if state.waiting:
         if _go_on(automaton, state, kind):
             return MATCHED
-        steps, size = automaton.here.at, automaton.here.size
-    _begin(automaton, there)
+        steps, size = automaton.current.at, automaton.current.size
+    _begin(automaton, advanced)
     automaton.work += size
     for i in range(size):
-        if _takes(program, program.steps[steps[i]].what, char) and _reach(
-            automaton, there, steps[i] + 1, kind, UNKNOWN
+        if _takes(program, program.steps[steps[i]].code, char) and _reach(
+            automaton, advanced, steps[i] + 1, kind, UNKNOWN
         ):
             return MATCHED
-    if program.starts_anywhere and _reach(automaton, there, 0, kind, UNKNOWN):
+    if program.starts_anywhere and _reach(automaton, advanced, 0, kind, UNKNOWN):
         return MATCHED
-    return _state(automaton, there, kind)
+    return _state(automaton, advanced, kind)
 
 
 cdef uint32_t _behind_far(Automaton* automaton, uint32_t number, int32_t char) noexcept nogil:
     """As :func:`_behind`, for a character beyond ASCII; some are remembered."""
     cdef Far* far = &automaton.far[(<uint32_t>char * 31 + number) % FAR_SIZE]
-    cdef uint32_t round = automaton.round, found
+    cdef uint32_t round = automaton.round, following
     if far.state == number and far.char == char:
         return far.next
-    found = _behind(automaton, automaton.states[number], char)
+    following = _behind(automaton, automaton.states[number], char)
     if automaton.round == round and automaton.work <= automaton.most:  # else it has another number, or none yet
-        far.state, far.char, far.next = number, char, found
-    return found
+        far.state, far.char, far.next = number, char, following
+    return following
 
 
 cdef int _search(Automaton* automaton, const uint8_t* at, size_t size, int64_t most) noexcept nogil:
-    """Search a text in UTF-8. The result is whether it matches, -1 after more than ``most`` steps, and -2 without memory."""
+    """Search a text in UTF-8. Return whether it matches, -1 after more than ``most`` steps, or -2 without memory."""
     cdef const uint8_t* start = at
-    cdef int found
+    cdef int outcome
     if automaton == NULL:
         return -2
     automaton.most = automaton.work + most
     automaton.last = NOTHING
-    found = _follow(automaton, &at, start + min(size, <size_t>max(most, 0) * STEP_CHARS), start + size)
+    outcome = _follow(automaton, &at, start + min(size, <size_t>max(most, 0) * STEP_CHARS), start + size)
     automaton.work += (at - start) // STEP_CHARS
-    return found
+    return outcome
 
 
 cdef inline int _follow(
@@ -414,7 +422,7 @@ cdef inline int _follow(
     cdef State* state
     cdef uint32_t number = _first_state(automaton), following, round
     cdef int32_t char
-    cdef int found
+    cdef int outcome
     while number < MATCHED:
         state = automaton.states[number]
         reached[0] = at
@@ -422,8 +430,8 @@ cdef inline int _follow(
             if at < end:
                 return -1
             automaton.last = number
-            found = state.waiting and _go_on(automaton, state, EDGE)
-            return -1 if automaton.work > automaton.most else found
+            outcome = _go_on(automaton, state, EDGE) if state.waiting else 0
+            return -1 if automaton.work > automaton.most else outcome
         if state.size == 0 and state.waiting == 0 and not automaton.program.starts_anywhere:
             return False
         char = at[0]
@@ -458,17 +466,17 @@ cdef inline int _follow(
 
 cdef int _search_apart(Automaton* automaton, const uint8_t* at, size_t size, int64_t most) noexcept nogil:
     """As :func:`_search`, with more memory meanwhile."""
-    cdef int found
+    cdef int outcome
     if automaton == NULL:
         return -2
     automaton.lent = LENT_BYTES
-    found = _search(automaton, at, size, most)
+    outcome = _search(automaton, at, size, most)
     automaton.lent = 0
     if automaton.bytes > _share_of(automaton):
         _forget_states(automaton)
         automaton.most = automaton.work + 2 * <int64_t>automaton.program.size
         _first_state(automaton)  # without which the event loop would leave each value to a thread
-    return found
+    return outcome
 
 
 @cython.final
@@ -476,7 +484,7 @@ cdef int _search_apart(Automaton* automaton, const uint8_t* at, size_t size, int
 cdef class Regex:
     cdef Program program
     cdef Automaton* automaton  # NULL before the first searches, and while a thread uses it
-    cdef size_t kept  # bytes of it
+    cdef size_t automaton_bytes
     cdef uint32_t searches  # counted up to FEW_SEARCHES
     cdef readonly int64_t last_cost
 
@@ -517,19 +525,19 @@ cdef class Regex:
         return bool(self.program.is_one_group)
 
     cdef int _keep(self, Automaton* automaton) except -1:
-        """Have an automaton for the next search, or none."""
+        """Keep an automaton, or NULL, for the next search, and free the previous one."""
         global kept_bytes
         cdef Automaton* old = self.automaton
-        kept_bytes -= self.kept
-        self.kept = 0 if automaton == NULL else _size_of(automaton)
-        kept_bytes += self.kept
+        kept_bytes -= self.automaton_bytes
+        self.automaton_bytes = 0 if automaton == NULL else _size_of(automaton)
+        kept_bytes += self.automaton_bytes
         self.automaton = automaton  # first, as another thread may take it while the old one is given back
         if old != automaton and old != NULL:
             self._free(old)
         return 0
 
     cdef int _free(self, Automaton* automaton) except -1:
-        """Others may go on while megabytes are given back."""
+        """Free an automaton. A large one has megabytes, so other threads may run meanwhile."""
         if self.program.size > LARGE:
             with nogil:
                 _free_automaton(automaton)
@@ -542,7 +550,7 @@ cdef class Regex:
         cdef const uint8_t* at
         cdef Py_ssize_t size
         cdef int64_t before
-        cdef int found
+        cdef int outcome
         if self.program.size > max(most, HUGE_STEPS) and (self.automaton == NULL or self.automaton.first == NOTHING):
             self.last_cost = 0
             return -1
@@ -555,14 +563,14 @@ cdef class Regex:
         if is_apart:
             with nogil:
                 automaton = _ready(automaton, &self.program)
-                found = _search_apart(automaton, at, size, most)
+                outcome = _search_apart(automaton, at, size, most)
         else:
             before = 0 if automaton == NULL else automaton.work
             automaton = _ready(automaton, &self.program)
-            found = _search(automaton, at, size, most)
+            outcome = _search(automaton, at, size, most)
             self.last_cost = 0 if automaton == NULL else automaton.work - before
         try:
-            if expected is not None and found == 0:
+            if expected is not None and outcome == 0:
                 _list_expected(automaton, expected)
         finally:
             self.searches += self.searches < FEW_SEARCHES
@@ -570,13 +578,13 @@ cdef class Regex:
                 self._free(automaton)
                 automaton = NULL
             self._keep(automaton)
-        if found == -2:
+        if outcome == -2:
             raise MemoryError
-        return found
+        return outcome
 
     def matches(self, str value not None, int64_t most, bint is_apart=False):
-        cdef int found = self._run(value, most, is_apart, None)
-        return None if found < 0 else found == 1
+        cdef int outcome = self._run(value, most, is_apart, None)
+        return None if outcome < 0 else outcome == 1
 
     def expected_after_end(self, str value not None, int64_t most):
         cdef list expected = []
@@ -585,10 +593,10 @@ cdef class Regex:
 
 cdef int _list_expected(Automaton* automaton, list expected) except -1:
     """Add the characters that follow the assertions which hold at the end of the text that was just searched."""
-    cdef uint32_t i, what
+    cdef uint32_t i, code
     if automaton.last != NOTHING and automaton.states[automaton.last].waiting:
-        for i in range(automaton.states[automaton.last].size, automaton.here.size):
-            what = automaton.program.steps[automaton.here.at[i]].what
-            if what & OP == CHAR:
-                expected.append(what >> OP_BITS)
+        for i in range(automaton.states[automaton.last].size, automaton.current.size):
+            code = automaton.program.steps[automaton.current.at[i]].code
+            if code & OP == CHAR:
+                expected.append(code >> OP_BITS)
     return 0

@@ -29,7 +29,7 @@ class ChangeFinder:
         """
 
     def revised(self, alerts: object, size: int) -> bytes:
-        """Return the annotations of those alerts of a snapshot that began to fire with others, as JSON members.
+        """Return the annotations of those alerts of a snapshot that began to fire with others, as JSON fields.
 
         Each is named by the hash of its alert in hexadecimal. Beyond ``size`` bytes, ``"others":null`` ends the list.
         Alerts of a first scan always count as changed, as the history may have them from an earlier process.

@@ -43,7 +43,7 @@ cdef class ChangeFinder:
     cdef Text digests  # four bytes for each row: of the annotations with which its alert began to fire
     cdef Instant looked  # when the last look at all rows began
     cdef Instant first_look  # unset before there was one
-    cdef Instant next_end  # the first of those that fired then; unset if none ends
+    cdef Instant next_end  # the earliest end of the alerts that fired at the last look; unset if none ends
     cdef uint64_t turns, seen_turns  # of the table: when this look began, and the last whole one
     cdef bint has_seen
     cdef dict revived  # by row, the fingerprints of the alerts of watch_revived that nobody has reported yet
@@ -119,7 +119,10 @@ cdef class ChangeFinder:
                 continue
             table.states[id] ^= NOTED
             ended += not fires
-            changed = &row.updated if fires or is_before(&row.ends, &row.updated) else &row.ends
+            if fires or is_before(&row.ends, &row.updated):
+                changed = &row.updated
+            else:
+                changed = &row.ends  # The alert has expired after its last report.
             if is_before(changed, &first):
                 first = changed[0]
             if fires:
@@ -131,7 +134,7 @@ cdef class ChangeFinder:
             self.at = 0
             self.seen_turns = self.turns
             self.has_seen = True
-        found = (
+        changes = (
             is_done,
             near_ns(&first),
             bytes_of(&self.details),
@@ -142,7 +145,7 @@ cdef class ChangeFinder:
         )
         if is_done:
             self._free_texts()
-        return found
+        return changes
 
     def watch_revived(self, hashes):
         cdef uint32_t id
@@ -269,9 +272,10 @@ cdef class ChangeFinder:
             reserve(&self.digests, size - self.digests.size)
             memset(self.digests.bytes + self.digests.size, NOT_KNOWN, size - self.digests.size)
             self.digests.size = size
-        (<uint32_t*>self.digests.bytes)[id] = (
-            NOT_KNOWN if self._may_be_recorded(id) else digest_of(self.table.pool, notes_of(form), form.notes_size)
-        )
+        cdef uint32_t digest = NOT_KNOWN
+        if not self._may_be_recorded(id):
+            digest = digest_of(self.table.pool, notes_of(form), form.notes_size)
+        (<uint32_t*>self.digests.bytes)[id] = digest
         return 0
 
     cdef bint _may_be_recorded(self, uint32_t id) noexcept:
@@ -301,9 +305,9 @@ cdef class ChangeFinder:
         cdef bint is_own = alerts.snapshot.table is self.table
         try:
             for i in range(alerts.size):
-                seen = &alerts._seen()[alerts._place(i)]
+                seen = &alerts._seen()[alerts._index(i)]
                 notes = alerts.snapshot.pairs + seen.first + seen.labels_size
-                if is_own and not self._is_revised(alerts.snapshot.rows[alerts._place(i)], seen, notes):
+                if is_own and not self._is_revised(alerts.snapshot.rows[alerts._index(i)], seen, notes):
                     continue
                 room = 2 * WORD_BYTES + 8 + seen.notes_size
                 for note in range(seen.notes_size):

@@ -26,16 +26,19 @@ def notification_lines(list events, Py_ssize_t first, dict groups, dict whom, de
             group = <object>PyTuple_GET_ITEM(event, 0)  # Cython would index a named tuple as slowly as any object
             firing = <tuple>PyTuple_GET_ITEM(event, 4)
             resolved = <tuple>PyTuple_GET_ITEM(event, 5)
-            known = groups.get(<size_t><void*>group)
-            if known is None:
+            described = groups.get(<size_t><void*>group)
+            if described is None:
                 group_json = describe_group(group)
                 # The reference keeps the group's address from being reused.
                 groups[<size_t><void*>group] = group, b"%d" % first
             else:
-                group_json = <bytes>(<tuple>known)[1]
+                group_json = <bytes>(<tuple>described)[1]
             key = (
-                <object>PyTuple_GET_ITEM(event, 1), <object>PyTuple_GET_ITEM(event, 2), <object>PyTuple_GET_ITEM(event, 3),
-                <object>PyTuple_GET_ITEM(event, 6), <object>PyTuple_GET_ITEM(event, 7),
+                <object>PyTuple_GET_ITEM(event, 1),
+                <object>PyTuple_GET_ITEM(event, 2),
+                <object>PyTuple_GET_ITEM(event, 3),
+                <object>PyTuple_GET_ITEM(event, 6),
+                <object>PyTuple_GET_ITEM(event, 7),
             )
             whom_json = <bytes>whom.get(key)
             if whom_json is None:

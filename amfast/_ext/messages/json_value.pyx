@@ -47,8 +47,10 @@ cdef int write_value(Text* text, value, quote, int depth) except -1:
     cdef bint follows = False
     if isinstance(value, str):
         return write_text(text, value if type(value) is str else str(value), quote)
-    if value is None or value is True or value is False:
-        return write_bytes(text, b"null" if value is None else b"true" if value else b"false")
+    if value is None:
+        return write_bytes(text, b"null")
+    if value is True or value is False:
+        return write_bytes(text, b"true" if value else b"false")
     if isinstance(value, int):
         return write_bytes(text, int.__repr__(value).encode())
     if isinstance(value, float):
@@ -59,21 +61,21 @@ cdef int write_value(Text* text, value, quote, int depth) except -1:
         raise RecursionError("maximum recursion depth exceeded while writing JSON")
     if isinstance(value, dict):
         write_bytes(text, b"{")
-        for name, member in (<dict>value).items():
+        for name, field in (<dict>value).items():
             if follows:
                 write_bytes(text, b",")
             write_text(text, name, quote)
             write_bytes(text, b":")
-            write_value(text, member, quote, depth + 1)
+            write_value(text, field, quote, depth + 1)
             follows = True
         return write_bytes(text, b"}")
     if not isinstance(value, (list, tuple)):
         raise TypeError(f"JSON has no {type(value).__name__}")
     write_bytes(text, b"[")
-    for item in value:
+    for element in value:
         if follows:
             write_bytes(text, b",")
-        write_value(text, item, quote, depth + 1)
+        write_value(text, element, quote, depth + 1)
         follows = True
     return write_bytes(text, b"]")
 

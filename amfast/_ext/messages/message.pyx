@@ -114,7 +114,7 @@ cdef uint32_t keep_common(
     Pool pool, uint32_t* common, uint32_t size, const uint32_t* others, uint32_t others_size
 ) noexcept:
     """Keep the pairs that are also among the others, and return their number. An absent pair equals an empty one."""
-    cdef uint32_t i, j = 0, kept = 0
+    cdef uint32_t i, j = 0, kept_count = 0
     cdef Pair* pair
     if size == others_size and memcmp(common, others, size * sizeof(uint32_t)) == 0:
         return size
@@ -127,16 +127,16 @@ cdef uint32_t keep_common(
                 continue
         elif pair.value_size > 0:
             continue
-        common[kept] = common[i]
-        kept += 1
-    return kept
+        common[kept_count] = common[i]
+        kept_count += 1
+    return kept_count
 
 
 cdef inline bint comes_before(Pool pool, Pair* a, Pair* b) noexcept:
     """Compare two pairs by name."""
-    cdef Name* x = &pool.names[a.name]
-    cdef Name* y = &pool.names[b.name]
-    return a.name != b.name and compare_bytes(x.bytes, x.size, y.bytes, y.size) < 0
+    cdef Name* name_a = &pool.names[a.name]
+    cdef Name* name_b = &pool.names[b.name]
+    return a.name != b.name and compare_bytes(name_a.bytes, name_a.size, name_b.bytes, name_b.size) < 0
 
 
 cdef int put_text(Text* text, str source) except -1:

@@ -1,1 +1,4 @@
-"""The allocator, Python's lock and the event loop, as compiled code sees them."""
+"""Control over the C library's allocator and Python's cycle collector.
+
+Begin with ``allocator.pyi``.
+"""

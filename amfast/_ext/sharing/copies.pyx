@@ -24,6 +24,7 @@ from amfast._ext.sharing.reports cimport NEVER, WANTED, Copy, Entry, Reports, to
 from amfast._ext.sharing.records import MessageError
 
 cdef enum:
+    FRAME_BYTES = 30  # of an alert's JSON, without its pairs
     RECORDS_LIMIT = 2048
     SAME_END_US = 100000  # Nodes that are sent the same alert without an end give it ends that are this close.
 
@@ -41,7 +42,9 @@ KEEP, TAKE, INSIST, AGREE = KEEPS, TAKES, INSISTS, AGREES
 cdef inline void localize(Record* record, Copy* copy, int64_t then_us, Instant* then) noexcept nogil:
     """Turn the ages of a record into times, as if it was written at a given moment."""
     cdef Report* report = &copy.report
-    copy.key, copy.shortenings, copy.keep_h = record.key, record.shortenings, record.keep_h
+    copy.key = record.key
+    copy.shortenings = record.shortenings
+    copy.keep_h = record.keep_h
     copy.reported_us = NEVER if record.reported_us < 0 else then_us - record.reported_us
     copy.shortened_us = NEVER if record.shortened_us < 0 else then_us - record.shortened_us
     copy.text, copy.text_size = record.text, record.text_size
@@ -70,7 +73,7 @@ cdef class Copies:
     cdef object judge, post
     cdef readonly int64_t taken, invalid, oversize
     cdef int64_t doubt_us  # the peer's times may be so much later than they seem
-    cdef bytearray wanted, body, waiting
+    cdef bytearray keys_to_fetch, body, waiting
 
     def __cinit__(self, Reports reports not None, judge, post):
         self.reports = reports
@@ -85,12 +88,14 @@ cdef class Copies:
         cdef Reports reports = self.reports
         cdef Record record
         cdef Copy copy
-        cdef Instant asked
+        cdef Instant asked_at
         cdef int count = 0
         reports.set_time(now_us, now_ns)
         self.doubt_us = now_us - asked_us
-        asked = us_later(&reports.now, -self.doubt_us)
-        self.wanted, self.body, self.waiting = bytearray(), bytearray(b"["), bytearray()
+        asked_at = us_later(&reports.now, -self.doubt_us)
+        self.keys_to_fetch = bytearray()
+        self.body = bytearray(b"[")
+        self.waiting = bytearray()
         reports.is_copying = True
         try:
             while cursor.at < cursor.end:
@@ -98,14 +103,14 @@ cdef class Copies:
                 if count > RECORDS_LIMIT:
                     raise MessageError("the message has too many records")
                 read_record(&cursor, &record)
-                localize(&record, &copy, asked_us, &asked)
+                localize(&record, &copy, asked_us, &asked_at)
                 self._merge(&record, &copy)
             self._post_waiting()
-            return bytes(self.wanted)
+            return bytes(self.keys_to_fetch)
         finally:
             reports.is_copying = False
             reports.copies = reports.copy = NULL
-            self.wanted = self.body = self.waiting = None
+            self.keys_to_fetch = self.body = self.waiting = None
 
     cdef int _post_waiting(self) except -1:
         """Have the texts parsed. One bad alert fails a whole body, so in that case each is posted by itself."""
@@ -119,7 +124,9 @@ cdef class Copies:
         return 0
 
     cdef bint _post(self, body, Copy* copies, uint32_t count) except -1:
-        self.reports.copies, self.reports.copies_size, self.reports.next_copy = copies, count, 0
+        self.reports.copies = copies
+        self.reports.copies_size = count
+        self.reports.next_copy = 0
         try:
             self.invalid += self.post(body)
         except ValueError:
@@ -147,37 +154,62 @@ cdef class Copies:
         return 0
 
     cdef int _compare(self, uint32_t number, Record* record, Copy* copy, bint fires) except -1:
+        """Decide between this node's entry and a peer's copy of the same alert. ``fires`` is about the copy.
+
+        The later end wins, unless the other side has shortened the alert since that end was reported. The frequent,
+        clear cases are decided here, and the rest by the judge. tests/models/copies.py is the same in plain Python.
+        """
         cdef Reports reports = self.reports
         cdef Entry* entry = &reports.entries[number]
         cdef Instant ends = reports.end_of(entry)
-        cdef bint mine_fires = is_before(&reports.now, &ends), is_younger = copy.reported_us > entry.reported_us
+        cdef bint fires_here = is_before(&reports.now, &ends), is_younger = copy.reported_us > entry.reported_us
         cdef bint is_timeout = entry.row != NOTHING and self.table.states[entry.row] & TIMEOUT
+        # Ends can be compared if ours is not from disk, and both come from senders or both from the resolve timeout.
         cdef bint is_alike = entry.reported_us != NEVER and is_timeout == copy.report.is_timeout
         cdef int64_t later_us = us_between(&ends, &copy.report.ends)
-        if fires and not mine_fires and copy.shortened_us + 1 >= copy.reported_us:
+        cdef bint has_any_timeout = is_timeout or copy.report.is_timeout
+        cdef int64_t tolerance_us = SAME_END_US if has_any_timeout else 0
+
+        # The peer's last report has shortened the alert. It may be a resolution that only fires by our slower clock.
+        if fires and not fires_here and copy.shortened_us + 1 >= copy.reported_us:
             return self._resolve_conflict(number, record, copy, &ends, is_timeout)
-        if not fires and not mine_fires:
+
+        # Both have ended. The copy matters only if it is a newer resolution that the peer has yet to notify.
+        if not fires and not fires_here:
             if record.flags & PENDING and is_younger and (entry.row == NOTHING or later_us > SAME_END_US):
                 return self._take(entry, record, copy)
             return self._agree(entry, copy)
-        if fires and mine_fires and abs(later_us) <= (SAME_END_US if is_timeout or copy.report.is_timeout else 0):
+
+        # Both fire until the same end. A younger report may still bring other annotations, or another kind of end.
+        if fires and fires_here and abs(later_us) <= tolerance_us:
             if is_younger and (not is_alike or record.content != reports.content_of(entry)):
                 return self._take(entry, record, copy)
             return self._agree(entry, copy)
+
+        # The peer's end is later, and was reported after our last shortening.
         if is_alike and later_us > 0 and entry.shortened_us < copy.reported_us:
-            if mine_fires and copy.shortened_us < entry.reported_us:
+            # If nothing has interrupted the firing, it keeps the earlier start.
+            if fires_here and copy.shortened_us < entry.reported_us:
                 if is_before(&self.table.rows[entry.row].starts, &copy.report.starts):
                     copy.report.starts = self.table.rows[entry.row].starts
             return self._take(entry, record, copy)
+
+        # Our end is later, and was surely reported after the peer's last shortening.
         if is_alike and later_us < 0 and copy.shortened_us + self.doubt_us < entry.reported_us:
             entry.shortened_us = max(entry.shortened_us, copy.shortened_us)
-            return 0 if fires else reports.announce(number)
+            if not fires:
+                reports.announce(number)  # The peer believes that the alert is over.
+            return 0
         return self._resolve_conflict(number, record, copy, &ends, is_timeout)
 
-    cdef int _resolve_conflict(self, uint32_t number, Record* record, Copy* copy, Instant* ends, bint is_timeout) except -1:
+    cdef int _resolve_conflict(
+        self, uint32_t number, Record* record, Copy* copy, Instant* ends, bint is_timeout
+    ) except -1:
         cdef Entry* entry = &self.reports.entries[number]
         cdef Instant* starts = ends if entry.row == NOTHING else &self.table.rows[entry.row].starts
-        cdef int64_t shortened_us = self.reports.shortened_of(entry) if entry.reported_us == NEVER else entry.shortened_us
+        cdef int64_t shortened_us = entry.shortened_us
+        if entry.reported_us == NEVER:
+            shortened_us = self.reports.shortened_of(entry)
         cdef int verdict = self.judge(
             (entry.reported_us, shortened_us, entry.shortenings, total_ns(starts), total_ns(ends), is_timeout, False),
             (
@@ -196,7 +228,9 @@ cdef class Copies:
             entry.reported_us = max(entry.reported_us, shortened_us, copy.reported_us + self.doubt_us + 1)
             if is_before(ends, &copy.report.ends):
                 entry.shortened_us = entry.reported_us
-        return 0 if entry.reported_us == NEVER else self.reports.announce(number)
+        if entry.reported_us != NEVER:
+            self.reports.announce(number)
+        return 0
 
     cdef int _agree(self, Entry* entry, Copy* copy) noexcept:
         entry.reported_us = max(entry.reported_us, copy.reported_us)
@@ -212,7 +246,9 @@ cdef class Copies:
         cdef uint8_t[NUMBER_BYTES_MAX] key
         cdef Report report
         cdef Instant now = self.reports.now
-        cdef Row* row = NULL if entry == NULL or entry.row == NOTHING else &self.table.rows[entry.row]
+        cdef Row* row = NULL
+        if entry != NULL and entry.row != NOTHING:
+            row = &self.table.rows[entry.row]
         if row != NULL and (record.flags & COLLECTED or record.content == self.reports.content_of(entry)):
             if record.flags & COLLECTED and is_before(&row.starts, &copy.report.starts):
                 copy.report.starts = row.starts
@@ -225,7 +261,7 @@ cdef class Copies:
             append(self.body, record.text, record.text_size)
             append(self.waiting, copy, sizeof(Copy))
         else:
-            return append(self.wanted, key, put_number(key, copy.key) - &key[0])
+            return append(self.keys_to_fetch, key, put_number(key, copy.key) - &key[0])
         self.taken += 1
         return 0
 
@@ -239,19 +275,24 @@ cdef class Copies:
         self.reports.set_time(now_us, now_ns)
         copy.reported_us = copy.shortened_us = NEVER
         copy.shortenings = copy.keep_h = 0
-        self.reports.copy, self.reports.is_copying = &copy, True
+        self.reports.copy = &copy
+        self.reports.is_copying = True
         try:
             for id in range(start, end):
                 row = &table.rows[id]
                 if table.states[id] & (STORED | RESTORED) == STORED | RESTORED and 0 < row.lent_s <= lent_max_s:
-                    copy.report.starts, copy.report.ends, copy.report.is_timeout = row.starts, row.ends, True
+                    copy.report.starts = row.starts
+                    copy.report.ends = row.ends
+                    copy.report.is_timeout = True
                     copy.report.ends.s -= row.lent_s
-                    row.lent_s, updated = 0, row.updated
+                    row.lent_s = 0
+                    updated = row.updated
                     table.report(id, row.current_form, &report, &self.reports.now)
                     table.states[id] |= RESTORED
                     table.rows[id].updated = updated
         finally:
-            self.reports.copy, self.reports.is_copying = NULL, False
+            self.reports.copy = NULL
+            self.reports.is_copying = False
         self.post(b"[]")
         return end if end < table.rows_size else 0
 
@@ -306,8 +347,9 @@ cdef class Copies:
         cdef Row* row = &self.table.rows[entry.row]
         cdef Form* form = &self.table.forms[row.current_form]
         cdef Pair** pairs = self.table.pool.pairs
-        cdef Py_ssize_t before = len(out)
-        cdef size_t size = 30 + size_of(pairs, row.labels, row.labels_size) + size_of(pairs, notes_of(form), form.notes_size)
+        cdef Py_ssize_t old_size = len(out)
+        cdef size_t size = FRAME_BYTES + size_of(pairs, row.labels, row.labels_size)
+        size += size_of(pairs, notes_of(form), form.notes_size)
         cdef Record record
         cdef uint8_t* at
         if form.url != NOTHING:
@@ -317,8 +359,8 @@ cdef class Copies:
             return 0
         self.reports.describe(entry, &record)
         record.text_size = <uint32_t>size
-        PyByteArray_Resize(out, before + RECORD_BYTES_MAX + size + WORD_BYTES)
-        at = put_record(<uint8_t*>PyByteArray_AS_STRING(out) + before, &record)
+        PyByteArray_Resize(out, old_size + RECORD_BYTES_MAX + size + WORD_BYTES)
+        at = put_record(<uint8_t*>PyByteArray_AS_STRING(out) + old_size, &record)
         at = put_pairs(put(at, b'{"labels":{', 11), pairs, row.labels, row.labels_size)
         at = put_pairs(put(at, b'},"annotations":{', 17), pairs, notes_of(form), form.notes_size)
         at = put(at, b"}", 1)

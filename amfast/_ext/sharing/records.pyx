@@ -122,8 +122,12 @@ cdef int read_other(Cursor* cursor, uint8_t head, int64_t* number) except -1:
         raise MessageError("a number is out of range")
     if head < 0xD0:
         number[0] = <int64_t>value
+    elif head == 0xD0:
+        number[0] = <int8_t>value
+    elif head == 0xD1:
+        number[0] = <int16_t>value
     else:
-        number[0] = <int8_t>value if head == 0xD0 else <int16_t>value if head == 0xD1 else <int32_t>value
+        number[0] = <int32_t>value
     return 0
 
 

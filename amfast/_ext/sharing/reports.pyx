@@ -71,7 +71,8 @@ cdef class Reports(Watcher):
     # Entries
 
     cdef int64_t key_of(self, uint32_t row) noexcept:
-        return <int64_t>hash_pairs(self.table.pool.pairs, self.table.rows[row].labels, self.table.rows[row].labels_size, 0)
+        cdef Row* alert = &self.table.rows[row]
+        return <int64_t>hash_pairs(self.table.pool.pairs, alert.labels, alert.labels_size, 0)
 
     cdef uint32_t tag_of(self, int64_t key) noexcept:
         """Mix a key with the table's secret, so that nobody can choose keys that crowd the index."""
@@ -80,11 +81,11 @@ cdef class Reports(Watcher):
     cdef uint32_t find(self, int64_t key) noexcept:
         cdef uint32_t tag = self.tag_of(key)
         cdef Slots* slots = section_of(&self.by_key, tag)
-        cdef uint32_t place = slots_home(slots, tag)
-        while slots.at[place].id != NOTHING:
-            if slots.at[place].tag == tag and self.entries[slots.at[place].id].key == key:
-                return slots.at[place].id
-            place = slots_next(slots, place)
+        cdef uint32_t slot = slots_home(slots, tag)
+        while slots.at[slot].id != NOTHING:
+            if slots.at[slot].tag == tag and self.entries[slots.at[slot].id].key == key:
+                return slots.at[slot].id
+            slot = slots_next(slots, slot)
         return NOTHING
 
     cdef uint32_t add(self, int64_t key) except? 0xFFFFFFFF:
@@ -98,7 +99,9 @@ cdef class Reports(Watcher):
         slots_add(section_of(&self.by_key, tag), tag, number)
         entry = &self.entries[number]
         memset(entry, 0, sizeof(Entry))
-        entry.key, entry.row, entry.flags = key, NOTHING, USED
+        entry.key = key
+        entry.row = NOTHING
+        entry.flags = USED
         entry.reported_us = entry.shortened_us = NEVER
         entry.due_us = INT64_MAX
         self.remembered += 1
@@ -153,7 +156,8 @@ cdef class Reports(Watcher):
         cdef int64_t key
         cdef uint32_t i
         if self.copies != NULL:
-            key, self.copy = self.key_of(row), NULL
+            key = self.key_of(row)
+            self.copy = NULL
             for i in range(self.next_copy, self.copies_size):
                 if self.copies[i].key == key:
                     self.copy = &self.copies[i]
@@ -173,7 +177,8 @@ cdef class Reports(Watcher):
             self.table.rows[row].entry = NOTHING  # Another label set has this key, so this alert is not shared.
             return 0
         self.table.rows[row].entry = number
-        self.entries[number].row, self.entries[number].content = row, 0
+        self.entries[number].row = row
+        self.entries[number].content = 0
         self.remembered -= 1
         return 0
 
@@ -199,6 +204,7 @@ cdef class Reports(Watcher):
         cdef Instant* ends = &self.table.rows[entry.row].ends
         cdef bint has_fired = ended != NULL and is_before(now, ended)
         cdef bint is_news = ended == NULL or entry.reported_us == NEVER
+        # The report resolves the alert, or moves its end back.
         if not is_before(now, &reported.ends) or (has_fired and is_before(ends, ended)):
             is_news = is_news or has_fired or entry.shortened_us != entry.reported_us
             if has_fired:
@@ -253,7 +259,9 @@ cdef class Reports(Watcher):
         entry = &self.entries[number]
         if entry.flags & FIRING:
             self.digest ^= entry.key
-        entry.row, entry.flags, entry.ended_us = NOTHING, USED, total_us(&self.table.rows[row].ends)
+        entry.row = NOTHING
+        entry.flags = USED
+        entry.ended_us = total_us(&self.table.rows[row].ends)
         self.remembered += 1
         return self.keep_or_remove(number)
 
@@ -298,7 +306,8 @@ cdef class Reports(Watcher):
         self.set_time(now_us, now_ns)
         for number in range(start, end):
             self.write(number, out)
-        return (end if end < self.size else 0), bytes(out)
+        cdef uint32_t next_start = end if end < self.size else 0
+        return next_start, bytes(out)
 
     # Records
 
@@ -323,7 +332,9 @@ cdef class Reports(Watcher):
         cdef Row* row
         cdef Instant zero
         memset(record, 0, sizeof(Record))
-        record.key, record.shortenings, record.keep_h = entry.key, entry.shortenings, entry.keep_h
+        record.key = entry.key
+        record.shortenings = entry.shortenings
+        record.keep_h = entry.keep_h
         record.reported_us = -1 if entry.reported_us == NEVER else max(self.now_us - entry.reported_us, 0)
         record.shortened_us = -1 if entry.shortened_us == NEVER else max(self.now_us - entry.shortened_us, 0)
         record.starts = record.ends = self.end_of(entry)
@@ -331,7 +342,8 @@ cdef class Reports(Watcher):
             record.flags = COLLECTED
         else:
             row = &self.table.rows[entry.row]
-            record.starts, record.content = row.starts, self.content_of(entry)
+            record.starts = row.starts
+            record.content = self.content_of(entry)
             if is_before(&row.ends, &row.starts):  # The clock was set back, and has taken the end with it.
                 record.starts = row.ends
             if self.table.states[entry.row] & TIMEOUT:

@@ -28,12 +28,16 @@ def dump(Reports reports not None, uint32_t start, uint32_t count, int64_t now_u
     cdef int64_t wall_us
     for number in range(start, end):
         entry = &reports.entries[number]
-        wall_us = entry.saved_us if entry.shortened_us == NEVER else now_ns // 1000 - (now_us - entry.shortened_us)
+        if entry.shortened_us == NEVER:
+            wall_us = entry.saved_us
+        else:
+            wall_us = now_ns // 1000 - (now_us - entry.shortened_us)
         if entry.flags and wall_us > 0:
             at = put_number(put_number(packed, entry.key), wall_us)
             at = put_number(put_number(at, entry.shortenings), entry.keep_h)
             append(out, packed, at - &packed[0])
-    return (end if end < reports.size else 0), bytes(out)
+    cdef uint32_t next_start = end if end < reports.size else 0
+    return next_start, bytes(out)
 
 
 def restore(Reports reports not None, bytes data not None, int64_t now_us, int64_t now_ns):
@@ -53,7 +57,9 @@ def restore(Reports reports not None, bytes data not None, int64_t now_us, int64
         if number == NOTHING:
             number = reports.add(key)
         entry = &reports.entries[number]
-        entry.saved_us, entry.shortenings, entry.keep_h = wall_us, <uint16_t>shortenings, <uint16_t>keep_h
+        entry.saved_us = wall_us
+        entry.shortenings = <uint16_t>shortenings
+        entry.keep_h = <uint16_t>keep_h
         if entry.row == NOTHING:
             reports.keep_or_remove(number)
 

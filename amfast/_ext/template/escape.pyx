@@ -21,13 +21,13 @@ cdef extern from *:
     /* Copies what is plain, eight bytes at a time, and gives the length. Each step finds at least the first byte that
        is not; tabs are rare enough to be left to the caller. */
     static inline Py_ssize_t amf_copy_plain(uint8_t *to, const uint8_t *from, Py_ssize_t most) {
-        const uint64_t ones = 0x0101010101010101u, high = 0x8080808080808080u;
+        const uint64_t low = 0x0101010101010101u, high = 0x8080808080808080u;
         Py_ssize_t i = 0;
         for (; i + 8 <= most; i += 8) {
             uint64_t word, equals;
             memcpy(&word, from + i, 8);
-            equals = word ^ ones * '=';
-            if (((word - ones * ' ') | (word + ones) | (equals - ones) | word) & high) break;
+            equals = word ^ low * '=';
+            if (((word - low * ' ') | (word + low) | (equals - low) | word) & high) break;
             memcpy(to + i, &word, 8);
         }
         for (; i < most && amf_is_plain(from[i]); i++) to[i] = from[i];

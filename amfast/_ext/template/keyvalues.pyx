@@ -51,4 +51,4 @@ def sorted_values(labels):
 
 
 def with_status(alerts, str status not None):
-    return [one for one in alerts if one.status == status]
+    return [alert for alert in alerts if alert.status == status]

@@ -18,9 +18,9 @@ cdef inline long long weight_of(value):
         return len(<str>value) // CHARACTERS_PER_STEP
     if isinstance(value, list):
         weight = len(<list>value) // 2
-        for one in <list>value:
-            if isinstance(one, str):
-                weight += len(<str>one) // CHARACTERS_PER_STEP
+        for element in <list>value:
+            if isinstance(element, str):
+                weight += len(<str>element) // CHARACTERS_PER_STEP
         return weight
     if isinstance(value, (str, dict)):
         return len(value) // CHARACTERS_PER_STEP
@@ -44,7 +44,9 @@ cdef class RenderBudget:
     def enter(self, list output not None):
         outer = None
         if self.output is None:
-            self.left, self.rest, self.depth = self.between, self.most - self.between, 0
+            self.left = self.between
+            self.rest = self.most - self.between
+            self.depth = 0
         else:
             outer = self.output, self.counted, self.size, self.depth
         self.output, self.counted, self.size = output, 0, 0
@@ -62,7 +64,9 @@ cdef class RenderRun:
     cdef readonly list output
 
     def __init__(self, definitions not None, dot, mark):
-        self.definitions, self.dot, self.output = definitions, dot, []
+        self.definitions = definitions
+        self.dot = dot
+        self.output = []
         self.mark = object() if mark is None else mark
 
 
@@ -73,15 +77,22 @@ cdef class FunctionCallSite:
     cdef long long cost, rate
     cdef bint shows
 
-    def __init__(self, RenderBudget steps not None, function, look, failure, long long cost, long long rate, bint shows):
-        self.steps, self.function, self.look, self.failure = steps, function, look, failure
-        self.cost, self.rate, self.shows = cost, rate, shows
+    def __init__(
+        self, RenderBudget steps not None, function, look, failure, long long cost, long long rate, bint shows
+    ):
+        self.steps = steps
+        self.function = function
+        self.look = look
+        self.failure = failure
+        self.cost = cost
+        self.rate = rate
+        self.shows = shows
 
     def __call__(self, *arguments):
         cdef RenderBudget steps = self.steps
         cdef long long weight = 0
-        for one in arguments:
-            weight += weight_of(one)
+        for argument in arguments:
+            weight += weight_of(argument)
         steps.left -= self.cost + weight * self.rate
         if steps.left < 0:
             self.look()
@@ -91,8 +102,9 @@ cdef class FunctionCallSite:
             raise self.failure(error) from None
         if isinstance(result, (str, list)):
             steps.left -= weight_of(result)
-            if self.shows and len(result) >= CHARACTERS_PER_STEP and any([has_parts(one) for one in arguments]):
-                steps.left -= len(result) * STEPS_PER_PART
+            if self.shows and len(result) >= CHARACTERS_PER_STEP:
+                if any([has_parts(argument) for argument in arguments]):
+                    steps.left -= len(result) * STEPS_PER_PART
         return result
 
 
@@ -103,8 +115,12 @@ cdef class TemplateCallSite:
     cdef int depth_max
 
     def __init__(self, RenderBudget steps not None, name, missing, look, too_deep, int depth_max):
-        self.steps, self.name, self.missing, self.look = steps, name, missing, look
-        self.too_deep, self.depth_max = too_deep, depth_max
+        self.steps = steps
+        self.name = name
+        self.missing = missing
+        self.look = look
+        self.too_deep = too_deep
+        self.depth_max = depth_max
 
     cpdef check(self, RenderRun run):
         definition = run.definitions.get(self.name)

@@ -80,7 +80,9 @@ cdef str as_url(str text):
 
 cdef str as_start_of_url(str text):
     """Return the text if it begins with a usual scheme, which cannot run a script."""
-    return text if text.startswith("http://") or text.startswith("https://") else None
+    if text.startswith("http://") or text.startswith("https://"):
+        return text
+    return None
 
 
 ctypedef str (*Way)(str text)
@@ -92,16 +94,24 @@ cdef class Escaper:
     cdef object rest
 
     def __init__(self, str way not None, rest not None):
-        self.way = as_html if way == "html" else as_url if way == "url" else as_start_of_url
+        if way == "html":
+            self.way = as_html
+        elif way == "url":
+            self.way = as_url
+        else:
+            self.way = as_start_of_url
         self.rest = rest
 
     def __call__(self, *values):
-        cdef str found
+        cdef str escaped
         if len(values) == 1:
             value = values[0]
-            found = self.way(<str>value) if type(value) is str else str(value) if type(value) is int else None
-            if found is not None:
-                return found
+            if type(value) is str:
+                escaped = self.way(<str>value)
+            else:
+                escaped = str(value) if type(value) is int else None
+            if escaped is not None:
+                return escaped
         return self.rest(*values)
 
 
@@ -111,8 +121,8 @@ def html_escaped(str text not None):
 
 def joined(str separator not None, items not None, Py_ssize_t most):
     cdef Py_ssize_t size = 0
-    for one in items:
-        size += len(one) + len(separator)
+    for text in items:
+        size += len(text) + len(separator)
         if size - len(separator) > most:
             return None
     return PyUnicode_Join(separator, items)
