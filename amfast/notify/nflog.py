@@ -20,7 +20,7 @@ from amfast.notify.log_keys import Key, with_receiver
 from amfast.notify.pending_resolved import PendingResolved
 from amfast.notify.receiver_data import texts_in
 from amfast.notify.recoveries import Recoveries
-from amfast.notify.writer import signature, writer_of
+from amfast.notify.writer import is_later, signature, writer_of
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
@@ -375,7 +375,7 @@ class NotificationLog:
             entry = revealed(shared) if shared.receiver_data else shared
             logged = self._logged.get(key)
             old = None if logged is None else logged.entry
-            if (old is None or old.timestamp_ns < entry.timestamp_ns) and entry.expires_at_ns >= now_ns:
+            if (old is None or is_later(entry, old)) and entry.expires_at_ns >= now_ns:
                 self._note_omitted(key, logged, entry)
                 logged = self._store(key, entry, logged, shared)
                 self.persistence.add(logged.record)

@@ -38,6 +38,16 @@ def writer_of(entry: EntryFields) -> Writer:
     return Writer(name, at_ns or entry.timestamp_ns)
 
 
+def is_later(entry: EntryFields, other: EntryFields) -> bool:
+    """Whether an entry replaces another.
+
+    Two nodes that replace the same entry of a fast clock choose the same stamp. Their true times decide then.
+    """
+    if entry.timestamp_ns == other.timestamp_ns and entry.unknown and other.unknown:
+        return writer_of(entry).at_ns > writer_of(other).at_ns
+    return entry.timestamp_ns > other.timestamp_ns
+
+
 @lru_cache(64)
 def _read(unknown: bytes) -> tuple[str, int]:
     if not unknown.startswith(_TAG):

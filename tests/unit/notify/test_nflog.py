@@ -376,3 +376,20 @@ def test_the_notes_that_alertmanager_has_copied_into_its_entry_say_nothing_of_it
         assert log.notes_of(own._replace(unknown=b"")) == {}
 
     run_virtual(main)
+
+
+def test_nodes_that_both_replace_the_entry_of_a_fast_clock_agree_on_the_later_notification() -> None:
+    async def main(clock: VirtualClock) -> None:
+        fast, first, second = build(clock), build(clock), build(clock)
+        fast.record(KEY, {1}, (), HOUR_NS)
+        ahead = encode_entry(fast.peek(KEY)._replace(timestamp_ns=clock.now_ns() + HOUR_NS))
+        for name, log, firing in (("z", first, {2}), ("a", second, {3})):
+            log.sign_as(name)
+            log.merge(ahead)
+            log.record(KEY, firing, (), HOUR_NS)
+            await clock.sleep(20)
+        second.merge(first.marshal())
+        first.merge(second.marshal())
+        assert first.peek(KEY).firing == second.peek(KEY).firing == (3,)
+
+    run_virtual(main)
