@@ -382,7 +382,8 @@ def test_nodes_that_both_replace_the_entry_of_a_fast_clock_agree_on_the_later_no
     async def main(clock: VirtualClock) -> None:
         fast, first, second = build(clock), build(clock), build(clock)
         fast.record(KEY, {1}, (), HOUR_NS)
-        ahead = encode_entry(fast.peek(KEY)._replace(timestamp_ns=clock.now_ns() + HOUR_NS))
+        entry = fast.peek(KEY)._replace(timestamp_ns=clock.now_ns() + HOUR_NS)
+        ahead = encode_entry(entry, entry.expires_at_ns)
         for name, log, firing in (("z", first, {2}), ("a", second, {3})):
             log.sign_as(name)
             log.merge(ahead)
