@@ -72,6 +72,8 @@ class WorkQueue:
                 await self._run(self._jobs[0])
             except Exception as error:  # noqa: BLE001 - it is logged, and the other jobs are done
                 report_failure(error)
+            if not self._jobs:
+                return  # ``finish`` has emptied the queue meanwhile.
             self._jobs.popleft()
         self._emptied.set()
         self._on_done()

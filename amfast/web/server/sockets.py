@@ -61,7 +61,8 @@ async def bound(address: str) -> list[socket.socket]:
                 is_optional = host is None and error.errno in _NOT_THERE and family != socket.AF_INET
                 if not is_optional:
                     raise
-            port = sockets[0].getsockname()[1]
+            else:
+                port = sockets[0].getsockname()[1]
     except OSError as error:
         for sock in sockets:
             sock.close()

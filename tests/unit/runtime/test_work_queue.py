@@ -41,3 +41,20 @@ def test_a_queue_that_stops_still_does_all_steps() -> None:
         assert (done, queue.is_done) == ([1, 2, 3], True)
 
     run_virtual(main)
+
+
+def test_a_job_that_is_finished_at_once_while_it_runs_is_done_once_and_fails_nothing(caplog):
+    async def main(clock):
+        queue, steps = WorkQueue(clock), []
+
+        async def job():
+            await clock.sleep(2)
+            steps.append("done")
+
+        queue.add(job)
+        await clock.sleep(1)
+        queue.finish()
+        await clock.sleep(5)
+        assert (steps, caplog.text) == (["done"], "")
+
+    run_virtual(main)
