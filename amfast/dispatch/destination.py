@@ -1,4 +1,7 @@
-"""Caches where alerts go, for all alerts that are the same to the routing tree."""
+"""Caches the routes of alerts that are the same to the routing tree.
+
+The destinations of notifications are in ``model/pace.py``.
+"""
 
 from __future__ import annotations
 

@@ -100,7 +100,7 @@ class FlushedGroup(Protocol):
         ...
 
     def flush_by(self, time_us: int, /) -> None:
-        """Flush again at a monotonic time, unless the next flush comes sooner."""
+        """Flush again at a monotonic time, unless the next flush comes sooner. That one then has to ask anew."""
         ...
 
     @property
@@ -213,6 +213,7 @@ class Flush(NamedTuple):
     """The hashes of the alerts for which the flush is out of turn; empty for a flush that is for all integrations.
 
     An integration that has got all these alerts since the last regular flush is passed over.
+    A flush that ``flush_by`` has asked for is out of turn too, but is for all integrations.
     """
     maybe_inhibited: frozenset[int] = frozenset()
     """The hashes of alerts whose inhibiting alert may not have been received since the start."""

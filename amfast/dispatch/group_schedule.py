@@ -2,6 +2,10 @@
 
 An alert that joins a group normally waits for the next regular flush. It need not if the group *awaits* it
 (``group_state.py``), if it flaps so that no regular flush sees it (``blips.py``), or if it reaches a ``min_age``.
+
+Other parts ask too: for an escalation (``notify/min_age.py``), at the end of a cold start
+(``notify/stages.py``), for restored alerts (``notify/alert_choice.py``, ``notify/delivery.py``) and when a mute
+ends (``daemon/brief_mutes.py``). All reach ``GroupTimer.ask_for``, which keeps only the earliest time.
 """
 
 from __future__ import annotations
@@ -106,7 +110,11 @@ class GroupSchedule:
         self._running: tuple[RunningFlush, ...] = ()
         """The latest comes last. The others deliver."""
         self._fired = NO_HASHES
-        """The hashes of the firing alerts of the last flush for all, once one has ended while a notification waited."""
+        """The hashes that become ``Flush.only_for`` at an ``Awaited.EXTRA_FLUSH``.
+
+        When an alert ends while its notification waits, they are set to the firing alerts of the latest flush.
+        :meth:`flush_for` adds those whose mute has ended.
+        """
         self._blips = NO_BLIPS
         self._key = ""
         self._labels: Labels | None = None
@@ -166,7 +174,7 @@ class GroupSchedule:
         return self._fired if is_extra else NO_HASHES
 
     def on_older_incidents(self) -> None:
-        """Flush now if the group has yet to escalate, because the time that it has asked for may be too late."""
+        """Incidents have turned out to be older: flush now if the group has yet to escalate, as that may be due."""
         if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
             self.flush_by(self._shared.context.clock.monotonic_us())
 

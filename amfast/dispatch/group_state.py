@@ -38,7 +38,7 @@ class Awaited(Enum):
 
     NONE = auto()
     RELAPSE = auto()
-    """An alert has ended while its notification waited, and may fire again."""
+    """An alert has ended while its notification waited, and may fire again. No resolution need have been sent."""
     SUCCESSOR = auto()
     """All alerts have ended while their notification waited, so any alert that fires next is awaited."""
     EXTRA_FLUSH = auto()

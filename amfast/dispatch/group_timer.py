@@ -108,11 +108,12 @@ class GroupTimer:
         return self._asked_us is not None
 
     def was_asked_for(self, due_us: int) -> bool:
-        """Whether the flush that is due at a time is out of turn."""
+        """Whether the flush that is due at a time was asked for. It may be a regular one too: see :meth:`is_extra`."""
         return self._asked_us is not None and self._asked_us <= due_us
 
     def is_extra(self, due_us: int) -> bool:
         """Whether the flush that begins was asked for, and is not also the one of a regular time."""
+        # ``tick`` has already moved ``self.due_us`` on to the next regular time.
         asked_us = self._asked_us
         return asked_us is not None and asked_us <= due_us and self.due_after(asked_us - 1) == self.due_us
 

@@ -1,7 +1,9 @@
 """Declares each kind of entry of the history, with the traits by which it is stored, selected, merged and counted.
 
-A new kind takes a line in ``TRAITS`` and an event that makes it. Its sentence goes into ``tool/history.py`` and the
-web UI, and its name into ``web/openapi.yml``.
+A new kind takes a line in ``TRAITS`` and an event that makes it. Its sentence goes into ``tool/history.py`` and
+``page/history/notifications.js``, and its name into ``page/history/history.js``, ``web/openapi.yml``,
+docs/api.md and docs/history.md. For ``Subject.NODE`` the event is ``NodeChanged``. A kind with ``apart_ns``
+needs a field ``member``, or a branch in ``_sighting`` (``history/sightings.py``).
 """
 
 from __future__ import annotations
@@ -54,6 +56,7 @@ TRAITS: Final = {
     "started": Traits(Subject.NODE),
     "stopped": Traits(Subject.NODE),
     "reloaded": Traits(Subject.NODE),
+    # Another member has gone, or has come after this node had settled.
     "lost": Traits(Subject.NODE, "", _NOTICE_NS),
     "joined": Traits(Subject.NODE, "", _NOTICE_NS),
     "damaged": Traits(Subject.NODE),

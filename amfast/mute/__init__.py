@@ -18,6 +18,9 @@ alerts which it names (``silence_kinds.py``).
 The store reports each alert that may be a source when it begins to fire or is resolved. Sources and targets are filed
 by the sides of the rules that they match (``rule_sides.py``), and by their values of the ``equal`` labels
 (``inhibition_buckets.py``). So a target finds its sources by a look-up, and only their ends have to be checked.
+The *verdict* names only the first rule that applies, whose ``name`` may be empty. A flush asks once for each
+*cohort*, the alerts that no rule can tell apart, and again after each wait. Lists and explain ask too, so muted
+alerts are counted in ``notify/pipeline.py`` and not here.
 
 **In doubt an alert is not muted.** A match that exceeds its budget goes on in a thread. A flush waits 10 s for it, and
 then notifies.

@@ -104,12 +104,12 @@ class Inhibitor:
 
     @property
     def sources(self) -> MatcherIndex[int]:
-        """The sources of the rules by what they need."""
+        """The index of the rules' source matchers."""
         return self._sides.by_source
 
     @property
     def targets(self) -> MatcherIndex[int]:
-        """The targets of the rules by what they need."""
+        """The index of the rules' target matchers."""
         return self._sides.by_target
 
     def can_inhibit(self, labels: Labels) -> bool:

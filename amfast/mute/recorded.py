@@ -36,10 +36,13 @@ class LastMutes:
 
     def __init__(self) -> None:
         self._last: LargeDict[int, int] = LargeDict()
-        """By the key of an alert, a digest of the cause and of its start. The mute of another firing is news."""
+        """By the key of an alert, the cause XOR the alert's start. The mute of another firing is news."""
 
     def news(self, cohort: Cohort, cause: int) -> Cohort:
-        """Those of some alerts that this cause has not muted last time."""
+        """Remember the cause for some alerts, and give those for which it is new.
+
+        A cause is the fingerprint of the inhibiting alert, or a hash of the ids of the silences.
+        """
         if len(self._last) >= REMEMBERED_MAX:
             self._last = LargeDict()
         last = self._last
@@ -189,6 +192,7 @@ class RecordingInhibitor:
     def _record(
         self, alerts: Alerts, cohort: Cohort, verdict: Verdict, resolved_hashes: frozenset[int]
     ) -> None:
+        """Tell the event recorder (``record``) each time, and the history (``keep``) only what is new."""
         record, keep = self._recording.record, self._recording.keep
         rule = verdict[0]
         source = verdict[1].fingerprint

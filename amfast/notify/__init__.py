@@ -18,6 +18,10 @@ position in line (``outbox.py``). Resolved alerts stay in the group until every 
 **An alert can end before anybody was notified of it** (``missed.py``). If it was waiting for its turn, it is sent last,
 as resolved. If the service was down all the while, it goes to the history and to the fallback (``fallback.py``).
 
+**An acknowledged alert is dropped like a silenced one**, but noted in ``Flush.acknowledged``, from where each
+integration takes it back (``alert_choice.py``). It is a reason to notify when it resolves, or fires again after
+that (``relapses.py``). The notification has such a *relapse* as ``Need.RELAPSED`` (``message.py``).
+
 An example. A Teams workflow takes 25 messages in 300 s and drops the rest without an error, so its rate is kept in
 advance, and 5 of the 25 are reserved. Three nodes get the same alerts.
 

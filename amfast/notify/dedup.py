@@ -38,7 +38,7 @@ class Due(NamedTuple):
     is_repeat_due: bool = False
     """Whether the repeat interval is over, whatever else the reason is."""
     returned: frozenset[int] = frozenset()
-    """The hashes of alerts that the entry has as firing, but from an earlier incident."""
+    """The hashes of alerts that the entry has as firing, but that have ended since and are news again."""
     reminders: frozenset[int] = frozenset()
     """The hashes of the firing alerts whose acknowledgement has ended since the entry."""
 

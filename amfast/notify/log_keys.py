@@ -2,7 +2,7 @@
 
 A notification is logged under its group and its integration. Whatever else has to survive a restart and reach the
 peers is an entry too, under a name that no receiver has, such as ``pager (outage)``. These names are on disk and are
-read by other releases, so none may change.
+read by other releases, so none may change. ``rate_log.py`` has one more, ``(rate)``.
 """
 
 from __future__ import annotations

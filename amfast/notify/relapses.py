@@ -5,7 +5,8 @@ a fallback would hold it back, and leave "resolved" as the last word. So these t
 
 The next message replaces a group's entry in the notification log, so each node saves the replaced ones
 (``recoveries.py``). An acknowledgement may outlast all nodes, so the recoveries of its alerts are also in a second
-entry, which Alertmanager carries along.
+entry, which Alertmanager carries along. A *recovery* is a resolution that was notified. That entry borrows the
+format of the *readings* of ``ages.py``, and uses only their time.
 
 An integration without ``send_resolved`` has no relapses of its own. But its fallback may have got an alert as firing
 during an outage, and later as resolved. That is then the latest word that people have, so the integration gets the
@@ -62,8 +63,8 @@ def relapsed(
 ) -> frozenset[int]:
     """The acknowledged alerts that fire, although the integration's last message may have had them as resolved.
 
-    Only a receiver that ``is_first`` to be notified gets every incident. A lead and a fallback are owed no relapse of
-    an earlier one.
+    A receiver ``is_first`` if it has no ``min_age`` and is not notified as a fallback. For the others, a resolution
+    counts only if it was sent during the alert's present incident.
     """
     owed = owed_to_fallback(nflog, key, acknowledged) | overlooked(nflog, key, acknowledged)
     if (entry := nflog.peek(key)) is not None:

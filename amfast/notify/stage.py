@@ -21,7 +21,10 @@ class Muter(Protocol):
         ...
 
     async def muted(self, alerts: Alerts, now_ns: int, /, *, is_recorded: bool) -> list[int]:
-        """The positions of the alerts that are muted at a time, in order."""
+        """The positions of the alerts that are muted at a time, in order.
+
+        ``is_recorded`` is false for explain, and for real flushes while history and recorder are both off.
+        """
         ...
 
     async def muted_spans(
@@ -82,7 +85,7 @@ class Muters(NamedTuple):
 
 
 class Stage(ABC):
-    """Lets some alerts of a flush pass. If none passes, the flush ends with success.
+    """Lets some alerts of a flush pass. Even if none passes, an acknowledged one may be sent (``has_muted_news``).
 
     Explain runs the same objects for flushes that are yet to come. So a stage takes the time from the flush, changes
     nothing except through ``flush.group`` and the context of its pipeline, and records events only if the flush has a

@@ -39,9 +39,9 @@ The wait doubles while announcements follow each other and bring nothing new, as
 """
 RETRY_S: Final = 1.0
 RENEWALS_BYTES_MAX: Final = 8 << 20
-"""If more questions than this wait for a slow member, a scan of all its alerts replaces them."""
+"""If more bytes of renewals than this wait for a slow member, a scan of all its alerts replaces them."""
 CHECKS_BEFORE_SCAN: Final = 2, 64
-"""A scan follows when the digests differ at so many checks in a row. The number doubles while scans do not help."""
+"""The least and the most checks in a row with differing digests before a scan. Each such scan doubles the number."""
 
 _DIFFERENCES_MAX: Final = 2 * CHECKS_BEFORE_SCAN[1]
 _RECORD_BYTES_MIN: Final = 14
@@ -57,6 +57,7 @@ class SharingCounts:
     received_bytes: int = 0
     failures: int = 0
     scans: int = 0
+    """Counted by a change of the epoch, so without the scans of a node that has fallen behind the log."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -234,7 +235,7 @@ class Link:
         context = self._context
         is_check = self._is_check
         if self._must_scan and self._position.scanned == NO_SCAN:  # A scan that goes on is finished first.
-            self._position = ReadPosition()
+            self._position = ReadPosition()  # No member has the epoch 0, so it answers with a scan.
             self._must_scan = False
         self._must_pull = self._is_announced = self._is_check = False
         asked_us = context.clock.monotonic_us()
