@@ -61,20 +61,20 @@ def answering(
     while True:
         try:
             page = _Page(question, nodes, now_ns, is_alone=len(nodes) + len(unasked) == 1)
-            entries, following = yield from page.made()
+            entries, following = yield from page.build()
             extents = yield from page.extents()
             break
         except _LeftOutError as error:
             unasked += error.unasked
-            nodes = [node for node in nodes if all(node != one.node for one in error.unasked)]
-    more: dict[str, object] = {"next": following and str(following)}
+            nodes = [node for node in nodes if all(node != absent.node for absent in error.unasked)]
+    trailer: dict[str, object] = {"next": None if following is None else str(following)}
     period = Span(question.since_ns, question.until_ns)
     if question.matchers or question.receiver or question.group_id:
         extents = {node: extent.for_filter() for node, extent in extents.items()}
-    more["coverage"] = coverage_of(extents, unasked, period, now_ns).as_json()
+    trailer["coverage"] = coverage_of(extents, unasked, period, now_ns).as_json()
     if nodes[0]:
-        more["cluster"] = coverage(nodes[0], nodes, unasked)
-    return b'{"entries":[%b],%b\n' % (b",".join(entries), encode(more)[1:].encode("utf-8", "replace"))
+        trailer["cluster"] = coverage(nodes[0], nodes, unasked)
+    return b'{"entries":[%b],%b\n' % (b",".join(entries), encode(trailer)[1:].encode("utf-8", "replace"))
 
 
 class _Page:
@@ -84,13 +84,13 @@ class _Page:
         self._is_alone = is_alone
         self._question = question
         self._nodes = nodes
-        self._own = nodes[0]
+        self._own_node = nodes[0]
         self._details: dict[tuple[int, int], str] = {}
         """This has the JSON of alerts by their hash and the time of an entry."""
         self._labels: dict[str, Any] = {}
         """These are the labels of alerts that inhibit others, by fingerprint."""
 
-    def made(self) -> Asking[tuple[list[bytes], Position | None]]:
+    def build(self) -> Asking[tuple[list[bytes], Position | None]]:
         """Return the JSON of each entry, and the position at which the next page begins."""
         before = self._question.before
         if isinstance(before, int):
@@ -105,19 +105,21 @@ class _Page:
         size = 0
         for line in shown:
             if size < PAGE_BYTES_MAX:
-                written.append(self._written(*line))
+                written.append(self._entry_json(*line))
                 size += len(written[-1])
-        return written, lines[len(written) - 1].entry.position if len(written) < len(lines) else following
+        if len(written) < len(lines):
+            following = lines[len(written) - 1].entry.position
+        return written, following
 
     def _position_of(self, entry_id: int) -> Asking[Position | None]:
-        """Find the entry with an id. A number of this node's is None once its entry is gone."""
+        """Find the entry with an id. Returns None if the id numbers an entry of this node that is gone."""
         if entry_id < CLUSTER_ID_MIN:
-            locate = {self._own: lookups.Locate(entry_id, self._own)}
-            return (yield from self._ask(locate, lookups.position_in))[self._own]
+            locate = {self._own_node: lookups.Locate(entry_id, self._own_node)}
+            return (yield from self._ask(locate, lookups.position_in))[self._own_node]
         since_ns = entry_id // IDS_A_TIME * IDS_A_TIME
         question = HistoryQuery(since_ns=since_ns, until_ns=since_ns + IDS_A_TIME, limit=WEIGHT_MAX, alerts=0)
-        asked = {node: lookups.Select(question, node, is_compared=False) for node in self._nodes}
-        selections = yield from self._ask(asked, lookups.selection_in)
+        selects = {node: lookups.Select(question, node, is_compared=False) for node in self._nodes}
+        selections = yield from self._ask(selects, lookups.selection_in)
         positions = [entry.position for entries, _ in selections.values() for entry in entries]
         fitting = (position for position in positions if position.entry_id == entry_id)
         return min(fitting, default=Position(since_ns, 0))
@@ -128,22 +130,23 @@ class _Page:
             self._extents = yield from self._ask(dict.fromkeys(self._nodes, lookups.Measure()), extent_in)
         return self._extents
 
-    def _ask(self, asked: Mapping[str, lookups.Lookup], read: Callable[[bytes], T]) -> Asking[dict[str, T]]:
-        replies = yield {node: lookups.request_for(lookup) for node, lookup in asked.items()}
-        found, unasked = {}, []
+    def _ask(self, by_node: Mapping[str, lookups.Lookup], read: Callable[[bytes], T]) -> Asking[dict[str, T]]:
+        replies = yield {node: lookups.request_for(lookup) for node, lookup in by_node.items()}
+        answers = {}
+        unasked = []
         for node, reply in replies.items():
             try:
                 if isinstance(reply, Unasked):
                     unasked.append(reply)
                 else:
-                    found[node] = read(reply)
+                    answers[node] = read(reply)
             except NONSENSE:
-                if node == self._own:
+                if node == self._own_node:
                     raise
                 unasked.append(Unasked(node, NOT_UNDERSTOOD))
         if unasked:
             raise _LeftOutError(unasked)
-        return found
+        return answers
 
     # Merging
 
@@ -152,11 +155,11 @@ class _Page:
         lines: list[_Line] = []
         for _ in range(ROUNDS_MAX):
             question = replace(self._question, before=before)
-            asked = {node: lookups.Select(question, node, len(self._nodes) > 1) for node in self._nodes}
-            selections = yield from self._ask(asked, lookups.selection_in)
+            selects = {node: lookups.Select(question, node, len(self._nodes) > 1) for node in self._nodes}
+            selections = yield from self._ask(selects, lookups.selection_in)
             # Before the last entry of a node that has more, the entries of that node are not known yet.
             before = max(
-                (found[-1].position for found, has_more in selections.values() if has_more), default=None
+                (entries[-1].position for entries, has_more in selections.values() if has_more), default=None
             )
             lines += yield from self._seen_first(_merged(selections, before))
             weight = sum([line.entry.weight for line in lines])
@@ -166,29 +169,29 @@ class _Page:
 
     def _seen_first(self, lines: list[_Line]) -> Asking[list[_Line]]:
         """Leave out what another node has recorded before."""
-        shared = [line for line in lines if is_seen_by_many(line.entry.kind, line.entry.members)]
+        shared = [line for line in lines if is_seen_by_many(line.entry.kind, line.entry.fields)]
         if len(self._nodes) == 1 or not shared:
             return lines
         extents = yield from self.extents()
         catching_up = {node: times_of_catching_up(node, extents) for node in self._nodes}
         reaches_ns = {id(entry): reach_ns(entry, catching_up[node]) for node, entry in shared}
-        wanted = wanted_for((entry, reaches_ns[id(entry)]) for _, entry in shared)
-        if not wanted.alerts:
+        needed = wanted_for((entry, reaches_ns[id(entry)]) for _, entry in shared)
+        if not needed.alerts:
             return lines
         sightings = Sightings()
-        for node, found in (
-            yield from self._ask(dict.fromkeys(self._nodes, wanted), lookups.sightings_in)
-        ).items():
-            sightings.add(node, found)
-        yield from self._overrule(sightings, lines, wanted)
-        left = []
+        by_node = yield from self._ask(dict.fromkeys(self._nodes, needed), lookups.sightings_in)
+        for node, records in by_node.items():
+            sightings.add(node, records)
+        yield from self._overrule(sightings, lines, needed)
+        remaining = []
         for node, entry in lines:
             back_ns = reaches_ns.get(id(entry))
-            if (rest := entry if back_ns is None else sightings.first_seen(node, entry, back_ns)) is not None:
-                left.append(_Line(node, rest))
-        return left
+            rest = entry if back_ns is None else sightings.first_seen(node, entry, back_ns)
+            if rest is not None:
+                remaining.append(_Line(node, rest))
+        return remaining
 
-    def _overrule(self, sightings: Sightings, lines: list[_Line], wanted: Wanted) -> Asking[None]:
+    def _overrule(self, sightings: Sightings, lines: list[_Line], needed: Wanted) -> Asking[None]:
         """Leave out what is only the view of a node that was away. Mostly all nodes agree, and none is asked."""
         extents = yield from self.extents()
         disputed = {
@@ -198,9 +201,9 @@ class _Page:
             for alert in sightings.disputed(node, entry, extents)
         }
         if disputed:
-            since = dict(zip(wanted.alerts, wanted.since_ns, strict=True))
-            asked = Trace(list(disputed), [since[alert] for alert in disputed])
-            courses = yield from self._ask(dict.fromkeys(self._nodes, asked), lookups.courses_in)
+            since = dict(zip(needed.alerts, needed.since_ns, strict=True))
+            lookup = Trace(list(disputed), [since[alert] for alert in disputed])
+            courses = yield from self._ask(dict.fromkeys(self._nodes, lookup), lookups.courses_in)
             for node, alert, change in own_views(courses, extents, self._now_ns):
                 sightings.overrule(node, alert, change)
 
@@ -226,17 +229,19 @@ class _Page:
             )
         everything = set().union(*by_node.values())
         sources = {
-            str(line.entry.members["by"]["fingerprint"]) for line in lines if line.entry.kind == "inhibited"
+            str(line.entry.fields["by"]["fingerprint"]) for line in lines if line.entry.kind == "inhibited"
         }
         self._details = {key: text for key, text in self._details.items() if key in everything}
         size = sum(map(len, set(self._details.values())))
-        for node, wanted in (*by_node.items(), *[(node, everything - by_node[node]) for node in by_node]):
+        second_round = [(node, everything - by_node[node]) for node in by_node]
+        for node, needed in (*by_node.items(), *second_round):
             has_more = True
-            while has_more and (wanted - self._details.keys() or sources - self._labels.keys()):
+            while has_more and (needed - self._details.keys() or sources - self._labels.keys()):
                 if size >= PAGE_BYTES_MAX:
                     return False
-                keys = list(wanted - self._details.keys())
-                alerts, times = [alert for alert, _ in keys], [at_ns for _, at_ns in keys]
+                keys = list(needed - self._details.keys())
+                alerts = [alert for alert, _ in keys]
+                times = [at_ns for _, at_ns in keys]
                 lookup = Describe(alerts, list(sources - self._labels.keys()), times)
                 replies = yield from self._ask({node: lookup}, partial(lookups.details_in, lookup))
                 details, labels, has_more = replies[node]
@@ -246,27 +251,28 @@ class _Page:
                 has_more = has_more and bool(details or labels)
         return True
 
-    def _written(self, node: str, entry: Selected) -> bytes:
-        members = {
+    def _entry_json(self, node: str, entry: Selected) -> bytes:
+        fields = {
             "id": str(entry.number if self._is_alone else entry.position.entry_id),
             "at": format_ms(Time(entry.position.at_ns)),
             "event": entry.kind,
-        } | entry.members
+        } | entry.fields
         # Every node records the changes of all silences, and only one of them has made each.
-        if members.pop("here", entry.kind != "silence") and node:
-            members.setdefault("node", node)
+        if fields.pop("here", entry.kind != "silence") and node:
+            fields.setdefault("node", node)
         if entry.kind == "inhibited":
-            members["by"] = members["by"] | {"labels": self._labels.get(members["by"]["fingerprint"], {})}
-        if "fromLog" in members:
-            members["annotationsOf"] = "start"
-        members.pop(IS_SAFE, None)
-        sent = members.pop(SENT, None)
-        listed = [
-            _alert(entry, as_sent(details, alert, sent) if sent else details, state)
-            for alert, state in zip(entry.alerts[: self._question.alerts], entry.states, strict=False)
-            if (details := self._details.get((alert, entry.position.at_ns)))
-        ]
-        return f'{encode(members)[:-1]},"alerts":[{",".join(listed)}]}}'.encode("utf-8", "replace")
+            fields["by"] = fields["by"] | {"labels": self._labels.get(fields["by"]["fingerprint"], {})}
+        if "fromLog" in fields:
+            fields["annotationsOf"] = "start"
+        fields.pop(IS_SAFE, None)
+        sent = fields.pop(SENT, None)
+        listed = []
+        for alert, state in zip(entry.alerts[: self._question.alerts], entry.states, strict=False):
+            if details := self._details.get((alert, entry.position.at_ns)):
+                if sent:
+                    details = as_sent(details, alert, sent)
+                listed.append(_alert(entry, details, state))
+        return f'{encode(fields)[:-1]},"alerts":[{",".join(listed)}]}}'.encode("utf-8", "replace")
 
 
 def _merged(selections: Mapping[str, tuple[list[Selected], bool]], last: Position | None) -> list[_Line]:
@@ -274,18 +280,18 @@ def _merged(selections: Mapping[str, tuple[list[Selected], bool]], last: Positio
 
     If several have acted, it is the first by name, which :class:`Sightings` takes for the earliest too.
     """
-    found: dict[Position, _Line] = {}
+    by_position: dict[Position, _Line] = {}
     for node, (entries, _) in sorted(selections.items()):
         for entry in entries:
-            known = found.get(entry.position)
-            is_better = known is None or (_is_first_hand(entry) and not _is_first_hand(known.entry))
+            rival = by_position.get(entry.position)
+            is_better = rival is None or (_is_first_hand(entry) and not _is_first_hand(rival.entry))
             if (last is None or entry.position >= last) and is_better:
-                found[entry.position] = _Line(node, entry)
-    return [found[position] for position in sorted(found, reverse=True)]
+                by_position[entry.position] = _Line(node, entry)
+    return [by_position[position] for position in sorted(by_position, reverse=True)]
 
 
 def _is_first_hand(entry: Selected) -> bool:
-    return bool(entry.members.get("here", entry.kind != "silence" and "fromLog" not in entry.members))
+    return bool(entry.fields.get("here", entry.kind != "silence" and "fromLog" not in entry.fields))
 
 
 def _alert(entry: Selected, details: str, state: int) -> str:
@@ -293,8 +299,9 @@ def _alert(entry: Selected, details: str, state: int) -> str:
     if entry.kind != "fired" and (routes_at := details.rfind(',"routes":[')) > 0:
         details = f"{details[:routes_at]}}}"
     if entry.kind in CHANGES:
-        cause = f',"endedBy":{encode(entry.members["endedBy"])}' if "endedBy" in entry.members else ""
+        cause = f',"endedBy":{encode(entry.fields["endedBy"])}' if "endedBy" in entry.fields else ""
         return f'{details[:-1]},"{TRAITS[entry.kind].alert_time}":"{format_ms(Time(state))}"{cause}}}'
     if entry.kind in NOTIFICATIONS:
-        return f'{details[:-1]},"state":"{"firing" if state else "resolved"}"}}'
+        state_name = "firing" if state else "resolved"
+        return f'{details[:-1]},"state":"{state_name}"}}'
     return details

@@ -35,8 +35,8 @@ class ClusterHistory:
 
     async def answer(self, question: HistoryQuery) -> bytes:
         """Return a page of entries as JSON. Raises NoHistory and TooMuch."""
-        others, unasked = ([], []) if self._members is None else self._members.others()
-        steps = answering(question, [self._name, *others], self._history.now_ns(), unasked)
+        peers, unasked = ([], []) if self._members is None else self._members.others()
+        steps = answering(question, [self._name, *peers], self._history.now_ns(), unasked)
         replies: Replies | None = None
         while True:
             requests = await self._history.in_thread(partial(_step, steps, replies))
@@ -46,35 +46,38 @@ class ClusterHistory:
 
     async def count(self, question: Counting) -> dict[str, object]:
         """Return the JSON of what all nodes have counted. Raises NoHistory and TooMuch."""
-        others, unasked = ([], []) if self._members is None else self._members.others()
-        nodes, now_ns = [self._name, *others], self._history.now_ns()
+        peers, unasked = ([], []) if self._members is None else self._members.others()
+        nodes = [self._name, *peers]
+        now_ns = self._history.now_ns()
         extents = _read(await self._ask(dict.fromkeys(nodes, request_for(Measure()))), extent_in, unasked)
         question = question._replace(turns_ns=turns_within(question, extents.values()))
-        asked = {node: question._replace(catching_up=times_of_catching_up(node, extents)) for node in extents}
-        replies = await self._ask({node: request_for(lookup) for node, lookup in asked.items()})
-        counts = _read(replies, partial(counts_in, question), unasked)
-        counted = {
-            node: extents[node].without_before(since_ns if since_ns > question.since_ns else 0)
-            for node, (since_ns, *_) in counts.items()
+        by_node = {
+            node: question._replace(catching_up=times_of_catching_up(node, extents)) for node in extents
         }
+        replies = await self._ask({node: request_for(lookup) for node, lookup in by_node.items()})
+        counts = _read(replies, partial(counts_in, question), unasked)
+        counted = {}
+        for node, (since_ns, *_) in counts.items():
+            uncounted_until_ns = since_ns if since_ns > question.since_ns else 0
+            counted[node] = extents[node].without_before(uncounted_until_ns)
         if question.matchers:
             counted = {node: extent.for_filter() for node, extent in counted.items()}
         period = Span(question.since_ns, question.until_ns)
         covered = coverage_of(counted, unasked, period, now_ns)
-        more = {"coverage": covered.as_json()}
+        trailer = {"coverage": covered.as_json()}
         if self._name:
-            more["cluster"] = coverage(self._name, counts, unasked)
-        return merged(question, list(counts.values()), covered.since_ns) | more
+            trailer["cluster"] = coverage(self._name, counts, unasked)
+        return merged(question, list(counts.values()), covered.since_ns) | trailer
 
     async def _ask(self, requests: dict[str, bytes]) -> Replies:
-        own = requests.pop(self._name, None)
+        own_request = requests.pop(self._name, None)
         replies: dict[str, bytes | Unasked] = {}
         asking = None
         if requests and self._members is not None:
             asking = asyncio.ensure_future(self._members.ask(KIND, requests))
         try:
-            if own is not None:
-                replies[self._name] = await self._history.serve(own)
+            if own_request is not None:
+                replies[self._name] = await self._history.serve(own_request)
             return replies if asking is None else replies | await asking
         finally:
             if asking is not None:

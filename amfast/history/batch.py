@@ -15,7 +15,7 @@ class EventRow(NamedTuple):
     kind: str
     group: GroupInfo | None
     details: str
-    """This text has JSON members, each preceded by a comma."""
+    """This text has JSON fields, each preceded by a comma."""
     alerts: Sequence[int] = ()
     """These are the hashes of the alerts. A notification lists only its firing ones here."""
     resolved: Sequence[int] = ()

@@ -13,7 +13,7 @@ from typing import Final
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import LAST_NS, HistoryQuery, TooMuch
 from amfast.history.reading import EntriesRow, Reader
-from amfast.history.rows import members_of
+from amfast.history.rows import fields_of
 from amfast.matching.matcher import Matcher, MatcherError, MatcherMode, MatchType, parse_matchers
 from amfast.matching.matcher_index import MatcherIndex, fulfils_any
 from amfast.matching.regex import Pattern
@@ -53,15 +53,15 @@ class ChosenAlerts:
         self._lines_read = 0
         self._period = question.since_ns, question.until_ns
         self._misses = 0
-        """So often an alert was tried against a silence that does not match it."""
+        """How often an alert was tried against a silence that does not match it."""
         self.is_of_groups = bool(question.group_id or question.receiver)
         self.matching = _bounded(self._matching(question.matchers)) if question.matchers else None
         """These alerts fulfil the matchers. Without matchers this is None."""
         self.all = self.matching
         """These alerts fulfil the matchers and are in the selected groups. None stands for every alert."""
         if self.is_of_groups:
-            members = _bounded(chain(self._in_groups(), self._moved_into_groups()))
-            self.all = members if self.matching is None else members & self.matching
+            in_groups = _bounded(chain(self._in_groups(), self._moved_into_groups()))
+            self.all = in_groups if self.matching is None else in_groups & self.matching
 
     def read(self, count: int) -> None:
         """Count lines against the limit of the query."""
@@ -91,9 +91,9 @@ class ChosenAlerts:
         ]
         for row in self._reader.alerts_rows():
             text = row.text()
-            if all(one in text for one in needed):
+            if all(pair in text for pair in needed):
                 for alert, line in row.alerts(text):
-                    if all(one in line for one in needed) and not _is_ruled_out(line, marked):
+                    if all(pair in line for pair in needed) and not _is_ruled_out(line, marked):
                         self.read(1)
                         labels = labels_in(line)
                         if all(matcher.matches_filter(labels) for matcher in matchers):
@@ -105,8 +105,8 @@ class ChosenAlerts:
             for alert, line in row.alerts():
                 for tag in line.split(b"\t")[1:]:
                     if tag not in is_asked:
-                        its_id, receiver = tag.decode().split(" ", 1)
-                        is_asked[tag] = self.takes_group(its_id, json.loads(receiver))
+                        group_id, receiver = tag.decode().split(" ", 1)
+                        is_asked[tag] = self.takes_group(group_id, json.loads(receiver))
                     if is_asked[tag]:
                         yield alert
                         break
@@ -127,20 +127,23 @@ class ChosenAlerts:
                 if entry.group not in is_asked:
                     group = json.loads(entry.group)
                     is_asked[entry.group] = self.takes_group(group["id"], group["receiver"]["name"])
-                yield from entry.alerts if is_asked[entry.group] else ()
+                if is_asked[entry.group]:
+                    yield from entry.alerts
             later_rows = []
 
     @cached_property
     def group_ids(self) -> set[str]:
         """The groups that the alerts were in. The entry of a time interval may name only a group."""
-        alerts, blamed, tags = self.all or set(), self._reader.current, set()
+        alerts = self.all or set()
+        callers_row = self._reader.current
+        tags = set()
         for row in self._reader.alerts_rows():
             if not alerts.isdisjoint(row.hashes()):
                 self.read(len(row.hashes()))
                 tags.update(
                     [tag for alert, line in row.alerts() if alert in alerts for tag in line.split(b"\t")[1:]]
                 )
-        self._reader.current = blamed
+        self._reader.current = callers_row
         return {tag.decode().split(" ", 1)[0] for tag in tags}
 
     # What has happened around the alerts
@@ -151,8 +154,10 @@ class ChosenAlerts:
 
     @cached_property
     def _span(self) -> tuple[int, int]:
-        alerts, since_ns, oldest = self.all or set(), LAST_NS, None
-        blamed = self._reader.current
+        alerts = self.all or set()
+        since_ns = LAST_NS
+        oldest = None
+        callers_row = self._reader.current
         for row in self._reader.alerts_rows():
             if not alerts.isdisjoint(hashes := row.hashes()):
                 starts = zip(hashes, numbers(row.packed_since), strict=True)
@@ -161,25 +166,30 @@ class ChosenAlerts:
         if oldest is not None:
             since_ns = self._begin_ns(alerts, oldest, since_ns)
         until_ns = self._end_ns(set(alerts)) + AFTERMATH_NS
-        self._reader.current = blamed
+        self._reader.current = callers_row
         return since_ns, until_ns
 
     def _begin_ns(self, alerts: set[int], entry_number: int, starts_ns: int) -> int:
         """Return the first start of the alerts, or when one fired from that entry on, if that is earlier."""
         first = self._reader.entry(entry_number)
-        for row in self._reader.between(0 if first is None else first.at_ns, starts_ns):
-            for entry in row.entries() if not alerts.isdisjoint(numbers(unpack(row.changes))) else ():
+        since_ns = 0 if first is None else first.at_ns
+        for row in self._reader.between(since_ns, starts_ns):
+            if alerts.isdisjoint(numbers(unpack(row.changes))):
+                continue
+            for entry in row.entries():
                 if entry.kind == "fired" and not alerts.isdisjoint(entry.alerts):
                     starts_ns = min(starts_ns, entry.at_ns)
         return starts_ns
 
     def _end_ns(self, alerts: set[int]) -> int:
         """Return when the last of the alerts has ended, or the end of time if one fires."""
+        if not alerts:
+            return 0
         end_ns = 0
-        for row in self._reader.between(0, LAST_NS) if alerts else ():
-            for entry in (
-                reversed(row.entries()) if not alerts.isdisjoint(numbers(unpack(row.changes))) else ()
-            ):
+        for row in self._reader.between(0, LAST_NS):
+            if alerts.isdisjoint(numbers(unpack(row.changes))):
+                continue
+            for entry in reversed(row.entries()):
                 if entry.kind in CHANGES and not alerts.isdisjoint(entry.alerts):
                     if entry.kind == "fired":
                         return LAST_NS
@@ -218,17 +228,19 @@ class ChosenAlerts:
     def _by_silence(self) -> dict[str, list[int]]:
         """The alerts of each set of matchers that a silence of the asked time has, found with one index of them all."""
         index: MatcherIndex[str] = MatcherIndex()
-        blamed = self._reader.current
+        callers_row = self._reader.current
         for row in self._reader.between(*self._period):
             text = row.text()
-            for entry in row.entries(text) if b"\tsilence\t" in text else ():
-                for matcher_set in (
-                    members_of(entry)["silence"]["matchers"] if entry.kind == "silence" else ()
-                ):
+            if b"\tsilence\t" not in text:
+                continue
+            for entry in row.entries(text):
+                if entry.kind != "silence":
+                    continue
+                for matcher_set in fields_of(entry)["silence"]["matchers"]:
                     if matcher_set not in index and (matchers := _parsed(matcher_set)) is not None:
                         self.read(_LINES_A_SILENCE)
                         index.add(matcher_set, matchers)
-        self._reader.current = blamed
+        self._reader.current = callers_row
         by_silence: dict[str, list[int]] = defaultdict(list)
         for alert, line in self._lines():
             labels = labels_in(line)
@@ -241,28 +253,31 @@ class ChosenAlerts:
     @cached_property
     def _held(self) -> tuple[dict[int, Labels], _ByPair] | None:
         """The labels of the alerts, and the alerts that have each label; None if they are too many to hold."""
-        found: dict[int, Labels] = {}
+        labels: dict[int, Labels] = {}
         by_pair: _ByPair = defaultdict(list)
         size = 0
         for alert, line in self._lines():
             size += line.index(_ANNOTATIONS) + 100
             if size <= LABEL_BYTES_MAX:
-                found[alert] = labels_in(line)
-                for pair in found[alert].items():
+                labels[alert] = labels_in(line)
+                for pair in labels[alert].items():
                     by_pair[pair].append(alert)
-        return (found, by_pair) if size <= LABEL_BYTES_MAX else None
+        return (labels, by_pair) if size <= LABEL_BYTES_MAX else None
 
     def _lines(self) -> Iterator[tuple[int, bytes]]:
         """Yield each of the alerts with its latest line."""
-        left, blamed = set(self.all or ()), self._reader.current
+        remaining = set(self.all or ())
+        callers_row = self._reader.current
         for row in self._reader.alerts_rows():
-            if not left:
+            if not remaining:
                 break
-            for alert, line in () if left.isdisjoint(row.hashes()) else row.alerts():
-                if alert in left:
-                    left.remove(alert)
+            if remaining.isdisjoint(row.hashes()):
+                continue
+            for alert, line in row.alerts():
+                if alert in remaining:
+                    remaining.remove(alert)
                     yield alert, line
-        self._reader.current = blamed
+        self._reader.current = callers_row
 
 
 def _parsed(text: str) -> Sequence[Matcher] | None:
@@ -275,12 +290,12 @@ def _parsed(text: str) -> Sequence[Matcher] | None:
 
 def _bounded(alerts: Iterator[int]) -> set[int]:
     """Collect the alerts, each of which may come many times. Raises TooMuch."""
-    found: set[int] = set()
+    distinct: set[int] = set()
     while batch := set(islice(alerts, ALERTS_MAX + 1)):
-        found |= batch
-        if len(found) > ALERTS_MAX:
+        distinct |= batch
+        if len(distinct) > ALERTS_MAX:
             raise TooMuch
-    return found
+    return distinct
 
 
 def _is_ruled_out(line: bytes, marked: Sequence[tuple[bytes, Callable[[str], bool]]]) -> bool:

@@ -14,7 +14,7 @@ from amfast.history.extent import GAPS_MAX, Extent
 from amfast.history.extent_table import read_extent
 from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import Reader
-from amfast.history.rows import HistoryEntry, members_of
+from amfast.history.rows import HistoryEntry, fields_of
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time, format_ms
@@ -23,7 +23,7 @@ WORK_MAX: Final = 200_000
 """A node stops after this many entries, the newest first, and says how far back it has counted."""
 NOISIEST: Final = 20
 TURNS_MAX: Final = 200
-_ALERTS_A_WORK: Final = 10
+_ALERTS_PER_WORK_UNIT: Final = 10
 _MISSED_AFTER_NS: Final = 5 * NS
 """A member is not found to be lost any sooner."""
 _ARRIVAL_NS: Final = 60 * NS
@@ -61,29 +61,32 @@ class HistoryCounts(NamedTuple):
 
 def count(reader: Reader, question: Counting, keep_from_ns: int) -> HistoryCounts:
     """Count in this node's database. Raises TooMuch, and what the reader raises."""
-    wanted = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
+    chosen = ChosenAlerts(reader, HistoryQuery(question.matchers)).all
     began_ns = read_extent(reader).since_ns
     since_ns = max(question.since_ns, keep_from_ns, min(_first_ns(reader), began_ns))
-    tally, work = _Tally(question, _names(reader), _members(reader, question.groups)), 0
-    reunions, with_old_starts = _Reunions(), []
+    tally = _Tally(question, _names(reader), _group_indexes(reader, question.groups))
+    work = 0
+    reunions = _Reunions()
+    with_old_starts = []
     for row in reader.between(since_ns, question.until_ns):
         if work > WORK_MAX:
             since_ns = row.until_ns + 1
             break
         for entry in reversed(row.entries()):
             reunions.note(entry)
-            work += 1 + len(entry.alerts) // _ALERTS_A_WORK
+            work += 1 + len(entry.alerts) // _ALERTS_PER_WORK_UNIT
             is_asked = entry.kind in _SERIES and since_ns <= entry.at_ns < question.until_ns
             if is_asked and not entry.details.endswith(OVER) and (news := _news(entry, question.catching_up)):
                 if news.kind == "fired" and min(news.others) < news.at_ns - _MISSED_AFTER_NS:
                     with_old_starts.append(news)
                 else:
-                    tally.add(news, wanted)
+                    tally.add(news, chosen)
     for entry in with_old_starts:
         # A new node gets all alerts that fire already. Its predecessor may be gone, with the record of their starts.
-        inherited_ns = began_ns - _ARRIVAL_NS if 0 <= entry.at_ns - began_ns < FLUSH_NS else 0
+        is_node_new = 0 <= entry.at_ns - began_ns < FLUSH_NS
+        inherited_ns = began_ns - _ARRIVAL_NS if is_node_new else 0
         if news := _begun_since(entry, max(reunions.parted_ns(entry.at_ns), inherited_ns)):
-            tally.add(news, wanted)
+            tally.add(news, chosen)
     return HistoryCounts(since_ns, tally.series, tally.noisiest(), tally.groups)
 
 
@@ -101,9 +104,10 @@ def _news(entry: HistoryEntry, catching_up: Sequence[Span]) -> HistoryEntry | No
 
 def _begun_since(fired: HistoryEntry, since_ns: int) -> HistoryEntry | None:
     """Return an entry without the alerts that have an earlier start, or None if nothing remains."""
-    places = [place for place, start_ns in enumerate(fired.others) if not since_ns or start_ns >= since_ns]
-    alerts, starts_ns = [fired.alerts[at] for at in places], [fired.others[at] for at in places]
-    return fired._replace(alerts=alerts, others=starts_ns) if places else None
+    indexes = [index for index, start_ns in enumerate(fired.others) if not since_ns or start_ns >= since_ns]
+    alerts = [fired.alerts[index] for index in indexes]
+    starts_ns = [fired.others[index] for index in indexes]
+    return fired._replace(alerts=alerts, others=starts_ns) if indexes else None
 
 
 class _Reunions:
@@ -116,9 +120,9 @@ class _Reunions:
     def note(self, entry: HistoryEntry) -> None:
         """Take the entries, the newest first."""
         if entry.kind == "joined":
-            self._joined_ns[members_of(entry)["member"]] = entry.at_ns
+            self._joined_ns[fields_of(entry)["member"]] = entry.at_ns
         elif entry.kind == "lost":
-            joined_ns = self._joined_ns.pop(members_of(entry)["member"], 0)
+            joined_ns = self._joined_ns.pop(fields_of(entry)["member"], 0)
             if joined_ns and len(self._partings) < GAPS_MAX:
                 self._partings.append(Span(entry.at_ns, joined_ns))
 
@@ -130,22 +134,21 @@ class _Reunions:
 
 def times_of_catching_up(node: str, extents: Mapping[str, Extent]) -> list[Span]:
     """Return when a node had just joined or returned, while another one that was there before went on recording."""
-    others = [span for name, extent in extents.items() if name != node for span in extent.spans()]
+    peer_spans = [span for name, extent in extents.items() if name != node for span in extent.spans()]
     times = []
     for came_ns, _ in extents[node].spans():
-        if ends_ns := [span.until_ns for span in others if span.since_ns < came_ns < span.until_ns]:
+        if ends_ns := [span.until_ns for span in peer_spans if span.since_ns < came_ns < span.until_ns]:
             times.append(Span(came_ns, min(came_ns + FLUSH_NS, max(ends_ns))))
     return times
 
 
 def turns_within(question: Counting, extents: Collection[Extent]) -> list[int]:
     """Return the latest times within a question at which the record of one of several nodes begins or ends."""
-    edges_ns = {
-        edge_ns for extent in extents for span in extent.spans() for edge_ns in span if len(extents) > 1
-    }
-    return sorted(edge_ns for edge_ns in edges_ns if question.since_ns < edge_ns < question.until_ns)[
-        -TURNS_MAX:
-    ]
+    if len(extents) <= 1:
+        return []
+    edges_ns = {edge_ns for extent in extents for span in extent.spans() for edge_ns in span}
+    turns_ns = sorted(edge_ns for edge_ns in edges_ns if question.since_ns < edge_ns < question.until_ns)
+    return turns_ns[-TURNS_MAX:]
 
 
 def _first_ns(reader: Reader) -> int:
@@ -155,60 +158,69 @@ def _first_ns(reader: Reader) -> int:
 
 def _names(reader: Reader) -> dict[int, str]:
     """Return the alertname of each alert that has one. The history keeps the labels of a bounded number of alerts."""
-    found: dict[int, str] = {}
+    names: dict[int, str] = {}
     decoded: dict[bytes, str] = {}
     for row in reader.alerts_rows():
         for alert, line in row.alerts():
-            if alert not in found and (name := _NAME.search(line, 0, line.index(_ANNOTATIONS))):
+            if alert not in names and (name := _NAME.search(line, 0, line.index(_ANNOTATIONS))):
                 if (text := name[1]) not in decoded:
                     if len(text) > _NAME_CHARS_MAX:
                         continue
                     decoded[text] = json.loads(text)
-                found[alert] = decoded[text]
-    return found
+                names[alert] = decoded[text]
+    return names
 
 
-def _members(reader: Reader, groups: Sequence[str]) -> dict[int, frozenset[int]]:
-    """Return for each alert that was in some of the groups their places in the sequence."""
-    places = {its_id.encode(): place for place, its_id in enumerate(groups)}
-    found: dict[int, frozenset[int]] = {}
+def _group_indexes(reader: Reader, groups: Sequence[str]) -> dict[int, frozenset[int]]:
+    """Return for each alert that was in any of the groups the indexes of those in ``groups``."""
+    if not groups:
+        return {}
+    indexes = {group_id.encode(): index for index, group_id in enumerate(groups)}
+    by_alert: dict[int, frozenset[int]] = {}
     by_tags: dict[bytes, frozenset[int]] = {}
-    for row in reader.alerts_rows() if groups else ():
+    for row in reader.alerts_rows():
         for alert, line in row.alerts():
-            if (its := by_tags.get(tags := line.partition(b"\t")[2])) is None:
+            tags = line.partition(b"\t")[2]
+            if (in_groups := by_tags.get(tags)) is None:
                 ids = (tag.partition(b" ")[0] for tag in tags.split(b"\t"))
-                its = by_tags[tags] = frozenset(places[one] for one in ids if one in places)
-            if its:
-                found[alert] = its | found[alert] if alert in found else its
-    return found
+                in_groups = by_tags[tags] = frozenset(
+                    indexes[group_id] for group_id in ids if group_id in indexes
+                )
+            if in_groups:
+                by_alert[alert] = in_groups | by_alert[alert] if alert in by_alert else in_groups
+    return by_alert
 
 
 class _Tally:
-    def __init__(self, question: Counting, names: dict[int, str], members: dict[int, frozenset[int]]) -> None:
+    def __init__(
+        self, question: Counting, names: dict[int, str], group_indexes: dict[int, frozenset[int]]
+    ) -> None:
         self._question = question
         self._names = names
-        self._members = members
+        self._group_indexes = group_indexes
         self.groups = [[0] * question.steps for _ in question.groups]
         self.series = {name: [0] * question.steps for name in (*SERIES, _SENT)}
         self.series |= {name: [0] * (question.steps + len(question.turns_ns)) for name in _IN_PARTS.values()}
         self._fired: Counter[int] = Counter()
         self._notifications: Counter[str | None] = Counter()
 
-    def add(self, entry: HistoryEntry, wanted: set[int] | None) -> None:
-        question, is_notification = self._question, entry.kind in NOTIFICATIONS
-        alerts = entry.alerts if wanted is None else wanted.intersection(entry.alerts)
-        if wanted is not None and not alerts and (not is_notification or wanted.isdisjoint(entry.others)):
+    def add(self, entry: HistoryEntry, chosen: set[int] | None) -> None:
+        question = self._question
+        is_notification = entry.kind in NOTIFICATIONS
+        alerts = entry.alerts if chosen is None else chosen.intersection(entry.alerts)
+        if chosen is not None and not alerts and (not is_notification or chosen.isdisjoint(entry.others)):
             return
-        step, name = question.step_at(entry.at_ns), _SERIES[entry.kind]
+        step = question.step_at(entry.at_ns)
+        name = _SERIES[entry.kind]
         number = 1 if is_notification else max(len(alerts), 1)
         self.series[name][step] += number
         if name in _IN_PARTS:
             self.series[_IN_PARTS[name]][step + bisect_right(question.turns_ns, entry.at_ns)] += number
         if entry.kind == "fired":
             self._fired.update(filter(self._names.__contains__, alerts))
-            for places, fired in Counter(filter(None, map(self._members.get, alerts))).items():
-                for place in places:
-                    self.groups[place][step] += fired
+            for indexes, fired in Counter(filter(None, map(self._group_indexes.get, alerts))).items():
+                for index in indexes:
+                    self.groups[index][step] += fired
         elif entry.kind == "notified":
             self.series[_SENT][step] += _FROM_LOG not in entry.details
             self._notifications.update(set(map(self._names.get, alerts)))
@@ -223,7 +235,7 @@ class _Tally:
 
 
 def _worst(noises: Iterable[Noise]) -> list[Noise]:
-    return sorted(noises, key=lambda one: (-one.fired, -one.notifications, one.alertname))[:NOISIEST]
+    return sorted(noises, key=lambda noise: (-noise.fired, -noise.notifications, noise.alertname))[:NOISIEST]
 
 
 def counts_in(question: Counting, reply: bytes) -> HistoryCounts:
@@ -237,7 +249,7 @@ def counts_in(question: Counting, reply: bytes) -> HistoryCounts:
             name: [int(series[name][part]) for part in parts] for name in _IN_PARTS.values() if name in series
         },
         [Noise(str(name), *map(int, numbers)) for name, *numbers in noisiest[:NOISIEST]],
-        [[int(groups[place][step]) for step in steps] for place in range(len(question.groups))],
+        [[int(groups[index][step]) for step in steps] for index in range(len(question.groups))],
     )
 
 
@@ -246,34 +258,40 @@ def merged(question: Counting, counts: Sequence[HistoryCounts], covered_ns: int 
 
     A record is whole only from ``covered_ns`` on, although it may have older notifications of peers.
     """
-    known_ns = max(covered_ns, min(its.since_ns for its in counts))
+    known_ns = max(covered_ns, min(node_counts.since_ns for node_counts in counts))
     noises: dict[str, Noise] = {}
-    for one in (noise for its in counts for noise in its.noisiest):
-        noises[one.alertname] = Noise(one.alertname, *map(max, one[1:], noises.get(one.alertname, one)[1:]))
+    for node_counts in counts:
+        for noise in node_counts.noisiest:
+            highest = noises.get(noise.alertname, noise)
+            noises[noise.alertname] = Noise(noise.alertname, *map(max, noise[1:], highest[1:]))
     return {
         "since": format_ms(Time(question.since_ns)),
         "until": format_ms(Time(question.until_ns)),
         "knownSince": format_ms(Time(min(question.until_ns, known_ns))),
         **{name: _series(name, question, counts) for name in SERIES},
-        "noisiest": [one._asdict() for one in _worst(noises.values())],
+        "noisiest": [noise._asdict() for noise in _worst(noises.values())],
         "groups": {
-            its_id: list(map(max, zip(*(its.groups[place] for its in counts), strict=True)))
-            for place, its_id in enumerate(question.groups)
+            group_id: list(map(max, zip(*(node_counts.groups[index] for node_counts in counts), strict=True)))
+            for index, group_id in enumerate(question.groups)
         },
     }
 
 
 def _series(name: str, question: Counting, counts: Sequence[HistoryCounts]) -> list[int]:
     """Merge one series. Nodes that were down in turn each lack another part of a step. Older ones count no parts."""
-    by_step = zip(*(its.series[name] for its in counts), strict=True)
+    by_step = zip(*(node_counts.series[name] for node_counts in counts), strict=True)
     if name == "failed":
         return list(map(sum, by_step))
-    in_parts = [its.series[_IN_PARTS[name]] for its in counts if _IN_PARTS.get(name) in its.series]
+    in_parts = [
+        node_counts.series[_IN_PARTS[name]]
+        for node_counts in counts
+        if _IN_PARTS.get(name) in node_counts.series
+    ]
     steps = sorted([*range(question.steps), *map(question.step_at, question.turns_ns)])
     sums = [0] * question.steps
     for step, part in zip(steps, zip(*in_parts, strict=True), strict=False):
         sums[step] += max(part)
     if name == "notified":
-        sent = [its.series[_SENT] for its in counts if _SENT in its.series]
-        sums = [max(total, sum(own[step] for own in sent)) for step, total in enumerate(sums)]
+        sent = [node_counts.series[_SENT] for node_counts in counts if _SENT in node_counts.series]
+        sums = [max(total, sum(node_sent[step] for node_sent in sent)) for step, total in enumerate(sums)]
     return [max(total, *whole) for total, whole in zip(sums, by_step, strict=True)]

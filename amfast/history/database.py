@@ -7,7 +7,6 @@ transactions whose journals fit into the room that is kept for them.
 from __future__ import annotations
 
 import contextlib
-import json
 import sqlite3
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -24,7 +23,7 @@ from amfast.history.packing import hash_bytes, numbers
 from amfast.history.pruning import Pruner
 from amfast.history.query import LAST_NS
 from amfast.history.reading import AlertsRow, EntriesRow, Reader, RowName
-from amfast.history.rows import FULL_BYTES, AlertsBlock, EntryBlock, ends_by_cause, group_json
+from amfast.history.rows import FULL_BYTES, AlertsBlock, EntryBlock, ends_by_cause, group_json, parse_details
 from amfast.history.schema import (
     APPLICATION,
     FROM_VERSION_2,
@@ -77,7 +76,8 @@ def translating_errors(reader: Reader | None = None) -> Iterator[None]:
             raise Unusable(str(error)) from None
         raise OSError(str(error)) from None
     except ValueError as error:
-        raise Unusable(str(error), None if reader is None else reader.current) from None
+        row = None if reader is None else reader.current
+        raise Unusable(str(error), row) from None
 
 
 class Database:
@@ -94,7 +94,7 @@ class Database:
         """The last row, to which later entries are added."""
         self._alerts: AlertsBlock | None = None
         self._last_process: LastProcess | None = None
-        self._known: dict[int, int] | None = None
+        self._firing_since_ns: dict[int, int] | None = None
         """This has since when each alert fires.
 
         It is kept while a scan reports all firing alerts again.
@@ -116,30 +116,34 @@ class Database:
             raise
 
     def _prepare(self) -> None:
-        ask = self.connection.execute
+        execute = self.connection.execute
         # Only this process uses the folder, so SQLite needs no shared memory, which some file systems lack.
-        ask("PRAGMA locking_mode = EXCLUSIVE")
-        ask(f"PRAGMA cache_size = -{_CACHE_KIB}")
+        execute("PRAGMA locking_mode = EXCLUSIVE")
+        execute(f"PRAGMA cache_size = -{_CACHE_KIB}")
         self._page_size = self._number("PRAGMA page_size")
-        is_new = not ask("SELECT count(*) FROM sqlite_master").fetchone()[0]
-        version = ask("PRAGMA user_version").fetchone()[0]
+        is_new = not execute("SELECT count(*) FROM sqlite_master").fetchone()[0]
+        version = execute("PRAGMA user_version").fetchone()[0]
         if is_new:
-            ask("PRAGMA auto_vacuum = INCREMENTAL")
-        elif ask("PRAGMA application_id").fetchone()[0] != APPLICATION:
+            execute("PRAGMA auto_vacuum = INCREMENTAL")
+        elif execute("PRAGMA application_id").fetchone()[0] != APPLICATION:
             raise Unusable("it is the database of another program")
         elif not 1 <= version <= VERSION:
             raise Unusable(f"it has version {version}, and this program keeps version {VERSION}")
-        ask("PRAGMA synchronous = NORMAL")
-        ask("PRAGMA secure_delete = OFF")  # Overwriting a deleted row would copy all of it into the journal.
+        execute("PRAGMA synchronous = NORMAL")
+        # Overwriting a deleted row would copy all of it into the journal.
+        execute("PRAGMA secure_delete = OFF")
         if is_new or version < VERSION:
             self._use(self._files.room())
-            with self._at_once():
-                for statement in TABLES if is_new or version == 1 else FROM_VERSION_2:
-                    ask(statement)
-                if not is_new and version == 1:
+            with self._transaction():
+                is_version_1 = not is_new and version == 1
+                needs_tables = is_new or is_version_1
+                statements = TABLES if needs_tables else FROM_VERSION_2
+                for statement in statements:
+                    execute(statement)
+                if is_version_1:
                     move_from_version_1(self.connection)
-                ask(f"PRAGMA application_id = {APPLICATION}")
-                ask(f"PRAGMA user_version = {VERSION}")
+                execute(f"PRAGMA application_id = {APPLICATION}")
+                execute(f"PRAGMA user_version = {VERSION}")
             self._give_back()
 
     def close(self) -> None:
@@ -153,30 +157,33 @@ class Database:
             pages = self._number("PRAGMA page_count") - self._number("PRAGMA freelist_count")
             return pages * self._page_size
 
-    def _number(self, text: str) -> int:
-        found = self.connection.execute(text).fetchone()
-        return int(found[0] or 0) if found else 0
+    def _number(self, statement: str) -> int:
+        row = self.connection.execute(statement).fetchone()
+        return int(row[0] or 0) if row else 0
 
     # Writing
 
     def write(self, batch: Batch, keep_from_ns: int, progress: Progress | None = None) -> int:
         """Add what happened, and forget what is too old or has no room. Returns how many entries were too large."""
-        self._too_large, self._reader.current = 0, None
+        self._too_large = 0
+        self._reader.current = None
         with translating_errors(self._reader):
             self._use(self._files.room()._replace(is_disk_full=False))
             mutes = known_mutes(
-                self._reader, [one for one in batch if isinstance(one, EventRow) and one.started_ns]
+                self._reader, [part for part in batch if isinstance(part, EventRow) and part.started_ns]
             )
-            with self._at_once():
+            with self._transaction():
                 if progress is not None:
-                    self._note(progress._replace(until_ns=progress.since_ns, is_last=False))
+                    self._note_progress(progress._replace(until_ns=progress.since_ns, is_last=False))
                 self._add_batch(batch, mutes)
                 if progress is not None and self._last_process is not None:
                     self._last_process.forget_if_old(progress.until_ns)
                 if progress is not None and self._too_large:
-                    self._note(progress._replace(since_ns=progress.until_ns, lost_because=_TOO_LARGE))
+                    self._note_progress(
+                        progress._replace(since_ns=progress.until_ns, lost_because=_TOO_LARGE)
+                    )
                 elif progress is not None:
-                    self._note(progress)
+                    self._note_progress(progress)
                 if self.oldest_ns < keep_from_ns:
                     self.oldest_ns = self._pruner.forget_old(keep_from_ns)
                     self._begin_rows()
@@ -192,27 +199,34 @@ class Database:
         return set() if self._last_process is None else self._last_process.take_revived()
 
     def _add_batch(self, batch: Batch, mutes: dict[int, set[Cause]]) -> None:
-        for item in batch:
-            if isinstance(item, list):
-                for start in range(0, len(item), _NOTIFICATIONS_TOGETHER):
-                    some = item[start : start + _NOTIFICATIONS_TOGETHER]
-                    self._open_block().add_notifications(some)
-            elif isinstance(item, EventRow):
-                self._add(item, mutes)
-            elif not item.is_inherited:
-                self._last_process = self._last_process or LastProcess(self._reader, item.at_ns)
-                found = self._without_known(self._last_process.without_repeated(item))
-                self._add_changes(found)
-                for alert in numbers(found.began) if mutes else ():
-                    mutes.pop(alert, None)
+        for part in batch:
+            if isinstance(part, list):
+                for start in range(0, len(part), _NOTIFICATIONS_TOGETHER):
+                    notifications = part[start : start + _NOTIFICATIONS_TOGETHER]
+                    self._open_block().add_notifications(notifications)
+            elif isinstance(part, EventRow):
+                self._add(part, mutes)
+            elif not part.is_inherited:
+                if self._last_process is None:
+                    self._last_process = LastProcess(self._reader, part.at_ns)
+                changes = self._without_known(self._last_process.without_repeated(part))
+                self._add_changes(changes)
+                if mutes:
+                    for alert in numbers(changes.began):
+                        mutes.pop(alert, None)
         self._store_block()
-        if inherited := [item for item in batch if isinstance(item, Changes) and item.is_inherited]:
+        if inherited := [part for part in batch if isinstance(part, Changes) and part.is_inherited]:
             self._add_inherited(inherited)
-        for item in batch if self._pruner.unlabelled else ():
-            if isinstance(item, Changes):
-                self._pruner.unlabelled.difference_update(numbers(item.ended))
+        self._forget_ended_unlabelled(batch)
 
-    def _note(self, progress: Progress) -> None:
+    def _forget_ended_unlabelled(self, batch: Batch) -> None:
+        if not self._pruner.unlabelled:
+            return
+        for part in batch:
+            if isinstance(part, Changes):
+                self._pruner.unlabelled.difference_update(numbers(part.ended))
+
+    def _note_progress(self, progress: Progress) -> None:
         """Move the extent on. A write notes its beginning and its end apart, as it may be committed in parts."""
         extent = read_extent(self._reader).after(progress)
         if extent.unlabelled_until_ns == LAST_NS and not self._pruner.unlabelled:
@@ -220,7 +234,7 @@ class Database:
         store_extent(self.connection, extent)
 
     def extent(self) -> Extent:
-        """Return of which times the file has all that happened."""
+        """Return the times for which the file has all that happened."""
         with translating_errors(self._reader):
             return read_extent(self._reader)
 
@@ -228,12 +242,11 @@ class Database:
         """Store the rows of a damaged file as they are. What else it had is not known, so they cover no time."""
         with translating_errors():
             self._use(self._files.room()._replace(is_disk_full=False))
-            with self._at_once():
+            with self._transaction():
                 store_extent(self.connection, Extent())
                 for row in rows:
-                    self._store(
-                        STORE_ENTRIES if isinstance(row, EntriesRow) else STORE_ALERTS, with_checksum(*row), 1
-                    )
+                    statement = STORE_ENTRIES if isinstance(row, EntriesRow) else STORE_ALERTS
+                    self._store(statement, with_checksum(*row), 1)
 
     def shrink(self, room: Room) -> None:
         """Forget the oldest entries until the file fits into the room. The disk gets each part back at once."""
@@ -243,22 +256,24 @@ class Database:
             self._give_back()
             has_more = True
             while has_more and self.size > room.database:
-                with self._at_once():
+                with self._transaction():
                     has_more = self._pruner.forget_oldest()
                 self._give_back()
 
     def rest(self) -> None:
         """Free the cache that only consecutive writes need."""
-        self._known = None
+        self._firing_since_ns = None
 
     def _use(self, room: Room) -> None:
         """Keep the next changes within this room.
 
         On a full disk the journal is in memory, or nothing could be deleted. A crash then may damage the database.
         """
-        self._room, self._aside_size = room, self._files.aside_size()
+        self._room = room
+        self._aside_size = self._files.aside_size()
         self._database_spare = self._journal_spare = 0
-        self.connection.execute(f"PRAGMA journal_mode = {'MEMORY' if room.is_disk_full else 'TRUNCATE'}")
+        mode = "MEMORY" if room.is_disk_full else "TRUNCATE"
+        self.connection.execute(f"PRAGMA journal_mode = {mode}")
 
     def _make_room(self, size: int) -> None:
         """Forget the oldest entries until so many bytes can be stored."""
@@ -285,7 +300,7 @@ class Database:
         self.connection.execute("BEGIN")
 
     @contextlib.contextmanager
-    def _at_once(self) -> Iterator[None]:
+    def _transaction(self) -> Iterator[None]:
         self.connection.execute("BEGIN")
         try:
             yield
@@ -300,27 +315,30 @@ class Database:
         """Make the next entries begin new rows, because the last rows may have been pruned."""
         self._block = self._alerts = None
 
-    def _add(self, row: EventRow, known: dict[int, set[Cause]]) -> None:
+    def _add(self, row: EventRow, mutes: dict[int, set[Cause]]) -> None:
         at_ns, kind, group, details, alerts, resolved, started_ns = row
-        if started_ns and known and alerts:
+        if started_ns and mutes and alerts:
             cause = cause_of(kind, details, group_json(group))
             stored = zip(alerts, numbers(hash_bytes(alerts)), strict=True)
-            if not (alerts := [alert for alert, its in stored if cause not in known.get(its, ())]):
+            if not (
+                alerts := [alert for alert, signed_hash in stored if cause not in mutes.get(signed_hash, ())]
+            ):
                 return
         if kind in ("lost", "joined"):
-            member = json.loads(f"{{{details[1:]}}}")["member"]
-            extent = read_extent(self._reader).with_member(member, at_ns if kind == "lost" else None)
+            member = parse_details(details)["member"]
+            gone_ns = at_ns if kind == "lost" else None
+            extent = read_extent(self._reader).with_member(member, gone_ns)
             store_extent(self.connection, extent)
         about = hash_bytes(alerts), hash_bytes(resolved)
         self._open_block().add(at_ns, kind, group_json(group), details, *about)
 
-    def _add_changes(self, found: Changes) -> None:
-        if found.began:
+    def _add_changes(self, changes: Changes) -> None:
+        if changes.began:
             block = self._open_block()
-            block.add(found.at_ns, "fired", "", "", found.began, found.since)
-            self._add_labels(block.last, found)
-        for details, alerts, ends in ends_by_cause(found):
-            self._open_block().add(found.at_ns, "ended", "", details, alerts, ends)
+            block.add(changes.at_ns, "fired", "", "", changes.began, changes.since)
+            self._add_labels(block.last, changes)
+        for details, alerts, ends in ends_by_cause(changes):
+            self._open_block().add(changes.at_ns, "ended", "", details, alerts, ends)
 
     def _add_inherited(self, inherited: list[Changes]) -> None:
         """Add the ends of those alerts of which the file has nothing."""
@@ -334,12 +352,12 @@ class Database:
             self._add_labels(block.last, end)
         self._store_block()
 
-    def _add_labels(self, entry_number: int, found: Changes) -> None:
-        self._alerts_count += len(found.began) >> 3
+    def _add_labels(self, entry_number: int, changes: Changes) -> None:
+        self._alerts_count += len(changes.began) >> 3
         if self._alerts is None or self._alerts.size >= FULL_BYTES:
             self._store_alerts()
             self._alerts = AlertsBlock(entry_number)
-        self._alerts.add(entry_number, found.began, found.since, found.details)
+        self._alerts.add(entry_number, changes.began, changes.since, changes.details)
 
     def _open_block(self) -> EntryBlock:
         """Return the row in which the next entry belongs."""
@@ -362,7 +380,7 @@ class Database:
             self._store(STORE_ALERTS, self._alerts.values(), self._alerts.count)
             self._alerts.is_stored = True
 
-    def _store(self, how: str, values: tuple[int | bytes, ...], count: int) -> None:
+    def _store(self, statement: str, values: tuple[int | bytes, ...], count: int) -> None:
         size = sum([len(value) for value in values if isinstance(value, bytes)])
         if size > self._room.database // 2:
             self._too_large += count
@@ -370,31 +388,31 @@ class Database:
         size += size // 256 + _ROW_PAGES * self._page_size
         if size > self._database_spare:
             self._make_room(size)
-        self.connection.execute(how, values)
+        self.connection.execute(statement, values)
         self._database_spare -= size
-        self._journal_spare -= (
-            size + FULL_BYTES
-        )  # The row may replace an earlier version, which was not full.
+        # The row may replace an earlier version, which was not full.
+        self._journal_spare -= size + FULL_BYTES
         if self._journal_spare < 0:
             self._commit_if_large()
 
     # Restarts and free pages
 
-    def _without_known(self, found: Changes) -> Changes:
+    def _without_known(self, changes: Changes) -> Changes:
         """Leave out the alerts that the history already has as firing since the same time."""
-        if not found.may_be_known:
-            self._known = None
-            return found
-        known = self._known = last_firings(self._reader)[0] if self._known is None else self._known
-        hashes, since = numbers(found.began), numbers(found.since)
-        left = [at for at, alert in enumerate(hashes) if known.get(alert) != since[at]]
-        known.update(zip(hashes, since, strict=True))
-        return with_begun(found, left)
+        if not changes.may_be_known:
+            self._firing_since_ns = None
+            return changes
+        if self._firing_since_ns is None:
+            self._firing_since_ns = last_firings(self._reader)[0]
+        firing = self._firing_since_ns
+        hashes, since = numbers(changes.began), numbers(changes.since)
+        new_indexes = [index for index, alert in enumerate(hashes) if firing.get(alert) != since[index]]
+        firing.update(zip(hashes, since, strict=True))
+        return with_begun(changes, new_indexes)
 
     def _give_back(self) -> None:
         """Return the free pages to the disk. That moves other pages, so it is done in steps that fit the journal."""
         pages = self._room.journal // _JOURNAL_SHARE // self._page_size
         for _ in range(0, self._number("PRAGMA freelist_count"), pages):
-            self.connection.executescript(
-                f"PRAGMA incremental_vacuum({pages})"
-            )  # `execute` would free only one page.
+            # `execute` would free only one page.
+            self.connection.executescript(f"PRAGMA incremental_vacuum({pages})")

@@ -43,7 +43,7 @@ def describe(reader: Reader, lookup: Describe) -> tuple[list[object], dict[str, 
     """Return the versions of alerts, the labels by fingerprint, and whether the reply had no room left."""
     labels, size = _labels(reader, lookup.fingerprints)
     details: list[object] = []
-    for version in _versions(reader, _wanted(reader, lookup)):
+    for version in _versions(reader, _times_by_version(reader, lookup)):
         if size >= DETAIL_BYTES_MAX:
             break
         if version.text:
@@ -52,10 +52,11 @@ def describe(reader: Reader, lookup: Describe) -> tuple[list[object], dict[str, 
     return details, labels, size >= DETAIL_BYTES_MAX
 
 
-def _wanted(reader: Reader, lookup: Describe) -> dict[int, dict[int, list[int]]]:
+def _times_by_version(reader: Reader, lookup: Describe) -> dict[int, dict[int, list[int]]]:
     """Return the asked times by alert, and by how often it has begun to fire since."""
     times = lookup.times or [LAST_NS] * len(lookup.alerts)
-    alerts, latest_ns = set(lookup.alerts), max(times, default=0)
+    alerts = set(lookup.alerts)
+    latest_ns = max(times, default=0)
     begins: dict[int, list[int]] = defaultdict(list)
     for row in reader.between(min(times, default=LAST_NS), LAST_NS):
         if alerts.isdisjoint(numbers(unpack(row.changes))):
@@ -69,49 +70,54 @@ def _wanted(reader: Reader, lookup: Describe) -> dict[int, dict[int, list[int]]]
                 begins[alert].append(at_ns)
     for begins_ns in begins.values():
         begins_ns.sort()
-    wanted: dict[int, dict[int, list[int]]] = defaultdict(dict)
+    pending_times: dict[int, dict[int, list[int]]] = defaultdict(dict)
     for alert, at_ns in zip(lookup.alerts, times, strict=True):
         begins_ns = begins.get(alert, [])
-        wanted[alert].setdefault(len(begins_ns) - bisect_right(begins_ns, at_ns), []).append(at_ns)
-    return wanted
+        pending_times[alert].setdefault(len(begins_ns) - bisect_right(begins_ns, at_ns), []).append(at_ns)
+    return pending_times
 
 
-def _versions(reader: Reader, wanted: dict[int, dict[int, list[int]]]) -> Iterable[_Version]:
+def _versions(reader: Reader, pending_times: dict[int, dict[int, list[int]]]) -> Iterable[_Version]:
     passed: dict[int, int] = defaultdict(int)
     oldest: dict[int, tuple[int, int]] = {}
-    """The row and the place of the last version that was passed of each alert."""
+    """The row and the index of the last version that was passed of each alert."""
     for row in reader.alerts_rows():
-        if not wanted:
+        if not pending_times:
             return
-        hashes, row_lines = row.hashes(), None
-        for place in () if wanted.keys().isdisjoint(hashes) else reversed(range(len(hashes))):
-            if (alert := hashes[place]) not in wanted:
+        hashes = row.hashes()
+        if pending_times.keys().isdisjoint(hashes):
+            continue
+        row_lines = None
+        for index in reversed(range(len(hashes))):
+            if (alert := hashes[index]) not in pending_times:
                 continue
-            if times := wanted[alert].pop(passed[alert], None):
-                row_lines = row_lines or [line for _, line in row.alerts()]
-                yield _Version(alert, _detail(row_lines[place]), times)
+            if times := pending_times[alert].pop(passed[alert], None):
+                if not row_lines:
+                    row_lines = [line for _, line in row.alerts()]
+                yield _Version(alert, _detail(row_lines[index]), times)
             passed[alert] += 1
-            oldest[alert] = row.number, place
-            if not wanted[alert]:
-                del wanted[alert]
-    yield from _before_the_oldest(reader, wanted, oldest)
+            oldest[alert] = row.number, index
+            if not pending_times[alert]:
+                del pending_times[alert]
+    yield from _before_the_oldest(reader, pending_times, oldest)
 
 
 def _before_the_oldest(
-    reader: Reader, wanted: dict[int, dict[int, list[int]]], oldest: dict[int, tuple[int, int]]
+    reader: Reader, pending_times: dict[int, dict[int, list[int]]], oldest: dict[int, tuple[int, int]]
 ) -> Iterable[_Version]:
     """Describe alerts at times before this node had them. A version that began later lends only its labels."""
     by_row: dict[int, list[tuple[int, int]]] = defaultdict(list)
-    for alert in wanted.keys() & oldest.keys():
+    for alert in pending_times.keys() & oldest.keys():
         by_row[oldest[alert][0]].append((oldest[alert][1], alert))
-    for number, places in by_row.items():
+    for number, indexed_alerts in by_row.items():
         row = reader.alerts_row(number)
-        row_lines, starts_ns = lines(row.text()), numbers(row.packed_since)
-        for place, alert in places:
-            times = [at_ns for some_times in wanted[alert].values() for at_ns in some_times]
+        row_lines = lines(row.text())
+        starts_ns = numbers(row.packed_since)
+        for index, alert in indexed_alerts:
+            times = [at_ns for version_times in pending_times[alert].values() for at_ns in version_times]
             for has_begun in (True, False):
-                if fitting := [at_ns for at_ns in times if (starts_ns[place] <= at_ns) == has_begun]:
-                    yield _Version(alert, _detail(row_lines[place], with_annotations=has_begun), fitting)
+                if fitting := [at_ns for at_ns in times if (starts_ns[index] <= at_ns) == has_begun]:
+                    yield _Version(alert, _detail(row_lines[index], with_annotations=has_begun), fitting)
 
 
 def _labels(reader: Reader, fingerprints: Iterable[str]) -> tuple[dict[str, object], int]:

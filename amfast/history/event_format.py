@@ -1,4 +1,4 @@
-"""Formats events as the JSON members that the API shows, with the alerts that they concern."""
+"""Formats events as the JSON fields that the API shows, with the alerts that they concern."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from amfast.events import (
     Silenced,
 )
 from amfast.history.batch import EventRow
+from amfast.history.rows import details_from
 from amfast.matching.matcher_grammar import RESERVED
 from amfast.model.entry_kinds import OVER
 from amfast.model.goquote import quote
@@ -51,11 +52,11 @@ class EventFormatter:
         for (_, is_over), (at_ns, silences, hashes) in self._silenced.items():
             for silence in silences:
                 cause = "silenced", (silence.id, silence.updated_at_ns, is_over)
-                known = self._muted.get(cause)
-                if known is None:
+                mute = self._muted.get(cause)
+                if mute is None:
                     details = _mute_details(_silenced_by(silence), is_over=is_over)
-                    known = self._muted[cause] = at_ns, details, array("Q")
-                known[2].extend(hashes)
+                    mute = self._muted[cause] = at_ns, details, array("Q")
+                mute[2].extend(hashes)
                 yield
 
     def rows(self) -> Iterator[EventRow]:
@@ -67,16 +68,16 @@ class EventFormatter:
     def add(self, at_ns: int, event: RareEvent, write: Callable[[object], str] = encode) -> None:
         """Format an event, with ``write`` as the JSON encoder."""
         if isinstance(event, Silenced):
-            same = self._silenced.setdefault(
+            mute = self._silenced.setdefault(
                 (id(event.silences), event.is_over), (at_ns, event.silences, array("Q"))
             )
-            same[2].append(alert_hash(event.labels))
+            mute[2].append(alert_hash(event.labels))
         elif isinstance(event, Inhibited):
             self._add_inhibited(at_ns, event)
         elif isinstance(event, GroupMuted):
             self._add_muted(at_ns, event)
         elif isinstance(event, NodeChanged):
-            details = f",{write(dict(event.members))[1:-1]}" if event.members else ""
+            details = details_from(dict(event.fields), write) if event.fields else ""
             self._rows.append(EventRow(at_ns, event.kind, None, details))
         else:
             self._add_other(at_ns, event, write)
@@ -87,54 +88,58 @@ class EventFormatter:
         group: GroupInfo | None = None
         firing: Sequence[int] = ()
         resolved: Sequence[int] = ()
-        members: dict[str, object]
+        fields: dict[str, object]
         more_details = ""
         if isinstance(event, SilenceChanged):
-            kind, members = "silence", {"silence": _silence(event.silence, at_ns)}
+            kind = "silence"
+            fields = {"silence": _silence(event.silence, at_ns)}
             if event.is_own:
-                members["here"] = True
+                fields["here"] = True
             if event.automatic_ns:
-                members["automatic"] = True
+                fields["automatic"] = True
             if event.user:
-                members["user"] = event.user
+                fields["user"] = event.user
         else:
-            kind, group, firing, resolved = "failed", event.group, event.firing, event.resolved
-            members = {
+            kind = "failed"
+            group, firing, resolved = event.group, event.firing, event.resolved
+            fields = {
                 "integration": {"name": event.integration, "index": event.index},
                 "error": event.error,
                 "attempts": event.attempts,
                 "triesAgain": event.goes_on,
             }
             if event.may_have_arrived:
-                members["mayHaveArrived"] = True
+                fields["mayHaveArrived"] = True
             if event.is_partial:
-                members["partly"] = True
+                fields["partly"] = True
             more_details = event.details.decode(errors="replace")
-        details = f",{write(members)[1:-1]}{more_details}"
+        details = details_from(fields, write) + more_details
         self._rows.append(EventRow(at_ns, kind, group, details, firing, resolved))
 
     def _add_muted(self, at_ns: int, event: GroupMuted) -> None:
         resolved = frozenset(event.resolved)
         for is_over in (False, True):
             alerts = [alert for alert in event.alerts if (alert in resolved) == is_over]
-            if alerts or not (event.alerts or is_over):
+            names_only_group = not event.alerts and not is_over
+            if alerts or names_only_group:
                 details = _mute_details({"timeIntervals": event.intervals}, is_over=is_over)
                 self._rows.append(EventRow(at_ns, "muted", event.group, details, alerts))
 
     def _add_inhibited(self, at_ns: int, event: Inhibited) -> None:
         cause = "inhibited", (event.rule, event.source, event.is_over)
         if cause not in self._muted:
-            members = {
+            fields = {
                 "rule": event.rule,
                 "fingerprint": f"{event.source:016x}",
                 "startsAt": format_ms(Time(event.since_ns)),
             }
-            self._muted[cause] = at_ns, _mute_details(members, is_over=event.is_over), array("Q")
+            self._muted[cause] = at_ns, _mute_details(fields, is_over=event.is_over), array("Q")
         self._muted[cause][2].extend(event.hashes)
 
 
 def _mute_details(by: object, *, is_over: bool) -> str:
-    return f',"by":{encode(by)}{OVER if is_over else ""}'
+    details = details_from({"by": by})
+    return details + OVER if is_over else details
 
 
 def _silenced_by(silence: Silence) -> dict[str, object]:
@@ -148,13 +153,13 @@ def _silenced_by(silence: Silence) -> dict[str, object]:
 
 
 def _acknowledged(silence: Silence) -> dict[str, object]:
-    return (
-        {"acknowledgedAt": format_ms(Time(silence.acknowledged_at_ns))} if silence.is_acknowledgement else {}
-    )
+    if not silence.is_acknowledgement:
+        return {}
+    return {"acknowledgedAt": format_ms(Time(silence.acknowledged_at_ns))}
 
 
 def _silence(silence: Silence, now_ns: int) -> dict[str, object]:
-    return {
+    fields: dict[str, object] = {
         "id": silence.id,
         "state": silence.state(now_ns),
         "matchers": [f"{{{','.join(map(_matcher, specs))}}}" for specs in silence.matcher_sets],
@@ -163,8 +168,10 @@ def _silence(silence: Silence, now_ns: int) -> dict[str, object]:
         "startsAt": format_ms(Time(silence.starts_at_ns)),
         "endsAt": format_ms(Time(silence.ends_at_ns)),
         **_acknowledged(silence),
-        **({"annotations": dict(silence.annotations)} if silence.annotations else {}),
     }
+    if silence.annotations:
+        fields["annotations"] = dict(silence.annotations)
+    return fields
 
 
 def _matcher(spec: MatcherSpec) -> str:

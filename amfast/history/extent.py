@@ -1,4 +1,4 @@
-"""Tells of which times a node's history has all that happened, and puts that together for a cluster.
+"""Tells for which times a node's history has all that happened, and puts that together for a cluster.
 
 Each write moves the end of the extent on, in the transaction that adds its entries. A gap is never noted when it
 begins, since a killed node or a full disk could not do that. It appears when a later write does not continue where the
@@ -60,19 +60,22 @@ class Extent(NamedTuple):
             gaps = _with_gap(
                 gaps, Gap(self.until_ns, progress.since_ns, progress.lost_because or self.end_reason)
             )
+        since_ns = progress.since_ns if self.since_ns == LAST_NS else self.since_ns
+        end_reason = NOT_RUNNING if progress.is_last else NOT_WRITTEN
         return Extent(
-            progress.since_ns if self.since_ns == LAST_NS else self.since_ns,
+            since_ns,
             max(self.until_ns, progress.since_ns, progress.until_ns),
             gaps,
-            NOT_RUNNING if progress.is_last else NOT_WRITTEN,
+            end_reason,
             self.unlabelled_until_ns,
             self.departures,
         )
 
     def with_member(self, member: str, gone_ns: int | None) -> Extent:
-        """Return the extent once a member has gone at a time, or has joined if there is none."""
+        """Return the extent once a member has gone at ``gone_ns``, or has joined if that is None."""
         departures = [departure for departure in self.departures if departure[0] != member]
-        departures += [] if gone_ns is None else [(member, gone_ns)]
+        if gone_ns is not None:
+            departures.append((member, gone_ns))
         return self._replace(departures=tuple(departures[-_DEPARTURES_MAX:]))
 
     def for_filter(self) -> Extent:
@@ -146,9 +149,11 @@ def coverage_of(
     extents = by_node.values()
     spans = sorted(span for extent in extents for span in extent.spans())
     since_ns = reached_ns = spans[0].since_ns if spans else now_ns
-    until_ns, gaps = min(period.until_ns, now_ns), []
+    until_ns = min(period.until_ns, now_ns)
+    gaps = []
     for span in (*spans, Span(LAST_NS, LAST_NS)):
-        begin_ns, end_ns = max(reached_ns, period.since_ns), min(span.since_ns, until_ns)
+        begin_ns = max(reached_ns, period.since_ns)
+        end_ns = min(span.since_ns, until_ns)
         if begin_ns < end_ns:
             reasons = dict.fromkeys(extent.reason_at(begin_ns) for extent in extents)
             gaps.append(Gap(begin_ns, end_ns, "; ".join(sorted(filter(None, reasons)))))
@@ -179,9 +184,10 @@ def _departed(
 
 
 def _may_be_record_of(member: str, gone_ns: int, extent: Extent) -> bool:
-    """A pod that restarts on its volume comes back under another address. Its record then has a gap at that time.
+    """Whether the extent may be that of the member that has gone, under a new name.
 
-    A node that saw the member go before its own gap began is another one.
+    A pod that restarts on its volume comes back under another address. Its record then has a gap at that time.
+    A node that saw the member go before its own gap began is a different node.
     """
     witnessed_ns = dict(extent.departures).get(member, LAST_NS)
     return any(

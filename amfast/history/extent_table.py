@@ -9,7 +9,7 @@ from typing import Final
 from amfast.history.extent import Extent, Progress, extent_in
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
-from amfast.history.rows import members_of
+from amfast.history.rows import fields_of
 from amfast.history.schema import EXTENT_TABLE, checksum
 from amfast.model.timestamp import parse_rfc3339
 
@@ -53,17 +53,23 @@ def _has_table(connection: sqlite3.Connection) -> bool:
 
 def _of_entries(reader: Reader) -> Extent:
     """Work out the extent of an earlier version's file from its starts and stops. The first versions have none."""
-    extent, since_ns, until_ns = Extent(), None, 0
+    extent = Extent()
+    since_ns = None
+    until_ns = 0
     for index, row in enumerate(reader.entries_rows()):
         text = row.text()
         if index == 0 and row.number > 1:  # The start has been pruned.
             since_ns = row.until_ns
-        for entry in row.entries(text) if any(turn in text for turn in _TURNS) else ():
+        has_turn = any(turn in text for turn in _TURNS)
+        entries = row.entries(text) if has_turn else []
+        for entry in entries:
             if entry.kind == "started":
-                extent, since_ns = _with_run(extent, since_ns, until_ns), entry.at_ns
+                extent = _with_run(extent, since_ns, until_ns)
+                since_ns = entry.at_ns
             elif entry.kind == "stopped" and since_ns is not None:
-                extent, since_ns = extent.after(Progress(since_ns, entry.at_ns, is_last=True)), None
-            elif entry.kind == "damaged" and (missing := members_of(entry)["missing"]):
+                extent = extent.after(Progress(since_ns, entry.at_ns, is_last=True))
+                since_ns = None
+            elif entry.kind == "damaged" and (missing := fields_of(entry)["missing"]):
                 extent = extent.without_before(parse_rfc3339(missing["to"]).ns)
                 since_ns = entry.at_ns
             until_ns = max(until_ns, entry.at_ns)

@@ -77,10 +77,10 @@ class Files:
             if part.exists():
                 part.replace(renamed)
 
-    def copy_to(self, other: Path) -> None:
+    def copy_to(self, target: Path) -> None:
         """Copy the database and its journal, in place of the one at that path."""
-        _remove(other)
-        for part, copy in zip(_parts(self.path), _parts(other), strict=True):
+        _remove(target)
+        for part, copy in zip(_parts(self.path), _parts(target), strict=True):
             if part.exists():
                 shutil.copyfile(part, copy)
 

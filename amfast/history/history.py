@@ -110,7 +110,7 @@ class History:
         self._notified: Notifications = []
         self._waiting: list[tuple[int, RareEvent]] = []
         self._muted = MutedGroups()
-        self._found: list[Changes] = []
+        self._waiting_changes: list[Changes] = []
         """These changes of alerts wait for the database too."""
         self._looking = asyncio.Lock()
         self._written_us = clock.monotonic_us()
@@ -123,7 +123,7 @@ class History:
         self._may_be_known = False
         """The database may already have some of the alerts that are found to begin firing."""
         self._is_first_scan = True
-        self._kept = self._lost = self._lost_before = self._set_aside = self._size = 0
+        self._written_count = self._lost = self._lost_before = self._set_aside = self._size = 0
         self._handed_over = 0
         """This many bytes of labels and annotations were written since memory was last given back."""
         self._sent_bytes = 0
@@ -131,7 +131,8 @@ class History:
         self._is_failing = False
         self._stored_ns = clock.now_ns()
         """All that has happened before this time is in the database, or in one of its gaps."""
-        self._missed_ns, self._missed_because = 0, ""
+        self._missed_ns = 0
+        self._missed_because = ""
         """An event was last lost at this time, for this reason."""
         self._is_stopping = False
         self._queries = 0
@@ -147,11 +148,12 @@ class History:
         self._stored_ns = self._looked_ns = self._now_ns()
 
     async def note_restored(self) -> None:
-        """Scan the alerts from disk before the node takes others. A resolution would else find none that has fired."""
+        """Scan the restored alerts before others come in, or a resolution could end an alert that never began."""
         async with self._looking:
-            self._finder = self._finder or self._find()
+            if self._finder is None:
+                self._finder = self._find()
             restored, _ = await self._changes(self._finder)
-            self._found += restored
+            self._waiting_changes += restored
 
     def keep(self, event: Delivered | RareEvent) -> None:
         """Queue an event for the database. It is lost if too many are waiting."""
@@ -160,9 +162,8 @@ class History:
         elif isinstance(event, Delivered):
             if event.peer is None:
                 self._notified.append((event.at_ns or self._now_ns(), event))
-            elif (
-                len(self._notified) < WAITING_MAX // 2
-            ):  # The rest of the room is for what no other node records.
+            elif len(self._notified) < WAITING_MAX // 2:
+                # The rest of the room is for what no other node records.
                 self._notified.append((self._time_of(event.at_ns), event))
             else:
                 self._lose(1, _TOO_MANY)
@@ -179,19 +180,20 @@ class History:
     def _annotations_sent(self, alerts: Alerts) -> bytes:
         if self._finder is None:
             return b""
-        self._found += self._inherited_ends.among(alerts, self._now_ns())
+        self._waiting_changes += self._inherited_ends.among(alerts, self._now_ns())
         room = min(sent_annotations.ENTRY_BYTES_MAX, sent_annotations.WAITING_BYTES_MAX - self._sent_bytes)
         revised = self._finder.revised(alerts, max(room, 0))
         self._sent_bytes += len(revised)
-        return revised and sent_annotations.details_of(revised)
+        return sent_annotations.details_of(revised) if revised else b""
 
     def _lose(self, count: int, why: str) -> None:
         """Count lost events. The next write leaves a gap from the last one up to now."""
         self._lost += count
-        self._missed_ns, self._missed_because = self._now_ns(), why
+        self._missed_ns = self._now_ns()
+        self._missed_because = why
 
     def _progress(self, until_ns: int) -> Progress:
-        """Return of which time up to ``until_ns`` nothing is lost and nothing written yet."""
+        """Return the time up to ``until_ns`` that is not written yet, and in which nothing was lost."""
         if self._missed_ns > self._stored_ns:
             return Progress(self._missed_ns, until_ns, self._missed_because, self._is_stopping)
         return Progress(self._stored_ns, until_ns, "", self._is_stopping)
@@ -201,14 +203,15 @@ class History:
 
         Such a window has the time of the last edit by a person, under which it would read as that person's act.
         """
-        silence, now_ns = event.silence, self._now_ns()
+        silence = event.silence
+        now_ns = self._now_ns()
         is_window = not event.is_own and SERIES in silence.annotations
         return is_window and silence.updated_at_ns < min(now_ns - GOSSIP_NS, silence.ends_at_ns - NS)
 
-    def _time_of(self, given_ns: int) -> int:
+    def _time_of(self, event_ns: int) -> int:
         """Return the time under which to record what another node may have done. All nodes choose the same."""
         now_ns = self._now_ns()
-        return given_ns if 0 < given_ns <= now_ns + AHEAD_NS else now_ns
+        return event_ns if 0 < event_ns <= now_ns + AHEAD_NS else now_ns
 
     def _keep_from_ns(self) -> int:
         return self._now_ns() - self._retention_ns
@@ -216,8 +219,10 @@ class History:
     async def run(self) -> None:
         """Record what happens, until cancelled."""
         await self._clock.sleep(LOOK_S)
-        self._run = self._run or self._make_run()
-        self._finder = self._finder or self._find()
+        if self._run is None:
+            self._run = self._make_run()
+        if self._finder is None:
+            self._finder = self._find()
         self._begun.set()
         while True:
             if self._has_work(self._finder):
@@ -254,7 +259,7 @@ class History:
             self._is_failing
             or (self._is_due() and self._needs_write())
             or finder.has_changes(self._now_ns())
-            or (bool(self._notified or self._waiting or self._found) and self._is_due())
+            or (bool(self._notified or self._waiting or self._waiting_changes) and self._is_due())
         )
 
     def _needs_write(self) -> bool:
@@ -270,7 +275,8 @@ class History:
     async def finish(self) -> None:
         """Write what is left, if that takes only a moment. After this, another process may have the folder."""
         self.keep(NodeChanged("stopped", {}))
-        self._recording.keep, self._is_stopping = None, True
+        self._recording.keep = None
+        self._is_stopping = True
         if self._run is None:
             return
         try:
@@ -312,21 +318,22 @@ class History:
     async def serve(self, request: bytes) -> bytes:
         """Answer the request of a look-up. Raises NoHistory and TooMuch."""
         lookup = await self.in_thread(partial(_lookup_in, request))
-        why = ""
+        damage = ""
         for _ in range(MENDED_MAX + 1):
-            if why or isinstance(lookup, lookups.Select | lookups.Measure | Counting):
+            if damage or isinstance(lookup, lookups.Select | lookups.Measure | Counting):
                 await self._catch_up()
             if isinstance(lookup, lookups.Measure):
                 failing = Progress(LAST_NS, LAST_NS, _DISK_FAILED)
-                lookup = lookups.Measure(failing if self._is_failing else self._progress(LAST_NS))
+                progress = failing if self._is_failing else self._progress(LAST_NS)
+                lookup = lookups.Measure(progress)
             given_up = threading.Event()
             try:
                 serve = partial(self._store.serve, lookup, self._keep_from_ns(), given_up)
                 return await self.in_thread(serve, given_up)
             except DamageError as error:
-                why = str(error)
+                damage = str(error)
                 await self._catch_up()  # This write mends the file, and the next one records that.
-        raise NoHistory(f"the history cannot be read: {why}")
+        raise NoHistory(f"the history cannot be read: {damage}")
 
     async def _catch_up(self) -> None:
         """Write what has happened by now, unless the disk fails. Raises NoHistory."""
@@ -348,9 +355,11 @@ class History:
 
     async def _look(self, run: RunInThread, finder: ChangeFinder, *, at_once: bool = False) -> bool:
         """Write what is due, and return False if there is more. Only one caller at a time may do this."""
-        found, is_all = await self._changes(finder)
-        self._found += found
-        if is_all and not (at_once or self._is_failing or self._is_due() or self._handed_over >= MUCH_BYTES):
+        scanned, is_complete = await self._changes(finder)
+        self._waiting_changes += scanned
+        if is_complete and not (
+            at_once or self._is_failing or self._is_due() or self._handed_over >= MUCH_BYTES
+        ):
             return True
         self._written_us = self._clock.monotonic_us()
         keep_from_ns = self._keep_from_ns()
@@ -358,25 +367,26 @@ class History:
             self._lose(0, _DISK_FAILED)  # Alerts may have come and gone since the last scan.
         progress = self._progress(self._looked_ns)
         events, self._waiting = self._waiting, []
-        notified, self._notified, self._sent_bytes = self._notified, [], 0
+        notified, self._notified = self._notified, []
+        self._sent_bytes = 0
         notified.sort(key=itemgetter(0))  # Those of peers arrive late.
-        found, self._found = self._found, []
-        rare: list[EventRow | Changes] = [*found, *await self._rows(events, run)]
+        scanned, self._waiting_changes = self._waiting_changes, []
+        rare: list[EventRow | Changes] = [*scanned, *await self._rows(events, run)]
         batch = await in_steps(in_order(rare, notified), self._clock.pause)
-        self._handed_over += sum([len(one.details) for one in found])
+        self._handed_over += sum([len(changes.details) for changes in scanned])
         if not (batch or self._is_failing or self._needs_write()):
-            return is_all
+            return is_complete
         try:
             write = partial(self._store.write, batch, keep_from_ns, progress)
             written = await self._patiently(run(write))
         except OSError as error:
             self._fail(error, len(events) + len(notified))
             return True
-        self._kept += len(rare) + len(notified)
+        self._written_count += len(rare) + len(notified)
         self._note_written(written, progress, finder)
-        for some in (events, batch, rare, notified):
-            await in_steps(emptying(some), self._clock.pause)
-        return is_all
+        for written_list in (events, batch, rare, notified):
+            await in_steps(emptying(written_list), self._clock.pause)
+        return is_complete
 
     def _note_written(self, written: WriteResult, progress: Progress, finder: ChangeFinder) -> None:
         self._lost += written.too_large
@@ -397,14 +407,19 @@ class History:
             if self._lost > self._lost_before:
                 self._keep_gap(_DISK_FAILED, (self._stored_ns, None))
             self._log.warning("The history is written again", extra={"attrs": {"lost": self._lost}})
-        self._stored_ns, self._lost_before = max(progress.since_ns, progress.until_ns), self._lost
+        self._stored_ns = max(progress.since_ns, progress.until_ns)
+        self._lost_before = self._lost
 
     def _report_trouble(self, written: WriteResult) -> None:
         """Log that the file was set aside. If it was damaged, answers say so too, for as long as the gap matters."""
         self._set_aside += 1
-        path, salvage = self._store.path, written.salvage
+        path = self._store.path
+        salvage = written.salvage
         attrs: dict[str, object] = {"file": str(path), "err": written.trouble, "kept_as": path.name + ASIDE}
-        self._keep_gap(written.trouble, salvage.gap if salvage and salvage.is_ours else (0, None))
+        if salvage and salvage.is_ours:
+            self._keep_gap(written.trouble, salvage.gap)
+        else:
+            self._keep_gap(written.trouble, (0, None))
         if salvage and salvage.kept:
             attrs["rows_kept"] = salvage.kept
             self._log.error(
@@ -417,10 +432,11 @@ class History:
 
     def _keep_gap(self, why: str, times: tuple[int, int | None] | None) -> None:
         """Record that entries may be missing between two times, of which 0 is the beginning and None the present."""
-        missing = times and {
-            "from": format_ms(Time(times[0])) if times[0] else None,
-            "to": format_ms(Time(times[1] or self._now_ns())),
-        }
+        missing = None
+        if times is not None:
+            since_ns, until_ns = times
+            since = format_ms(Time(since_ns)) if since_ns else None
+            missing = {"from": since, "to": format_ms(Time(until_ns or self._now_ns()))}
         self.keep(NodeChanged("damaged", {"error": why, "missing": missing}))
 
     async def _patiently(self, writing: Awaitable[T]) -> T:
@@ -435,10 +451,11 @@ class History:
 
     async def _changes(self, finder: ChangeFinder) -> tuple[list[Changes], bool]:
         """Scan for alerts that began to fire or were resolved. Also returns whether the scan is complete."""
-        found: list[Changes] = []
-        size, is_all = 0, not finder.has_changes(self._now_ns())
-        while not is_all and size < BATCH_BYTES:
-            is_all, first_ns, details, began, since, ended, times = finder.take(
+        scanned: list[Changes] = []
+        size = 0
+        is_complete = not finder.has_changes(self._now_ns())
+        while not is_complete and size < BATCH_BYTES:
+            is_complete, first_ns, details, began, since, ended, times = finder.take(
                 self._now_ns(), number_of, STEP_BYTES
             )
             if began or ended:
@@ -448,13 +465,13 @@ class History:
                 changes = Changes(
                     at_ns, details, began, since, ended, ended_at, self._may_be_known, reported_at
                 )
-                found.append(changes._replace(is_restored=self._is_first_scan))
-            if not is_all:
+                scanned.append(changes._replace(is_restored=self._is_first_scan))
+            if not is_complete:
                 await self._clock.pause()
-        if is_all:
+        if is_complete:
             self._looked_ns = self._now_ns()
             self._may_be_known = self._is_first_scan = False
-        return found, is_all
+        return scanned, is_complete
 
     def _begin_anew(self, finder: ChangeFinder) -> None:
         """Have the next scan report all firing alerts again."""
@@ -466,7 +483,7 @@ class History:
             return []
         event_format = EventFormatter()
         for at_ns, event in events:
-            if isinstance(event, SilenceChanged) and _letters(event.silence) > STEP_BYTES:
+            if isinstance(event, SilenceChanged) and _pattern_length(event.silence) > STEP_BYTES:
                 await run(partial(event_format.add, at_ns, event, encode_in_parts))
             else:
                 event_format.add(at_ns, event)
@@ -474,9 +491,10 @@ class History:
         for _ in batches(event_format.silenced()):
             await self._clock.pause()
         rows = []
-        started_ns = self._started_ns if self._now_ns() < self._started_ns + RESTART_NS else 0
-        for some in batches(event_format.rows()):
-            rows += [row._replace(started_ns=started_ns) if row.kind in OF_FLUSHES else row for row in some]
+        is_after_restart = self._now_ns() < self._started_ns + RESTART_NS
+        started_ns = self._started_ns if is_after_restart else 0
+        for batch in batches(event_format.rows()):
+            rows += [row._replace(started_ns=started_ns) if row.kind in OF_FLUSHES else row for row in batch]
             await self._clock.pause()
         return rows
 
@@ -492,7 +510,7 @@ class History:
 
     def metrics(self) -> Iterator[Family]:
         rows: tuple[tuple[str, Kind, str, float], ...] = (
-            ("entries_total", "counter", "Entries written to the history.", self._kept),
+            ("entries_total", "counter", "Entries written to the history.", self._written_count),
             (
                 "entries_lost_total",
                 "counter",
@@ -529,12 +547,12 @@ def in_order(rare: list[EventRow | Changes], notified: Notifications) -> Generat
     """Merge all events into chronological order, in steps."""
     batch: list[EventRow | Changes | Notifications] = []
     start = 0
-    for number, item in enumerate(sorted(rare, key=itemgetter(0)), 1):
-        if start < len(notified) and notified[start][0] < item.at_ns:
-            end = bisect_left(notified, item.at_ns, start, key=itemgetter(0))
+    for number, event in enumerate(sorted(rare, key=itemgetter(0)), 1):
+        if start < len(notified) and notified[start][0] < event.at_ns:
+            end = bisect_left(notified, event.at_ns, start, key=itemgetter(0))
             batch.append(notified[start:end])
             start = end
-        batch.append(item)
+        batch.append(event)
         if number % STEP_ITEMS == 0:
             yield
     if start < len(notified):
@@ -542,5 +560,5 @@ def in_order(rare: list[EventRow | Changes], notified: Notifications) -> Generat
     return batch
 
 
-def _letters(silence: Silence) -> int:
+def _pattern_length(silence: Silence) -> int:
     return sum([len(spec.pattern) for specs in silence.matcher_sets for spec in specs])

@@ -21,7 +21,7 @@ _ALERTS_MAX: Final = 1000
 
 
 class InheritedEnds:
-    """Looks at the messages of a young process. The database drops the alerts that it knows."""
+    """Looks at the messages of a process's first hour. The database drops the ends of alerts that it knows."""
 
     def __init__(self, started_ns: int) -> None:
         self._started_ns = started_ns
@@ -44,7 +44,7 @@ class InheritedEnds:
 
 
 def _end_of(alert_hash: int, alert: Alert) -> Changes:
-    """The end has its own time, so that it meets the record of a peer."""
+    """Return the end of an alert under the time of that end, so that an answer can match it with a peer's record."""
     details: dict[str, object] = {"labels": dict(alert.labels), "annotations": dict(alert.annotations)}
     if alert.generator_url:
         details["generatorURL"] = alert.generator_url

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
@@ -10,7 +9,7 @@ from amfast.history.batch import EventRow
 from amfast.history.packing import hash_bytes, numbers
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
-from amfast.history.rows import group_json
+from amfast.history.rows import group_json, parse_details
 from amfast.model.entry_kinds import OF_FLUSHES
 
 _PAIRS_MAX: Final = 200_000
@@ -33,46 +32,52 @@ class Cause(NamedTuple):
 
 def cause_of(kind: str, details: str, group: str) -> Cause:
     """Return the cause of an entry, which has these details and this JSON of a group."""
-    by = json.loads(f"{{{details[1:]}}}")["by"]
+    by = parse_details(details)["by"]
     return Cause(kind, str(by.get("silence") or by.get("fingerprint") or by.get("timeIntervals")), group)
 
 
 def known_mutes(reader: Reader, rows: Sequence[EventRow]) -> dict[int, set[Cause]]:
     """Return by alert which causes of the rows were recorded before the restart, and since the alert began to fire."""
-    known: dict[int, set[Cause]] = {}
-    if not rows or next(reader.between(0, (started_ns := rows[0].started_ns) - 1), None) is None:
-        return known
-    wanted = _causes(rows)
-    alerts = set(wanted)
+    recorded: dict[int, set[Cause]] = {}
+    if not rows or not _has_entries_before(reader, rows[0].started_ns):
+        return recorded
+    started_ns = rows[0].started_ns
+    sought = _causes(rows)
+    alerts = set(sought)
     for stored in reader.between(0, LAST_NS):
         if not alerts:
             break
-        for entry in reversed(stored.entries()) if stored.mentions(alerts) else ():
-            found = alerts.intersection(entry.alerts)
+        entries = stored.entries() if stored.mentions(alerts) else []
+        for entry in reversed(entries):
+            concerned = alerts.intersection(entry.alerts)
             if entry.kind == "fired":
-                alerts -= found
+                alerts -= concerned
             elif entry.kind == "notified":
-                for alert in found:
-                    wanted[alert] = {
-                        cause for cause in wanted[alert] if cause.outlasts_notification(entry.group)
+                for alert in concerned:
+                    sought[alert] = {
+                        cause for cause in sought[alert] if cause.outlasts_notification(entry.group)
                     }
-            elif found and entry.kind in OF_FLUSHES and entry.at_ns < started_ns:
+            elif concerned and entry.kind in OF_FLUSHES and entry.at_ns < started_ns:
                 cause = cause_of(entry.kind, entry.details, entry.group)
-                for alert in [alert for alert in found if cause in wanted[alert]]:
-                    wanted[alert].remove(cause)
-                    known.setdefault(alert, set()).add(cause)
-            alerts -= {alert for alert in found if not wanted[alert]}
-    return known
+                for alert in [alert for alert in concerned if cause in sought[alert]]:
+                    sought[alert].remove(cause)
+                    recorded.setdefault(alert, set()).add(cause)
+            alerts -= {alert for alert in concerned if not sought[alert]}
+    return recorded
+
+
+def _has_entries_before(reader: Reader, time_ns: int) -> bool:
+    return next(reader.between(0, time_ns - 1), None) is not None
 
 
 def _causes(rows: Sequence[EventRow]) -> dict[int, set[Cause]]:
     causes: dict[int, set[Cause]] = {}
-    left = _PAIRS_MAX
+    pairs_left = _PAIRS_MAX
     for row in rows:
-        if left <= 0:
+        if pairs_left <= 0:
             break
         cause = cause_of(row.kind, row.details, group_json(row.group))
-        for alert in numbers(hash_bytes(row.alerts[:left])):
+        for alert in numbers(hash_bytes(row.alerts[:pairs_left])):
             causes.setdefault(alert, set()).add(cause)
-        left -= len(row.alerts)
+        pairs_left -= len(row.alerts)
     return causes

@@ -33,21 +33,21 @@ class LastProcess:
         self._revived: set[int] = set()
         self._until_ns = now_ns + _COMPARED_NS
 
-    def without_repeated(self, found: Changes) -> Changes:
+    def without_repeated(self, scanned: Changes) -> Changes:
         """Leave out the starts and ends that the history has."""
-        if not found.is_restored:
+        if not scanned.is_restored:
             self._over = {}
         if not (self._starts_ns or self._over or self._revived_ends_ns):
-            return found
-        begun = zip(numbers(found.began), numbers(found.since), strict=True)
-        is_new = partial(self._is_new_start, is_restored=found.is_restored)
-        found = with_begun(found, [at for at, start in enumerate(begun) if is_new(*start)])
-        ended = list(zip(*map(numbers, (found.ended, found.ended_at, found.reported_at)), strict=False))
+            return scanned
+        begun = zip(numbers(scanned.began), numbers(scanned.since), strict=True)
+        is_new = partial(self._is_new_start, is_restored=scanned.is_restored)
+        scanned = with_begun(scanned, [index for index, start in enumerate(begun) if is_new(*start)])
+        ended = list(zip(*map(numbers, (scanned.ended, scanned.ended_at, scanned.reported_at)), strict=False))
         new_ends = [end for end in ended if self._is_new_end(*end)]
         if len(new_ends) == len(ended):
-            return found
+            return scanned
         hashes, ends, reports = (number_bytes(end[column] for end in new_ends) for column in range(3))
-        return found._replace(ended=hashes, ended_at=ends, reported_at=reports)
+        return scanned._replace(ended=hashes, ended_at=ends, reported_at=reports)
 
     def take_revived(self) -> set[int]:
         """The alerts that were found since the last call to be restored as firing, although they have ended."""
@@ -60,33 +60,39 @@ class LastProcess:
             self._starts_ns, self._over, self._revived_ends_ns = {}, {}, {}
 
     def _is_new_start(self, alert: int, start_ns: int, *, is_restored: bool) -> bool:
-        """The file of alerts may have a firing from before the last one that was recorded."""
+        """Whether the history lacks a start. The file of alerts may have an older firing than the last recorded one."""
         if (over := self._over.get(alert)) is not None and start_ns <= over[0]:
             self._revived_ends_ns[alert] = over[1]
             self._revived.add(alert)
             return False
         self._revived_ends_ns.pop(alert, None)
         recorded_ns = self._starts_ns.pop(alert, None)
-        return recorded_ns is None or (
-            start_ns > recorded_ns + _SAME_START_NS if is_restored else start_ns != recorded_ns
-        )
+        if recorded_ns is None:
+            return True
+        if is_restored:
+            return start_ns > recorded_ns + _SAME_START_NS
+        return start_ns != recorded_ns
 
     def _is_new_end(self, alert: int, end_ns: int, reported_ns: int) -> bool:
-        """A revived alert expires, or its sender repeats the end. Any other end shows that it has fired again."""
+        """Whether the history lacks an end.
+
+        It has the end of a revived alert that expires, or whose sender repeats the end. Any other end shows that the
+        alert has fired again.
+        """
         recorded_ns = self._revived_ends_ns.pop(alert, None)
         return recorded_ns is None or (abs(recorded_ns - end_ns) >= NS and end_ns <= reported_ns)
 
 
-def with_begun(found: Changes, positions: Sequence[int]) -> Changes:
+def with_begun(scanned: Changes, positions: Sequence[int]) -> Changes:
     """The changes with only some of the alerts that began to fire."""
-    hashes, since = numbers(found.began), numbers(found.since)
+    hashes, since = numbers(scanned.began), numbers(scanned.since)
     if len(positions) == len(hashes):
-        return found
-    details = lines(found.details)
-    return found._replace(
-        began=number_bytes(hashes[at] for at in positions),
-        since=number_bytes(since[at] for at in positions),
-        details=b"".join([details[at] + b"\n" for at in positions]),
+        return scanned
+    details = lines(scanned.details)
+    return scanned._replace(
+        began=number_bytes(hashes[index] for index in positions),
+        since=number_bytes(since[index] for index in positions),
+        details=b"".join([details[index] + b"\n" for index in positions]),
     )
 
 

@@ -2,6 +2,8 @@
 
 Each look-up has a function that writes its request, a part of :func:`serve`, and a function that reads its reply.
 What reads another node's JSON raises one of ``NONSENSE`` if it has another shape.
+
+A request begins with the name of its look-up's class, so renaming one of these classes breaks mixed clusters.
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ from amfast.history.own_views import Courses, RecordedChange, Trace, courses_of,
 from amfast.history.query import GROUPS_MAX, LAST_NS, STEPS_MAX, Counting, HistoryQuery, Position
 from amfast.history.reading import Reader
 from amfast.history.reload_errors import without_unsafe_error
-from amfast.history.rows import members_of
+from amfast.history.rows import fields_of
 from amfast.history.selection import HistorySelection, Selected, position_of
 from amfast.history.sent_annotations import SENT
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
@@ -69,11 +71,11 @@ def request_for(lookup: Lookup) -> bytes:
         return _json(["Locate", *_TRACE, *lookup])
     if not isinstance(lookup, Select):
         return _json([type(lookup).__name__, *lookup])
-    asked = lookup.question
-    matchers = specs_of(asked.matchers)
-    texts = asked.receiver, asked.group_id, list(asked.kinds)
-    numbers = asked.since_ns, asked.until_ns, asked.limit, asked.alerts
-    return _json(["Select", lookup.node, lookup.is_compared, matchers, texts, numbers, asked.before])
+    question = lookup.question
+    matchers = specs_of(question.matchers)
+    texts = question.receiver, question.group_id, list(question.kinds)
+    numbers = question.since_ns, question.until_ns, question.limit, question.alerts
+    return _json(["Select", lookup.node, lookup.is_compared, matchers, texts, numbers, question.before])
 
 
 def lookup_in(request: bytes) -> Lookup:
@@ -87,14 +89,15 @@ def lookup_in(request: bytes) -> Lookup:
             raise ValueError("each alert has one time")
         return Describe(_numbers(fields[0]), _texts(fields[1]), times)
     if name == "Wanted":
-        wanted = Wanted(_texts(fields[0]), _numbers(fields[1]), list(map(int, fields[2])), int(fields[3]))
-        if not 0 < len(wanted.alerts) == len(wanted.since_ns):
+        lookup = Wanted(_texts(fields[0]), _numbers(fields[1]), list(map(int, fields[2])), int(fields[3]))
+        if not 0 < len(lookup.alerts) == len(lookup.since_ns):
             raise ValueError("each alert has one time")
-        return wanted
+        return lookup
     if name == "Counting":
         since_ns, until_ns, steps = _numbers(fields[1:4])
         if not 0 < steps <= STEPS_MAX or len(fields[4]) > GROUPS_MAX:
             raise ValueError("the number of steps or groups is out of range")
+        # An older node sends neither of the next two fields.
         catching_up = [Span(*_numbers(span)) for span in fields[5][: GAPS_MAX + 1]] if fields[5:] else []
         turns_ns = sorted(_numbers(fields[6][:TURNS_MAX])) if fields[6:] else []
         groups = _texts(fields[4])
@@ -104,6 +107,7 @@ def lookup_in(request: bytes) -> Lookup:
     node, is_compared, specs, (receiver, group_id, kinds), numbers, before = fields
     Pattern(receiver)
     since_ns, until_ns, limit, alerts = _numbers(numbers)
+    position = None if before is None else Position(*map(int, before))
     question = HistoryQuery(
         matchers_from(specs),
         receiver,
@@ -111,7 +115,7 @@ def lookup_in(request: bytes) -> Lookup:
         _texts(kinds),
         since_ns,
         until_ns,
-        None if before is None else Position(*map(int, before)),
+        position,
         min(limit, _COUNT_MAX),
         min(alerts, _COUNT_MAX),
     )
@@ -123,31 +127,34 @@ def _named_locate(fields: list[Any]) -> Lookup:
         if len(fields[3]) != len(fields[4]):
             raise ValueError("each alert has one time")
         return Trace(_numbers(fields[3]), list(map(int, fields[4])))
-    return Measure() if fields == _MEASURE else Locate(_numbers(fields[:1])[0], _texts(fields[1:])[0])
+    if fields == _MEASURE:
+        return Measure()
+    return Locate(_numbers(fields[:1])[0], _texts(fields[1:])[0])
 
 
 def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
     """Answer a look-up with nothing from before ``keep_from_ns``. Raises TooMuch, and what the reader raises."""
+    reply: object
     if isinstance(lookup, Select):
         question = replace(lookup.question, since_ns=max(lookup.question.since_ns, keep_from_ns))
-        return _json(HistorySelection(reader, question, lookup.node, is_compared=lookup.is_compared).latest())
-    if isinstance(lookup, Counting):
-        return _json(count(reader, lookup, keep_from_ns))
-    if isinstance(lookup, Measure):
+        reply = HistorySelection(reader, question, lookup.node, is_compared=lookup.is_compared).latest()
+    elif isinstance(lookup, Counting):
+        reply = count(reader, lookup, keep_from_ns)
+    elif isinstance(lookup, Measure):
         extent = read_extent(reader)
-        return _json(
-            (extent.after(lookup.progress) if lookup.progress else extent).without_before(keep_from_ns)
-        )
-    if isinstance(lookup, Locate):
+        if lookup.progress:
+            extent = extent.after(lookup.progress)
+        reply = extent.without_before(keep_from_ns)
+    elif isinstance(lookup, Locate):
         entry = reader.entry(lookup.number)
-        return _json(entry and position_of(entry, members_of(entry), lookup.node))
-    if isinstance(lookup, Describe):
-        return _json(describe(reader, lookup))
-    return _json(
-        trace(reader, lookup, keep_from_ns)
-        if isinstance(lookup, Trace)
-        else list(find(reader, lookup, keep_from_ns))
-    )
+        reply = None if entry is None else position_of(entry, fields_of(entry), lookup.node)
+    elif isinstance(lookup, Describe):
+        reply = describe(reader, lookup)
+    elif isinstance(lookup, Trace):
+        reply = trace(reader, lookup, keep_from_ns)
+    else:
+        reply = list(find(reader, lookup, keep_from_ns))
+    return _json(reply)
 
 
 # Reading replies
@@ -156,38 +163,38 @@ def serve(reader: Reader, lookup: Lookup, keep_from_ns: int) -> bytes:
 def selection_in(reply: bytes) -> tuple[list[Selected], bool]:
     """Read the reply to :class:`Select`: the entries, and whether there may be earlier ones."""
     listed, is_full = json.loads(reply)
-    found = []
-    for (at_ns, tie), number, kind, members, alerts, states, weight in listed:
+    entries = []
+    for (at_ns, tie), number, kind, fields, alerts, states, weight in listed:
         position = Position(min(max(int(at_ns), 0), LAST_NS), int(tie))
-        safe_members = without_unsafe_error(kind, dict(members))
-        one = Selected(
-            position, int(number), str(kind), safe_members, _numbers(alerts), _numbers(states), int(weight)
+        safe_fields = without_unsafe_error(kind, dict(fields))
+        entry = Selected(
+            position, int(number), str(kind), safe_fields, _numbers(alerts), _numbers(states), int(weight)
         )
-        if len(one.alerts) != len(one.states):
+        if len(entry.alerts) != len(entry.states):
             raise ValueError("each alert has one state")
-        if not isinstance(one.members.get(SENT, {}), dict):
+        if not isinstance(entry.fields.get(SENT, {}), dict):
             raise ValueError("annotations are listed by alert")  # noqa: TRY004 - it is foreign JSON
-        if is_seen_by_many(one.kind, one.members):
-            sighting_of(one)  # This raises now what would otherwise fail after the nodes are mixed.
-        found.append(one)
-    return found, bool(is_full and found)
+        if is_seen_by_many(entry.kind, entry.fields):
+            sighting_of(entry)  # This raises now what would otherwise fail after the nodes are mixed.
+        entries.append(entry)
+    return entries, bool(is_full and entries)
 
 
 def position_in(reply: bytes) -> Position | None:
     """Read the reply to :class:`Locate`."""
-    found = json.loads(reply)
-    return None if found is None else Position(*found)
+    fields = json.loads(reply)
+    return None if fields is None else Position(*fields)
 
 
 def sightings_in(reply: bytes) -> list[Sighting]:
     """Read the reply to :class:`Wanted`."""
-    found = [
+    sightings = [
         Sighting(str(topic), int(at_ns), _numbers(alerts), _numbers(onsets))
         for topic, at_ns, alerts, onsets in json.loads(reply)
     ]
-    if any(len(one.alerts) != len(one.onsets) for one in found):
+    if any(len(sighting.alerts) != len(sighting.onsets) for sighting in sightings):
         raise ValueError("each alert has one onset")
-    return found
+    return sightings
 
 
 def courses_in(reply: bytes) -> Courses:
@@ -200,7 +207,7 @@ def courses_in(reply: bytes) -> Courses:
     )
 
 
-def details_in(asked: Describe, reply: bytes) -> tuple[dict[tuple[int, int], str], Mapping[str, Any], bool]:
+def details_in(lookup: Describe, reply: bytes) -> tuple[dict[tuple[int, int], str], Mapping[str, Any], bool]:
     """Read the reply to :class:`Describe`: JSON by hash and time, labels by fingerprint, and whether there is more."""
     versions, labels, has_more = json.loads(reply)
     details: dict[tuple[int, int], str] = {}
@@ -213,7 +220,7 @@ def details_in(asked: Describe, reply: bytes) -> tuple[dict[tuple[int, int], str
         else:  # An older node knows only the last version.
             latest[alert] = text
     details |= {
-        key: latest[key[0]] for key in zip(asked.alerts, asked.times, strict=True) if key[0] in latest
+        key: latest[key[0]] for key in zip(lookup.alerts, lookup.times, strict=True) if key[0] in latest
     }
     return details, dict(labels), bool(has_more)
 
@@ -227,4 +234,4 @@ def _numbers(values: Iterable[Any]) -> list[int]:
 
 
 def _texts(values: Iterable[Any]) -> list[str]:
-    return [str(one).encode("utf-8", "replace").decode() for one in values]
+    return [str(text).encode("utf-8", "replace").decode() for text in values]

@@ -48,7 +48,7 @@ class MutedGroups:
         returned = set(before.resolved).difference(event.resolved)
         if firings == before.firings and not returned:
             return None
-        known = set(before.firings)
+        earlier_firings = set(before.firings)
         alerts = zip(event.alerts, firings, strict=True)
-        new = [alert for alert, firing in alerts if firing not in known or alert in returned]
+        new = [alert for alert, firing in alerts if firing not in earlier_firings or alert in returned]
         return replace(event, alerts=new, starts_ns=()) if new else None

@@ -15,7 +15,7 @@ from typing import Final, NamedTuple
 from amfast.history.extent import Extent
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
-from amfast.history.rows import changes, members_of
+from amfast.history.rows import changes, fields_of
 from amfast.model.entry_kinds import CHANGES
 from amfast.model.timestamp import NS
 
@@ -46,31 +46,32 @@ class Trace(NamedTuple):
     since_ns: list[int]
 
 
-def trace(reader: Reader, asked: Trace, keep_from_ns: int) -> list[tuple[int, RecordedChange]]:
+def trace(reader: Reader, lookup: Trace, keep_from_ns: int) -> list[tuple[int, RecordedChange]]:
     """Return this node's changes with the hashes of their alerts."""
-    since = dict(zip(asked.alerts, asked.since_ns, strict=True))
-    found: list[tuple[int, RecordedChange]] = []
+    since = dict(zip(lookup.alerts, lookup.since_ns, strict=True))
+    recorded: list[tuple[int, RecordedChange]] = []
     for row in reader.between(keep_from_ns, LAST_NS):
-        if not since or len(found) >= CHANGES_MAX:
+        if not since or len(recorded) >= CHANGES_MAX:
             break
         if all(since.keys().isdisjoint(alerts) for _, alerts, _ in changes(row.changes)):
             continue
         for entry in reversed(row.entries()):
             if entry.kind not in CHANGES or entry.at_ns < keep_from_ns:
                 continue
-            is_start, is_by_sender = entry.kind == "fired", members_of(entry).get("endedBy") == "sender"
+            is_start = entry.kind == "fired"
+            is_by_sender = fields_of(entry).get("endedBy") == "sender"
             for alert, onset_ns in zip(entry.alerts, entry.others, strict=True):
                 if alert in since:
-                    found.append((alert, RecordedChange(entry.at_ns, onset_ns, is_start, is_by_sender)))
+                    recorded.append((alert, RecordedChange(entry.at_ns, onset_ns, is_start, is_by_sender)))
                     if is_start and entry.at_ns < since[alert]:
                         del since[alert]
-    return found[:CHANGES_MAX]
+    return recorded[:CHANGES_MAX]
 
 
-def courses_of(found: Sequence[tuple[int, RecordedChange]]) -> Courses:
+def courses_of(recorded: Sequence[tuple[int, RecordedChange]]) -> Courses:
     """Sort what :func:`trace` has returned."""
     courses: dict[int, list[RecordedChange]] = defaultdict(list)
-    for alert, change in reversed(found):
+    for alert, change in reversed(recorded):
         courses[alert].append(change)
     return {alert: sorted(course, key=_time) for alert, course in courses.items()}
 
@@ -81,18 +82,18 @@ class _View(NamedTuple):
     course: Sequence[RecordedChange]
     extent: Extent
 
-    def place_before(self, at_ns: int) -> int:
-        """The place of the last change that was recorded before a time, or -1."""
+    def index_before(self, at_ns: int) -> int:
+        """The index of the last change that was recorded before a time, or -1."""
         return bisect_left(self.course, at_ns, key=_time) - 1
 
     def fired_throughout(self, since_ns: int, until_ns: int) -> bool:
         """Whether the node ran at the first time, and had the alert firing from then until after the second."""
         if not self.extent.covers(since_ns, since_ns + SAME_MOMENT_NS):
             return False
-        place = self.place_before(since_ns)
-        if place < 0 or not self.course[place].is_start:
+        index = self.index_before(since_ns)
+        if index < 0 or not self.course[index].is_start:
             return False
-        following = (self.course[later] for later in range(place + 1, len(self.course)))
+        following = (self.course[later] for later in range(index + 1, len(self.course)))
         end = next((change for change in following if not change.is_start), None)
         return end is None or end.onset_ns > until_ns + SAME_MOMENT_NS
 
@@ -102,41 +103,47 @@ def own_views(
 ) -> Iterator[tuple[str, int, RecordedChange]]:
     """Yield each change that the record of another node overrules, with its node and its alert."""
     for alert in set().union(*courses.values()):
-        views = {node: _View(its[alert], extents[node]) for node, its in courses.items() if alert in its}
+        views = {
+            node: _View(by_alert[alert], extents[node])
+            for node, by_alert in courses.items()
+            if alert in by_alert
+        }
         early = {node: set(_early(view, _others(views, node), now_ns)) for node, view in views.items()}
-        left = {
+        corrected = {
             node: view._replace(course=[change for change in view.course if change not in early[node]])
             for node, view in views.items()
         }
-        for node, view in left.items():
-            for change in (*early[node], *_late(view, _others(left, node))):
+        for node, view in corrected.items():
+            for change in (*early[node], *_late(view, _others(corrected, node))):
                 yield node, alert, change
 
 
-def _early(own: _View, others: Sequence[_View], now_ns: int) -> Iterator[RecordedChange]:
+def _early(view: _View, peers: Sequence[_View], now_ns: int) -> Iterator[RecordedChange]:
     """Yield each expiry that another node has outlasted, and the start with which this one has caught up."""
-    for place, end in enumerate(own.course):
+    for index, end in enumerate(view.course):
         if end.is_start or end.is_by_sender or end.onset_ns + SAME_MOMENT_NS > now_ns:
             continue
-        if any(other.fired_throughout(end.onset_ns, end.onset_ns) for other in others):
+        if any(peer.fired_throughout(end.onset_ns, end.onset_ns) for peer in peers):
             yield end
-            for start in own.course[place + 1 : place + 2]:
-                if start.is_start and any(one.fired_throughout(end.onset_ns, start.at_ns) for one in others):
+            for start in view.course[index + 1 : index + 2]:
+                if start.is_start and any(peer.fired_throughout(end.onset_ns, start.at_ns) for peer in peers):
                     yield start
 
 
-def _late(own: _View, others: Sequence[_View]) -> Iterator[RecordedChange]:
+def _late(view: _View, peers: Sequence[_View]) -> Iterator[RecordedChange]:
     """Yield each end of a firing that another node has ended while this one had no record."""
-    for start, end in zip(own.course, own.course[1:], strict=False):
+    for start, end in zip(view.course, view.course[1:], strict=False):
         if end.is_start or not start.is_start:
             continue
-        for other in others:
-            place = other.place_before(end.at_ns - SAME_MOMENT_NS)
-            if place < 0 or (theirs := other.course[place]).is_start or theirs.at_ns <= start.at_ns:
+        for peer in peers:
+            index = peer.index_before(end.at_ns - SAME_MOMENT_NS)
+            if index < 0:
                 continue
-            if other.extent.covers(end.at_ns, end.at_ns) and not own.extent.covers(
-                theirs.at_ns, theirs.at_ns
-            ):
+            peer_end = peer.course[index]
+            if peer_end.is_start or peer_end.at_ns <= start.at_ns:
+                continue
+            was_away = not view.extent.covers(peer_end.at_ns, peer_end.at_ns)
+            if was_away and peer.extent.covers(end.at_ns, end.at_ns):
                 yield end
                 break
 

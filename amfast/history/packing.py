@@ -27,18 +27,18 @@ def _load_zstd() -> ModuleType | None:
 
 
 _ZSTD: Final = _load_zstd()
-_SEVEN_BYTES: Final = 7
+_MATCH_BYTES_MIN: Final = 7
 """zstd looks for no shorter matches. Alerts repeat whole labels, so this saves both time and bytes."""
-_OPTIONS: Final = _ZSTD and {
-    _ZSTD.CompressionParameter.compression_level: _LEVEL,
-    _ZSTD.CompressionParameter.min_match: _SEVEN_BYTES,
-}
+_OPTIONS: Final[dict[int, int]] = {}
+if _ZSTD is not None:
+    _OPTIONS[_ZSTD.CompressionParameter.compression_level] = _LEVEL
+    _OPTIONS[_ZSTD.CompressionParameter.min_match] = _MATCH_BYTES_MIN
 
 
 def pack(data: bytes, *, is_final: bool = True) -> bytes:
     """Compress data for :func:`unpack`. Data that is not final stays uncompressed, as it is soon rewritten."""
     if len(data) < _SMALL or not is_final:
-        return data and _AS_IT_IS + data
+        return _AS_IT_IS + data if data else b""
     if _ZSTD is None:
         return zlib.compress(data, _LEVEL)
     packed: bytes = _ZSTD.compress(data, options=_OPTIONS)

@@ -35,24 +35,25 @@ class Pruner:
         self, connection: sqlite3.Connection, reader: Reader, may_commit: Callable[[], None]
     ) -> None:
         self._reader = reader
-        self._ask = connection.execute
+        self._execute = connection.execute
         self._may_commit = may_commit
         self.unlabelled: set[int] = set()
         """The alerts whose labels were removed while they fired. The writer takes out those that end."""
 
     def forget_old(self, keep_from_ns: int) -> int:
         """Remove the entries before ``keep_from_ns``. Returns the time that has to expire before more can go."""
-        last, left_ns = 0, LAST_NS
-        rows = self._ask("SELECT last, until FROM entries ORDER BY number LIMIT ?", (_ROWS_MAX,))
+        last = 0
+        oldest_ns = LAST_NS
+        rows = self._execute("SELECT last, until FROM entries ORDER BY number LIMIT ?", (_ROWS_MAX,))
         for number, until_ns in rows:
-            left_ns = until_ns
+            oldest_ns = until_ns
             if until_ns >= keep_from_ns:
                 break
             last = number
         rows.close()
         if last:
             self._forget(last)
-        return left_ns
+        return oldest_ns
 
     def forget_oldest(self) -> bool:
         """Remove the oldest part to make room. Returns False if there is nothing left."""
@@ -60,7 +61,9 @@ class Pruner:
         is_mostly_alerts = sizes[1] > (_ALERTS_SHARE - 1) * sizes[0]
         if not is_mostly_alerts:
             return self._forget_share("entries")
-        return self._forget_ended_alerts() or self._forget_share("alerts")
+        if self._forget_ended_alerts():
+            return True
+        return self._forget_share("alerts")
 
     def _forget_ended_alerts(self) -> bool:
         """Remove the oldest labels of alerts that had ended by then. Returns False if those are the minority.
@@ -70,7 +73,7 @@ class Pruner:
         for sixteenths in (1, 2, 4, 8):
             last = self._end_of_share("alerts", sixteenths)
             over, until_ns = self._over_by(last)
-            rows = self._ask(
+            rows = self._execute(
                 "SELECT hashes FROM alerts WHERE number <= ?1 AND last <= ?1", (last,)
             ).fetchall()
             versions = [alert for (hashes,) in rows for alert in numbers(hashes)]
@@ -88,7 +91,10 @@ class Pruner:
         for row in takewhile(lambda row: row.number <= last, self._reader.entries_rows()):
             for entry in row.entries():
                 if entry.number <= last and entry.kind in CHANGES:
-                    (over.difference_update if entry.kind == "fired" else over.update)(entry.alerts)
+                    if entry.kind == "fired":
+                        over.difference_update(entry.alerts)
+                    else:
+                        over.update(entry.alerts)
                     until_ns = max(until_ns, entry.at_ns)
         return over, until_ns
 
@@ -97,19 +103,19 @@ class Pruner:
 
         Returns how many alerts are left.
         """
-        left = self._count()
-        while left > most:
-            before = left
+        count = self._count()
+        while count > most:
+            before = count
             self._forget_share("entries")
-            if (left := self._count()) == before:
+            if (count := self._count()) == before:
                 if not self._forget_ended_alerts():
                     self._forget_share("alerts")
-                left = self._count()
-        return left
+                count = self._count()
+        return count
 
     def _count(self) -> int:
         """Count the alerts in the file."""
-        return int(self._ask("SELECT ifnull(sum(length(hashes)), 0) / 8 FROM alerts").fetchone()[0])
+        return int(self._execute("SELECT ifnull(sum(length(hashes)), 0) / 8 FROM alerts").fetchone()[0])
 
     def _forget_share(self, table: str) -> bool:
         """Remove the oldest rows of a table, and the entries of that time. Returns False if the table is empty."""
@@ -128,7 +134,8 @@ class Pruner:
 
     def _end_of_share(self, table: str, sixteenths: int) -> int:
         """Return the number of the last entry in the oldest part of a table; 0 if it is empty."""
-        rows, gone = self._rows(table), 0
+        rows = self._rows(table)
+        gone = 0
         total = sum(size for _, size in rows)
         for last, size in rows:
             gone += size
@@ -139,11 +146,11 @@ class Pruner:
     def _rows(self, table: str) -> list[tuple[int, int]]:
         """Return the number of the last entry and the size of each row."""
         text = f"SELECT last, {_SIZES[table]} FROM {table} ORDER BY number"  # noqa: S608 - the names are constants
-        return self._ask(text).fetchall()
+        return self._execute(text).fetchall()
 
     def _forget(self, last: int) -> None:
         """Remove all entries up to ``last``, and the labels of the alerts that were resolved in them."""
-        old = self._ask(
+        old = self._execute(
             "SELECT number, until FROM entries WHERE number <= ?1 AND last <= ?1 ORDER BY number", (last,)
         ).fetchall()
         over: set[int] = set()
@@ -156,7 +163,8 @@ class Pruner:
         # A resolved notification follows soon after the resolution, and its entry still needs the alert's labels.
         needed: set[int] = set()
         following = "SELECT number FROM entries WHERE last > ?1 AND number > ?2 ORDER BY number LIMIT ?3"
-        for (number,) in self._ask(following, (last, old[-1][0] if old else 0, len(old) + 1)).fetchall():
+        last_old = old[-1][0] if old else 0
+        for (number,) in self._execute(following, (last, last_old, len(old) + 1)).fetchall():
             row = self._reader.entries_row(number)
             needed.update(numbers(unpack(row.changes)), numbers(unpack(row.about)))
         if old:
@@ -168,7 +176,7 @@ class Pruner:
     def _forget_alerts(self, last: int, over: set[int], needed: set[int]) -> None:
         """Up to entry ``last``, remove the labels of resolved alerts unless they are needed, and outdated versions."""
         outdated: set[int] = set()
-        rows = self._ask(
+        rows = self._execute(
             "SELECT number, hashes, since FROM alerts WHERE number <= ?1 AND last <= ?1 ORDER BY number DESC",
             (last,),
         ).fetchall()
@@ -177,30 +185,31 @@ class Pruner:
             if over.isdisjoint(hashes) and outdated.isdisjoint(hashes) and OVER not in since:
                 outdated.update(hashes)
                 continue
-            left = {
-                at: OVER if alert in over else start
-                for at, (alert, start) in enumerate(zip(hashes, since, strict=True))
-                if alert not in outdated and (alert in needed or not (alert in over or start == OVER))
-            }
+            kept_since = {}
+            for index, (alert, start) in enumerate(zip(hashes, since, strict=True)):
+                has_ended = alert in over or start == OVER
+                if alert not in outdated and (alert in needed or not has_ended):
+                    kept_since[index] = OVER if alert in over else start
             outdated.update(hashes)
-            if not left:
+            if not kept_since:
                 self._change("DELETE FROM alerts WHERE number = ?", number)
-            elif list(left.values()) != since.tolist():
-                self._keep(number, left)
+            elif list(kept_since.values()) != since.tolist():
+                self._keep(number, kept_since)
 
     def _keep(self, number: int, since: dict[int, int]) -> None:
         """Keep only the alerts at some positions of a row, with these values of ``since``."""
         row = self._reader.alerts_row(number)
-        hashes, details = row.hashes(), lines(row.text())
-        columns = number_bytes([hashes[at] for at in since]), number_bytes(since.values())
-        text = b"".join([details[at] + b"\n" for at in since])
+        hashes = row.hashes()
+        details = lines(row.text())
+        columns = number_bytes([hashes[index] for index in since]), number_bytes(since.values())
+        text = b"".join([details[index] + b"\n" for index in since])
         self._change(STORE_ALERTS, *with_checksum(number, row.last, *columns, pack(text)))
 
     def _delete_up_to(self, table: str, last: int) -> None:
-        found = f"SELECT number FROM {table} WHERE number <= ?1 AND last <= ?1 ORDER BY number"  # noqa: S608
-        for (number,) in self._ask(found, (last,)).fetchall():
+        statement = f"SELECT number FROM {table} WHERE number <= ?1 AND last <= ?1 ORDER BY number"  # noqa: S608
+        for (number,) in self._execute(statement, (last,)).fetchall():
             self._change(f"DELETE FROM {table} WHERE number = ?", number)  # noqa: S608 - the names are constants
 
     def _change(self, statement: str, *values: int | bytes) -> None:
-        self._ask(statement, values)
+        self._execute(statement, values)
         self._may_commit()

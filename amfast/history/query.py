@@ -21,7 +21,7 @@ CLUSTER_ID_MIN: Final = 10**18
 
 
 class Position(NamedTuple):
-    """The place of an entry in the order of an answer, which is the same at every node of a cluster."""
+    """Where an entry stands in the order of an answer, which is the same at every node of a cluster."""
 
     at_ns: int
     tie: int
@@ -57,7 +57,7 @@ class HistoryQuery:
 
 
 class Counting(NamedTuple):
-    """Asks how many entries about alerts that fulfil the matchers there are in each of some equal steps of a time."""
+    """Cuts a period into equal steps, and asks for each how many entries concern alerts that fulfil the matchers."""
 
     matchers: Sequence[Matcher]
     since_ns: int

@@ -24,7 +24,7 @@ def verified(row: tuple[Any, ...] | None) -> tuple[Any, ...]:
     if row is None:
         raise ValueError("a row is missing")
     values = row[:-1]
-    if [type(one) for one in values] != [int] * (len(values) - _BLOBS) + [bytes] * _BLOBS:
+    if [type(column) for column in values] != [int] * (len(values) - _BLOBS) + [bytes] * _BLOBS:
         raise ValueError("a row is damaged: its columns have other types")
     if row[-1] is not None and row[-1] != checksum(values):
         raise ValueError("a row is damaged: its checksum is wrong")
@@ -52,7 +52,7 @@ class EntriesRow(NamedTuple):
 
     def mentions(self, alerts: set[int]) -> bool:
         """Return whether an entry may concern one of the alerts, which is quicker to find than the entries."""
-        return not all(alerts.isdisjoint(numbers(unpack(one))) for one in (self.changes, self.about))
+        return not all(alerts.isdisjoint(numbers(unpack(column))) for column in (self.changes, self.about))
 
     def text(self) -> bytes:
         return _text(self.packed)
@@ -90,7 +90,7 @@ class Reader:
     def __init__(self, connection: sqlite3.Connection, given_up: threading.Event | None = None) -> None:
         self._given_up = given_up
         self.connection = connection
-        self._ask = connection.execute
+        self._execute = connection.execute
         self.current: RowName | None = None
         """This row was read last. If the caller cannot parse what it got, this is the row to blame."""
 
@@ -102,41 +102,41 @@ class Reader:
     def entries_row(self, number: int) -> EntriesRow:
         self.stop_if_given_up()
         self.current = "entries", number
-        row = self._ask("SELECT * FROM entries WHERE number = ?", (number,)).fetchone()
+        row = self._execute("SELECT * FROM entries WHERE number = ?", (number,)).fetchone()
         return EntriesRow(*verified(row))
 
     def alerts_row(self, number: int) -> AlertsRow:
         self.current = "alerts", number
-        row = self._ask("SELECT * FROM alerts WHERE number = ?", (number,)).fetchone()
+        row = self._execute("SELECT * FROM alerts WHERE number = ?", (number,)).fetchone()
         return AlertsRow(*verified(row))
 
     def between(self, since_ns: int, until_ns: int) -> Iterator[EntriesRow]:
         """Yield the rows that may have entries from one time up to another, by their latest entry, the newest first."""
-        found = []
-        for number, first_ns, last_ns in self._ask("SELECT number, since, until FROM entries").fetchall():
+        overlapping = []
+        for number, first_ns, last_ns in self._execute("SELECT number, since, until FROM entries").fetchall():
             if not (isinstance(first_ns, int) and isinstance(last_ns, int) and 0 < first_ns <= last_ns):
                 self.entries_row(number)  # Damage to the times must not hide the row.
             if last_ns >= since_ns and first_ns <= until_ns:
-                found.append((last_ns, number))
-        for _, number in sorted(found, reverse=True):
+                overlapping.append((last_ns, number))
+        for _, number in sorted(overlapping, reverse=True):
             yield self.entries_row(number)
 
     def entries_rows(self) -> Iterator[EntriesRow]:
         """Yield all rows of entries, in the order in which they were written."""
-        for row in self._ask("SELECT * FROM entries ORDER BY number"):
+        for row in self._execute("SELECT * FROM entries ORDER BY number"):
             self.stop_if_given_up()
             self.current = "entries", row[0]
             yield EntriesRow(*verified(row))
 
     def alerts_rows(self) -> Iterator[AlertsRow]:
         """Yield all rows of alerts, the newest first."""
-        for row in self._ask("SELECT * FROM alerts ORDER BY number DESC"):
+        for row in self._execute("SELECT * FROM alerts ORDER BY number DESC"):
             self.stop_if_given_up()
             self.current = "alerts", row[0]
             yield AlertsRow(*verified(row))
 
     def entry(self, number: int) -> HistoryEntry | None:
         """Return the entry with a number, if it is still there."""
-        row = self._ask("SELECT max(number) FROM entries WHERE number <= ?", (number,)).fetchone()[0]
-        found = [] if row is None else self.entries_row(row).entries()
-        return next((entry for entry in found if entry.number == number), None)
+        row = self._execute("SELECT max(number) FROM entries WHERE number <= ?", (number,)).fetchone()[0]
+        row_entries = [] if row is None else self.entries_row(row).entries()
+        return next((entry for entry in row_entries if entry.number == number), None)

@@ -8,14 +8,14 @@ from __future__ import annotations
 from typing import Any, Final
 
 IS_SAFE: Final = "errorIsSafe"
-"""This member is stored and sent to peers. The API leaves it out."""
+"""This field is stored and sent to peers. The API leaves it out."""
 _WITHHELD: Final = (
     "the reason is not shown, as an earlier version may have quoted a secret in it; see the log"
 )
 
 
-def without_unsafe_error(kind: str, members: dict[str, Any]) -> dict[str, Any]:
-    """Return the members of an entry as they may leave this node."""
-    if kind == "reloaded" and "error" in members and members.get(IS_SAFE) is not True:
-        return members | {"error": _WITHHELD}
-    return members
+def without_unsafe_error(kind: str, fields: dict[str, Any]) -> dict[str, Any]:
+    """Return the fields of an entry as they may leave this node."""
+    if kind == "reloaded" and "error" in fields and fields.get(IS_SAFE) is not True:
+        return fields | {"error": _WITHHELD}
+    return fields

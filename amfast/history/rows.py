@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from array import array
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from itertools import zip_longest
 from operator import sub
@@ -39,7 +39,7 @@ class HistoryEntry(NamedTuple):
     group: str
     """The JSON that the API shows; empty without a group."""
     details: str
-    """This text has JSON members, each preceded by a comma."""
+    """This text has JSON fields, each preceded by a comma."""
     alerts: Sequence[int]
     """These are the hashes of the alerts. A notification lists only its firing ones here."""
     others: Sequence[int]
@@ -79,7 +79,8 @@ class EntryBlock:
             "utf-8", "replace"
         )
         if kind in CHANGES:
-            head = number_bytes((count if kind == "fired" else -count,))
+            signed_count = count if kind == "fired" else -count
+            head = number_bytes((signed_count,))
             self._changes += head, alerts, others
             self._add(1, at_ns, at_ns, line, b"")
         else:
@@ -88,10 +89,10 @@ class EntryBlock:
 
     def add_notifications(self, events: Notifications) -> None:
         """Add an entry for each notification."""
-        found = notification_lines(
+        columns = notification_lines(
             events, self.count, self._groups, _INTEGRATIONS, _group_bytes, _integration_bytes
         )
-        self._add(len(events), events[0][0], events[-1][0], *found)
+        self._add(len(events), events[0][0], events[-1][0], *columns)
 
     def _add(self, count: int, since_ns: int, until_ns: int, lines: bytes, about: bytes) -> None:
         self.last += count
@@ -145,17 +146,17 @@ class AlertsBlock:
         return with_checksum(self._number, self._last, *columns, details)
 
 
-def ends_by_cause(found: Changes) -> list[tuple[str, bytes, bytes]]:
+def ends_by_cause(scanned: Changes) -> list[tuple[str, bytes, bytes]]:
     """Return the details, the alerts and their ends of an entry for each way in which alerts have ended.
 
     A sender resolves an alert by reporting an end that has come. Otherwise the end comes because no report follows.
     """
-    ends_ns = numbers(found.ended_at)
-    leads_ns = list(map(sub, ends_ns, numbers(found.reported_at)))
+    ends_ns = numbers(scanned.ended_at)
+    leads_ns = list(map(sub, ends_ns, numbers(scanned.reported_at)))
     if leads_ns and (details := _ended_by(min(leads_ns))) == _ended_by(max(leads_ns)):
-        return [(details, found.ended, found.ended_at)]
+        return [(details, scanned.ended, scanned.ended_at)]
     by_cause: dict[str, tuple[array[int], array[int]]] = {}
-    for alert, end_ns, lead_ns in zip_longest(numbers(found.ended), ends_ns, leads_ns):
+    for alert, end_ns, lead_ns in zip_longest(numbers(scanned.ended), ends_ns, leads_ns):
         details = _ended_by(lead_ns)
         if details not in by_cause:
             by_cause[details] = array("q"), array("q")
@@ -188,60 +189,80 @@ def _group_bytes(group: GroupInfo) -> bytes:
 
 
 _INTEGRATIONS: Final[dict[tuple[object, ...], bytes]] = {}
-"""The JSON members of notifications are cached by the arguments of :func:`_integration_bytes`, which vary little."""
+"""The JSON fields of notifications are cached by the arguments of :func:`_integration_bytes`, which vary little."""
 
 
 def _integration_bytes(integration: str, number: int, reason: str, attempts: int, peer: str | None) -> bytes:
     if len(_INTEGRATIONS) >= _REMEMBERED_MAX:
         _INTEGRATIONS.clear()
-    members: dict[str, object] = {"integration": {"name": integration, "index": number}, "reason": reason}
+    fields: dict[str, object] = {"integration": {"name": integration, "index": number}, "reason": reason}
     if attempts > 1:
-        members["attempts"] = attempts
+        fields["attempts"] = attempts
     if peer is not None:
-        members |= {"node": peer or None, "fromLog": True}
-    return f",{encode(members)[1:-1]}".encode("utf-8", "replace")
+        fields |= {"node": peer or None, "fromLog": True}
+    return details_from(fields).encode("utf-8", "replace")
 
 
-def group_tag(its_id: str, receiver: str) -> bytes:
+def group_tag(group_id: str, receiver: str) -> bytes:
     """Return the suffix that an alert's line has for each of its groups."""
-    return f"\t{its_id} {encode(receiver)}".encode("utf-8", "replace")
+    return f"\t{group_id} {encode(receiver)}".encode("utf-8", "replace")
 
 
 def changes(packed: bytes) -> list[tuple[bool, array[int], array[int]]]:
     """Read the changes of a row: whether alerts began to fire, which ones, and when."""
-    stream, at, found = numbers(unpack(packed)), 0, []
-    while at < len(stream):
-        count = abs(stream[at])
-        middle = at + 1 + count
-        found.append((stream[at] > 0, stream[at + 1 : middle], stream[middle : middle + count]))
-        at = middle + count
-    return found
+    stream = numbers(unpack(packed))
+    offset = 0
+    decoded = []
+    while offset < len(stream):
+        count = abs(stream[offset])
+        middle = offset + 1 + count
+        decoded.append((stream[offset] > 0, stream[offset + 1 : middle], stream[middle : middle + count]))
+        offset = middle + count
+    return decoded
 
 
 def entries(number: int, packed_changes: bytes, packed_about: bytes, details: bytes) -> list[HistoryEntry]:
     """Read the entries of a row, whose text is unpacked."""
     of_changes = iter(changes(packed_changes))
-    about, at = numbers(unpack(packed_about)), 0
-    found: list[HistoryEntry] = []
+    about = numbers(unpack(packed_about))
+    offset = 0
+    decoded: list[HistoryEntry] = []
     for line in lines(details):
-        time, kind, count, other_count, group, members = line.decode().split("\t", 5)
+        time, kind, count, other_count, group, fields = line.decode().split("\t", 5)
         if group and not group.startswith("{"):  # This is the index of an earlier entry with the same group.
-            group = found[int(group)].group
+            group = decoded[int(group)].group
         if kind in CHANGES:
             _, alerts, others = next(of_changes)
         else:
-            middle = at + int(count)
-            alerts, others = about[at:middle], about[middle : (at := middle + int(other_count))]
-        found.append(HistoryEntry(number, int(time), kind, group, members, alerts, others))
+            middle = offset + int(count)
+            end = middle + int(other_count)
+            alerts, others = about[offset:middle], about[middle:end]
+            offset = end
+        decoded.append(HistoryEntry(number, int(time), kind, group, fields, alerts, others))
         number += 1
-    return found
+    return decoded
 
 
-def members_of(entry: HistoryEntry) -> dict[str, Any]:
-    """Parse the JSON members of an entry. Raises ValueError."""
-    text = f'"group":{entry.group}{entry.details}' if entry.group else entry.details[1:]
-    members: dict[str, Any] = json.loads(f"{{{text}}}")
-    return members
+def details_from(fields: Mapping[str, object], write: Callable[[object], str] = encode) -> str:
+    """Write one or more fields as the details of an entry, with ``write`` as the JSON encoder.
+
+    Details are JSON fields with a comma before each, such as ``,"member":"am-1"``. They can be joined as they are,
+    which is ten times faster than merging and encoding objects.
+    """
+    return f",{write(fields)[1:-1]}"
+
+
+def parse_details(details: str) -> dict[str, Any]:
+    """Undo :func:`details_from`. Raises ValueError."""
+    fields: dict[str, Any] = json.loads(f"{{{details[1:]}}}")
+    return fields
+
+
+def fields_of(entry: HistoryEntry) -> dict[str, Any]:
+    """Parse the JSON fields of an entry, with its group. Raises ValueError."""
+    if entry.group:
+        return parse_details(f',"group":{entry.group}{entry.details}')
+    return parse_details(entry.details)
 
 
 def lines(text: bytes) -> list[bytes]:

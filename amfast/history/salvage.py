@@ -33,61 +33,68 @@ class Salvage:
             contextlib.suppress(*_UNREADABLE),
             contextlib.closing(
                 sqlite3.connect(f"{self._path.absolute().as_uri()}?immutable=1", uri=True)
-            ) as old,
+            ) as connection,
         ):
             marks = [
-                old.execute(f"PRAGMA {name}").fetchone()[0] for name in ("application_id", "user_version")
+                connection.execute(f"PRAGMA {name}").fetchone()[0]
+                for name in ("application_id", "user_version")
             ]
             self.is_ours = marks == [APPLICATION, VERSION]
             if self.is_ours:
-                yield from self._alerts(old)
-                yield from self._entries(old)
+                yield from self._alerts(connection)
+                yield from self._entries(connection)
 
-    def _alerts(self, old: sqlite3.Connection) -> Iterator[AlertsRow]:
-        for number in _numbers(old, "alerts")[0]:
+    def _alerts(self, connection: sqlite3.Connection) -> Iterator[AlertsRow]:
+        for number in _numbers(connection, "alerts")[0]:
             with contextlib.suppress(*_UNREADABLE):
-                row = Reader(old).alerts_row(number)
+                row = Reader(connection).alerts_row(number)
                 if list(row.alerts()) and self._blamed != ("alerts", number):
                     self.kept += 1
                     yield row
 
-    def _entries(self, old: sqlite3.Connection) -> Iterator[EntriesRow]:
-        found, is_complete = _numbers(old, "entries")
+    def _entries(self, connection: sqlite3.Connection) -> Iterator[EntriesRow]:
+        row_numbers, is_complete = _numbers(connection, "entries")
         before: EntriesRow | None = None
         is_missing = False
-        for number in found:
+        for number in row_numbers:
             try:
-                row = Reader(old).entries_row(number)
+                row = Reader(connection).entries_row(number)
                 is_whole = bool(row.entries()) and self._blamed != ("entries", number)
             except _UNREADABLE:
                 is_whole = False
             if not is_whole:
                 is_missing = True
                 continue
-            if is_missing or (not is_complete and before is not None and before.last + 1 < number):
+            follows_hole = not is_complete and before is not None and before.last + 1 < number
+            if is_missing or follows_hole:
                 self._widen(before, row.since_ns)
-            before, is_missing = row, False
+            before = row
+            is_missing = False
             self.kept += 1
             yield row
-        if is_missing or (not is_complete and self.gap is None):
-            self._widen(before if is_missing else None, None)
+        if is_missing:
+            self._widen(before, None)
+        elif not is_complete and self.gap is None:
+            self._widen(None, None)
 
     def _widen(self, before: EntriesRow | None, until_ns: int | None) -> None:
         since_ns = 0 if before is None else before.until_ns
-        self.gap = since_ns if self.gap is None else self.gap[0], until_ns
+        if self.gap is not None:
+            since_ns = self.gap[0]
+        self.gap = since_ns, until_ns
 
 
-def _numbers(old: sqlite3.Connection, table: str) -> tuple[list[int], bool]:
+def _numbers(connection: sqlite3.Connection, table: str) -> tuple[list[int], bool]:
     """Return the numbers of a table's rows, and whether these are all.
 
     A damaged page ends a scan, so the table is scanned from both of its ends.
     """
-    found: set[int] = set()
+    row_numbers: set[int] = set()
     is_complete = True
     for order in ("ASC", "DESC"):
         try:
-            for (number,) in old.execute(f"SELECT number FROM {table} ORDER BY number {order}"):  # noqa: S608
-                found.add(number)
+            for (number,) in connection.execute(f"SELECT number FROM {table} ORDER BY number {order}"):  # noqa: S608
+                row_numbers.add(number)
         except _UNREADABLE:
             is_complete = False
-    return sorted(found), is_complete
+    return sorted(row_numbers), is_complete

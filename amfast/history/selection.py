@@ -14,7 +14,7 @@ from amfast.history.chosen_alerts import ChosenAlerts
 from amfast.history.query import LAST_NS, HistoryQuery, Position
 from amfast.history.reading import EntriesRow, Reader
 from amfast.history.reload_errors import without_unsafe_error
-from amfast.history.rows import HistoryEntry, members_of
+from amfast.history.rows import HistoryEntry, fields_of
 from amfast.history.sent_annotations import SENT, only_of
 from amfast.model.entry_kinds import (
     AROUND_ALERTS,
@@ -28,7 +28,7 @@ from amfast.model.labels import make_labels
 
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""
-_BYTES_A_WEIGHT: Final = 128
+_BYTES_PER_WEIGHT: Final = 128
 _SHARED_TIES: Final = 1 << 100
 """Ties from this number on stand for an event, and lower ones for an entry of one node."""
 _TEST: Final = f'"reason":"{TEST_REASON}"'
@@ -42,8 +42,8 @@ class Selected(NamedTuple):
     position: Position
     number: int
     kind: str
-    members: dict[str, Any]
-    """These are the JSON members of the entry, except for its id, time, kind and alerts."""
+    fields: dict[str, Any]
+    """These are the JSON fields of the entry, except for its id, time, kind and alerts."""
     alerts: list[int]
     """These are the hashes of the alerts that the answer may show, in ascending order."""
     states: list[int]
@@ -75,31 +75,33 @@ class HistorySelection:
 
         Entries go by their time and not by their number, because those that come from peers are written late.
         """
-        found: list[Selected] = []
+        selection: list[Selected] = []
         is_full = False
         for row in self._reader.between(self._since_ns, min(self._question.until_ns, self._before.at_ns)):
             if row.until_ns < self._since_ns:
                 break
-            found += self._selected(row)
-            found.sort(key=attrgetter("position"), reverse=True)
-            if count := self._filling(found):
-                del found[count:]
-                is_full, self._since_ns = True, found[-1].position.at_ns
-        return found, is_full
+            selection += self._selected(row)
+            selection.sort(key=attrgetter("position"), reverse=True)
+            if count := self._filling(selection):
+                del selection[count:]
+                is_full = True
+                self._since_ns = selection[-1].position.at_ns
+        return selection, is_full
 
-    def _filling(self, found: list[Selected]) -> int:
-        """Return how many entries fill the selection, or 0 if all do not. Records of one event stay together."""
+    def _filling(self, selection: list[Selected]) -> int:
+        """Return how many entries fill the selection, or 0 if it is not full. Records of one event stay together."""
         weight = events = 0
-        for count, one in enumerate(found, 1):
-            weight += one.weight
-            if count == len(found) or found[count].position != one.position:
+        for count, selected in enumerate(selection, 1):
+            weight += selected.weight
+            if count == len(selection) or selection[count].position != selected.position:
                 events += 1
                 if events > self._question.limit or weight >= WEIGHT_MAX:
                     return count
         return 0
 
     def _selected(self, row: EntriesRow) -> Iterator[Selected]:
-        text, matching = row.text(), self._chosen.matching
+        text = row.text()
+        matching = self._chosen.matching
         if self._kinds and not any(kind in text for kind in self._kinds):
             return
         if matching is not None and not row.mentions(matching) and not any(kind in text for kind in _AROUND):
@@ -108,10 +110,10 @@ class HistorySelection:
         self._chosen.read(len(entries))
         for entry in entries:
             if self._is_asked(entry):
-                members = without_unsafe_error(entry.kind, members_of(entry))
-                position = position_of(entry, members, self._node)
-                if position < self._before and (one := self._with_alerts(entry, members, position)):
-                    yield one
+                fields = without_unsafe_error(entry.kind, fields_of(entry))
+                position = position_of(entry, fields, self._node)
+                if position < self._before and (selected := self._with_alerts(entry, fields, position)):
+                    yield selected
 
     def _is_asked(self, entry: HistoryEntry) -> bool:
         question, chosen = self._question, self._chosen
@@ -131,52 +133,53 @@ class HistorySelection:
         return self._has_chosen_alert(entry)
 
     def _has_chosen_alert(self, entry: HistoryEntry) -> bool:
-        wanted, chosen = self._wanted(entry), self._chosen
-        if wanted is not None and entry.kind in MUTED_GROUPS and not entry.alerts:
+        relevant = self._relevant_alerts(entry)
+        chosen = self._chosen
+        if relevant is not None and entry.kind in MUTED_GROUPS and not entry.alerts:
             return chosen.were_current(entry.at_ns) and json.loads(entry.group)["id"] in chosen.group_ids
-        if wanted is None or not wanted.isdisjoint(entry.alerts):
+        if relevant is None or not relevant.isdisjoint(entry.alerts):
             return True
-        return entry.kind not in CHANGES and not wanted.isdisjoint(entry.others)
+        return entry.kind not in CHANGES and not relevant.isdisjoint(entry.others)
 
-    def _wanted(self, entry: HistoryEntry) -> set[int] | None:
-        """Return the alerts that count in an entry. One of a group has only alerts that were in that group."""
+    def _relevant_alerts(self, entry: HistoryEntry) -> set[int] | None:
+        """Return the alerts that count in an entry, or None if all do. A group's entry has only that group's alerts."""
         if _is_test(entry):
             return None
         return self._chosen.matching if entry.group else self._chosen.all
 
     def _is_of_group(self, group: str) -> bool:
         if group not in self._groups:
-            its = json.loads(group)
-            self._groups[group] = self._chosen.takes_group(its["id"], its["receiver"]["name"])
+            fields = json.loads(group)
+            self._groups[group] = self._chosen.takes_group(fields["id"], fields["receiver"]["name"])
         return self._groups[group]
 
     def _with_alerts(
-        self, entry: HistoryEntry, members: dict[str, Any], position: Position
+        self, entry: HistoryEntry, fields: dict[str, Any], position: Position
     ) -> Selected | None:
-        wanted = self._wanted(entry)
+        relevant = self._relevant_alerts(entry)
         if entry.kind in CHANGES:
             states = dict(zip(entry.alerts, entry.others, strict=True))
-        elif entry.kind == "silence" and wanted is not None:
-            states = dict.fromkeys(self._chosen.matched_by(members["silence"]["matchers"]), 1)
+        elif entry.kind == "silence" and relevant is not None:
+            states = dict.fromkeys(self._chosen.matched_by(fields["silence"]["matchers"]), 1)
             if not states:
                 return None
         else:
             states = dict.fromkeys(entry.others, 0) | dict.fromkeys(entry.alerts, 1)
-        alerts = states.keys() if wanted is None else wanted.intersection(states)
+        alerts = states.keys() if relevant is None else relevant.intersection(states)
         if entry.kind in NOTIFICATIONS:
             firing = sum([states[alert] for alert in alerts])
-            members |= {"firing": firing, "resolved": len(alerts) - firing}
+            fields |= {"firing": firing, "resolved": len(alerts) - firing}
         else:
-            members["total"] = len(alerts)
+            fields["total"] = len(alerts)
         keeps_all = self._is_compared and entry.kind in BY_ALERT
         shown = sorted(alerts) if keeps_all else nsmallest(self._question.alerts, alerts)
         size = len(entry.group) + len(entry.details)
-        if SENT in members:
-            members[SENT] = only_of(members[SENT], shown)
-            size = len(json.dumps(members))
-        weight = len(shown) + size // _BYTES_A_WEIGHT
+        if SENT in fields:
+            fields[SENT] = only_of(fields[SENT], shown)
+            size = len(json.dumps(fields))
+        weight = len(shown) + size // _BYTES_PER_WEIGHT
         return Selected(
-            position, entry.number, entry.kind, members, shown, [states[it] for it in shown], weight
+            position, entry.number, entry.kind, fields, shown, [states[alert] for alert in shown], weight
         )
 
 
@@ -184,16 +187,16 @@ def _is_test(entry: HistoryEntry) -> bool:
     return entry.kind == "notified" and _TEST in entry.details
 
 
-def position_of(entry: HistoryEntry, members: Mapping[str, Any], node: str) -> Position:
+def position_of(entry: HistoryEntry, fields: Mapping[str, Any], node: str) -> Position:
     """Return the position of an entry of a node.
 
     All nodes record a notification, and the change of a silence, with the time of the node that acted. Their records
     get one position, and so meet in an answer wherever its pages end.
     """
     if node and entry.kind == "silence":
-        event = members["silence"]["id"]
+        event = fields["silence"]["id"]
     elif node and entry.kind == "notified":
-        event = members["group"]["key"], members["group"]["receiver"], members.get("integration")
+        event = fields["group"]["key"], fields["group"]["receiver"], fields.get("integration")
     else:
         return Position(entry.at_ns, entry.number << 32 | crc32(node.encode()))
     digest = blake2b(ascii(event).encode(), digest_size=8).digest()

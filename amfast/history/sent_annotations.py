@@ -1,7 +1,7 @@
 """Keeps the annotations of a message, where they differ from those with which its alerts began to fire.
 
 Say an alert begins with "9 % left", and Prometheus has made that "3 % left" when it is notified. The file has the alert
-once, with the first text. The entry of the notification has the second in a member of its own, under the alert's hash.
+once, with the first text. The entry of the notification has the second in a field of its own, under the alert's hash.
 """
 
 from __future__ import annotations
@@ -13,13 +13,13 @@ from typing import Any, Final
 from amfast.model.json_text import encode
 
 SENT: Final = "annotationsSent"
-"""The name of that member. Answers do not show it."""
+"""The name of that field. Answers do not show it."""
 ENTRY_BYTES_MAX: Final = 256 << 10
-"""One entry keeps at most this much of them."""
+"""One entry keeps at most this much of annotations."""
 WAITING_BYTES_MAX: Final = 16 << 20
-"""At most this much of them waits for the disk."""
+"""At most this much of annotations waits for the disk."""
 _OTHERS: Final = "others"
-"""The member has this key if there was no room for all. The alerts that it lacks are shown without annotations."""
+"""The field has this key if there was no room for all. The alerts that it lacks are shown without annotations."""
 
 
 def details_of(revised: bytes) -> bytes:
@@ -28,7 +28,7 @@ def details_of(revised: bytes) -> bytes:
 
 
 def only_of(sent: Mapping[str, Any], alerts: Iterable[int]) -> dict[str, Any]:
-    """Return the part of the member that describes these alerts."""
+    """Return the part of the field that describes these alerts."""
     return {key: sent[key] for key in (*map(_key_of, alerts), _OTHERS) if key in sent}
 
 

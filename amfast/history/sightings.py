@@ -15,7 +15,7 @@ from amfast.history.extent import Extent
 from amfast.history.own_views import SAME_MOMENT_NS, RecordedChange
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
-from amfast.history.rows import members_of
+from amfast.history.rows import fields_of
 from amfast.history.selection import Selected
 from amfast.model.entry_kinds import BY_ALERT, CHANGES, OF_FLUSHES, TRAITS
 from amfast.model.span import Span
@@ -52,78 +52,93 @@ class Wanted(NamedTuple):
     until_ns: int
 
 
-def is_seen_by_many(kind: str, members: Mapping[str, Any]) -> bool:
+def is_seen_by_many(kind: str, fields: Mapping[str, Any]) -> bool:
     """Return whether every node that sees this event records it with its own time."""
     if kind == "silence":
         # Each node ends an acknowledgement whose alerts are over. Any other change has one time on all nodes.
-        silence = members["silence"]
-        return "automatic" in members and "acknowledgedAt" in silence and silence["state"] == "expired"
+        silence = fields["silence"]
+        return "automatic" in fields and "acknowledgedAt" in silence and silence["state"] == "expired"
     return kind in _APART_NS
 
 
 def _sighting(
-    kind: str, members: Mapping[str, Any], at_ns: int, alerts: Sequence[int], states: Sequence[int]
+    kind: str, fields: Mapping[str, Any], at_ns: int, alerts: Sequence[int], states: Sequence[int]
 ) -> Sighting:
     if kind in CHANGES:
         return Sighting(kind, at_ns, alerts, states)
     if kind == "silenced":
-        about = members["by"]["silence"]
+        about = fields["by"]["silence"]
     elif kind == "silence":
-        about = members["silence"]["id"]
+        about = fields["silence"]["id"]
     elif kind == "inhibited":
-        about = members["by"]["fingerprint"]
+        about = fields["by"]["fingerprint"]
+    elif kind == "muted":
+        about = fields["group"]["id"]
     else:
-        about = members["group"]["id"] if kind == "muted" else members["member"]
-    alerts = alerts if kind in BY_ALERT and alerts else [_NO_ALERT]
+        about = fields["member"]
+    if kind not in BY_ALERT or not alerts:
+        alerts = [_NO_ALERT]
     return Sighting(f"{kind} {about}", at_ns, alerts, [at_ns] * len(alerts))
 
 
-def sighting_of(one: Selected) -> Sighting:
+def sighting_of(entry: Selected) -> Sighting:
     """Reduce a selected entry."""
-    return _sighting(one.kind, one.members, one.position.at_ns, one.alerts, one.states)
+    return _sighting(entry.kind, entry.fields, entry.position.at_ns, entry.alerts, entry.states)
 
 
-def reach_ns(one: Selected, catching_up: Iterable[Span]) -> int:
+def reach_ns(entry: Selected, catching_up: Iterable[Span]) -> int:
     """Return how much earlier than an entry another node may have recorded its event."""
-    has_just_come = any(span.since_ns <= one.position.at_ns < span.until_ns for span in catching_up)
-    return _INHERITED_NS if has_just_come and one.kind in OF_FLUSHES else _APART_NS[one.kind]
+    has_just_come = any(span.since_ns <= entry.position.at_ns < span.until_ns for span in catching_up)
+    if has_just_come and entry.kind in OF_FLUSHES:
+        return _INHERITED_NS
+    return _APART_NS[entry.kind]
 
 
 def wanted_for(selected: Iterable[tuple[Selected, int]]) -> Wanted:
     """Return which records are needed to judge these entries, each with its :func:`reach_ns`."""
-    topics, until_ns = set[str](), 0
+    topics: set[str] = set()
+    until_ns = 0
     since: dict[int, int] = {}
-    for one, back_ns in selected:
-        topic, at_ns, alerts, onsets = sighting_of(one)
-        topics.update(CHANGES if topic in CHANGES else (topic,))
+    for entry, back_ns in selected:
+        topic, at_ns, alerts, onsets = sighting_of(entry)
+        topics.add(topic)
+        if topic in CHANGES:
+            topics.update(CHANGES)
         # A record's partner may have a nearer one on its other side, which must be known whatever the page is.
-        apart_ns = _APART_NS[one.kind]
+        apart_ns = _APART_NS[entry.kind]
         until_ns = max(until_ns, at_ns + 2 * apart_ns)
         for alert, onset_ns in zip(alerts, onsets, strict=True):
             since[alert] = min(since.get(alert, LAST_NS), min(onset_ns, at_ns) - back_ns - apart_ns)
     return Wanted(sorted(topics), list(since), list(since.values()), until_ns)
 
 
-def find(reader: Reader, wanted: Wanted, keep_from_ns: int) -> Iterator[Sighting]:
+def find(reader: Reader, lookup: Wanted, keep_from_ns: int) -> Iterator[Sighting]:
     """Yield this node's records of the wanted topics and alerts, the newest rows first."""
-    since = dict(zip(wanted.alerts, wanted.since_ns, strict=True))
-    topics, alerts, left = set(wanted.topics), set(since), SIGHTINGS_MAX
-    for row in reader.between(max(min(wanted.since_ns), keep_from_ns), wanted.until_ns):
-        if left <= 0:
+    since = dict(zip(lookup.alerts, lookup.since_ns, strict=True))
+    topics = set(lookup.topics)
+    alerts = set(since)
+    room = SIGHTINGS_MAX
+    for row in reader.between(max(min(lookup.since_ns), keep_from_ns), lookup.until_ns):
+        if room <= 0:
             return
         if row.until_ns < since.get(_NO_ALERT, LAST_NS) and not row.mentions(alerts):
             continue
         for entry in row.entries():
-            if entry.kind in _APART_NS and keep_from_ns <= entry.at_ns <= wanted.until_ns:
-                members = members_of(entry)
-                seen = _sighting(entry.kind, members, entry.at_ns, entry.alerts, entry.others)
-                if seen.topic not in topics or not is_seen_by_many(entry.kind, members):
+            if entry.kind in _APART_NS and keep_from_ns <= entry.at_ns <= lookup.until_ns:
+                fields = fields_of(entry)
+                seen = _sighting(entry.kind, fields, entry.at_ns, entry.alerts, entry.others)
+                if seen.topic not in topics or not is_seen_by_many(entry.kind, fields):
                     continue
-                at = [n for n, alert in enumerate(seen.alerts) if since.get(alert, LAST_NS) <= seen.at_ns]
-                if at := at[: max(left, 0)]:
-                    left -= len(at) + 2
+                indexes = [
+                    index
+                    for index, alert in enumerate(seen.alerts)
+                    if since.get(alert, LAST_NS) <= seen.at_ns
+                ]
+                if indexes := indexes[: max(room, 0)]:
+                    room -= len(indexes) + 2
                     yield seen._replace(
-                        alerts=[seen.alerts[n] for n in at], onsets=[seen.onsets[n] for n in at]
+                        alerts=[seen.alerts[index] for index in indexes],
+                        onsets=[seen.onsets[index] for index in indexes],
                     )
 
 
@@ -147,9 +162,9 @@ class Sightings:
             for records in by_alert.values():
                 records.sort()
 
-    def disputed(self, node: str, one: Selected, extents: Mapping[str, Extent]) -> Iterator[int]:
+    def disputed(self, node: str, entry: Selected, extents: Mapping[str, Extent]) -> Iterator[int]:
         """Yield the alerts of a start or an end that another node, which had a record then, has not seen alike."""
-        topic, at_ns, alerts, onsets = sighting_of(one)
+        topic, at_ns, alerts, onsets = sighting_of(entry)
         for name, topics in self._records.items():
             if name == node or not extents[name].covers(at_ns, at_ns):
                 continue
@@ -163,46 +178,53 @@ class Sightings:
 
     def overrule(self, node: str, alert: int, change: RecordedChange) -> None:
         """Leave out a record, so that it is neither shown nor taken for the earlier one of another."""
-        topic, record = "fired" if change.is_start else "ended", (change.onset_ns, change.at_ns)
+        topic = "fired" if change.is_start else "ended"
+        record = change.onset_ns, change.at_ns
         self._overruled.add((node, topic, alert, record))
         records = self._records[node].get(topic, {}).get(alert, [])
-        if (place := bisect_left(records, record)) < len(records) and records[place] == record:
-            del records[place]
+        if (index := bisect_left(records, record)) < len(records) and records[index] == record:
+            del records[index]
 
-    def first_seen(self, node: str, one: Selected, back_ns: int) -> Selected | None:
+    def first_seen(self, node: str, entry: Selected, back_ns: int) -> Selected | None:
         """Return an entry of a node without what another node has recorded before, or None if nothing remains."""
-        topic, at_ns, alerts, onsets = sighting_of(one)
-        own = self._records[node].get(topic, {})
-        others = [(name, its[topic]) for name, its in self._records.items() if name != node and topic in its]
-        left = []
-        for place, (alert, onset_ns) in enumerate(zip(alerts, onsets, strict=True)):
+        topic, at_ns, alerts, onsets = sighting_of(entry)
+        own_records = self._records[node].get(topic, {})
+        peer_records = [
+            (name, topics[topic])
+            for name, topics in self._records.items()
+            if name != node and topic in topics
+        ]
+        new_indexes = []
+        for index, (alert, onset_ns) in enumerate(zip(alerts, onsets, strict=True)):
             record = onset_ns, at_ns
             if self._overruled and (node, topic, alert, record) in self._overruled:
                 continue
-            if one.kind == "ended" and self._has_same_end(node, alert, record):
+            if entry.kind == "ended" and self._has_same_end(node, alert, record):
                 continue
-            for name, by_alert in others:
+            for name, by_alert in peer_records:
                 if records := by_alert.get(alert):
                     partner = _nearest(records, record)
                     is_earlier = (partner[1], name) < (at_ns, node)
                     is_near = abs(partner[0] - onset_ns) <= back_ns
                     is_pair = (
-                        is_earlier and is_near and _nearest(own.get(alert) or [record], partner) == record
+                        is_earlier
+                        and is_near
+                        and _nearest(own_records.get(alert) or [record], partner) == record
                     )
                     if is_pair and not self._has_change_between(
                         topic, alert, (name, node), partner[0], onset_ns
                     ):
                         break
             else:
-                left.append(place)
-        if len(left) == len(alerts):
-            return one
-        if not left:
+                new_indexes.append(index)
+        if len(new_indexes) == len(alerts):
+            return entry
+        if not new_indexes:
             return None
-        return one._replace(
-            members=one.members | {"total": len(left)},
-            alerts=[one.alerts[place] for place in left],
-            states=[one.states[place] for place in left],
+        return entry._replace(
+            fields=entry.fields | {"total": len(new_indexes)},
+            alerts=[entry.alerts[index] for index in new_indexes],
+            states=[entry.states[index] for index in new_indexes],
         )
 
     def _has_change_between(
@@ -240,9 +262,9 @@ def _times_of_end(records: Sequence[Record], end_ns: int) -> list[int]:
     return [at_ns for _, at_ns in same]
 
 
-def _nearest(records: Sequence[Record], other: Record) -> Record:
+def _nearest(records: Sequence[Record], target: Record) -> Record:
     if len(records) == 1:
         return records[0]
-    place = bisect_left(records, other)
-    neighbours = records[max(place - 1, 0) : place + 1]
-    return min(neighbours, key=lambda one: (abs(one[0] - other[0]), abs(one[1] - other[1])))
+    index = bisect_left(records, target)
+    neighbours = records[max(index - 1, 0) : index + 1]
+    return min(neighbours, key=lambda record: (abs(record[0] - target[0]), abs(record[1] - target[1])))

@@ -100,7 +100,8 @@ class HistoryStore:
         too_large = database.write(batch, keep_from_ns, progress)
         if was_off:
             self._files.off_mark.unlink(missing_ok=True)
-        was_removed, self._was_removed = self._was_removed or self._files.removal_mark.exists(), False
+        was_removed = self._was_removed or self._files.removal_mark.exists()
+        self._was_removed = False
         if was_removed:
             self._files.removal_mark.unlink(missing_ok=True)
         return WriteResult(
@@ -165,14 +166,14 @@ class HistoryStore:
         was_open = self._database is not None
         try:
             before = self._files.size()
-            left = before - max(size, 1)
-            if left < 0:
+            target_size = before - max(size, 1)
+            if target_size < 0:
                 return False
             self._warn_of_full_disk()
             if self._files.aside_size():
                 self._files.remove_aside()
-            elif left >= ROOM_MIN:
-                self._shrink(Room(left, is_disk_full=True))
+            elif target_size >= ROOM_MIN:
+                self._shrink(Room(target_size, is_disk_full=True))
             if self._files.size() >= before:
                 self._remove("silences, the notification log or alerts need its room")
             return True
@@ -232,7 +233,8 @@ class HistoryStore:
     def _remove(self, why: str) -> None:
         self._give_up()
         self._files.remove()
-        self._damage, self._was_removed = None, True
+        self._damage = None
+        self._was_removed = True
         attrs = {"file": str(self.path), "err": why}
         log.error("The disk is full, the whole history is removed", extra={"attrs": attrs})
 

@@ -33,17 +33,19 @@ def move_from_version_1(connection: sqlite3.Connection) -> None:
 
 def _move_alerts(connection: sqlite3.Connection) -> None:
     groups = connection.execute("SELECT number, id, receiver FROM grp")
-    tags = {str(number): group_tag(its_id, receiver) for number, its_id, receiver in groups}
+    tags = {str(number): group_tag(group_id, receiver) for number, group_id, receiver in groups}
     rows = connection.execute(_ALERTS)
     number = _ALERTS_BEFORE
-    while some := rows.fetchmany(_ALERTS_A_ROW):
+    while batch := rows.fetchmany(_ALERTS_A_ROW):
         row = AlertsBlock(number)
-        lines = [
-            details.encode("utf-8", "replace")
-            + (b"".join([tags.get(one, b"") for one in members.split(",")]) if members else b"")
-            for _, _, details, members in some
-        ]
-        hashes, since = number_bytes([one[0] for one in some]), number_bytes([one[1] or 0 for one in some])
+        lines = []
+        for _, _, details, group_numbers in batch:
+            line = details.encode("utf-8", "replace")
+            if group_numbers:
+                line += b"".join([tags.get(group, b"") for group in group_numbers.split(",")])
+            lines.append(line)
+        hashes = number_bytes([alert[0] for alert in batch])
+        since = number_bytes([alert[1] or 0 for alert in batch])
         row.add(number, hashes, since, b"\n".join(lines) + b"\n")
         connection.execute(STORE_ALERTS, row.values())
         number += 1
@@ -57,15 +59,17 @@ def _move_entries(connection: sqlite3.Connection) -> None:
     for number, at_ns, kind, group, details in connection.execute(_EVENTS):
         while mentioned is not None and mentioned[0] < number:
             mentioned = next(about, None)
-        states = [*mentioned[1]] if mentioned is not None and mentioned[0] == number else []
+        states = []
+        if mentioned is not None and mentioned[0] == number:
+            states = list(mentioned[1])
         if block is None or block.size >= FULL_BYTES or number != block.last + 1:
             if block is not None:
                 connection.execute(STORE_ENTRIES, block.values())
             block = EntryBlock(number)
         if kind in CHANGES:
-            columns = [[one[place] for one in states] for place in (1, 2)]
+            columns = [[mention[column] for mention in states] for column in (1, 2)]
         else:
-            columns = [[alert for _, alert, state in states if state == one] for one in (1, 0)]
+            columns = [[alert for _, alert, state in states if state == is_firing] for is_firing in (1, 0)]
         block.add(at_ns, kind, groups.get(group, ""), details, *map(number_bytes, columns))
     if block is not None:
         connection.execute(STORE_ENTRIES, block.values())

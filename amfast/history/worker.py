@@ -39,8 +39,8 @@ class Worker:
         while (job := self._jobs.get()) is not None:
             done, work = job
             try:
-                found, error = work(), None
+                returned, error = work(), None
             except Exception as raised:  # noqa: BLE001 - the caller gets it
-                found, error = None, raised
+                returned, error = None, raised
             with contextlib.suppress(RuntimeError):  # The event loop has ended.
-                self._loop.call_soon_threadsafe(answer, done, found, error)
+                self._loop.call_soon_threadsafe(answer, done, returned, error)

@@ -37,7 +37,7 @@ def test_a_start_after_a_kill_records_no_silence_again(count: int, tmp_path: Pat
         nodes.pass_s(20)
         gap, started, *others = nodes.get("history?limit=1000")["entries"]
         assert (gap["event"], started["event"], others) == ("damaged", "started", before)
-        assert nodes.nodes[0].app._history._kept == 2
+        assert nodes.nodes[0].app._history._written_count == 2
 
 
 def test_the_history_of_an_alert_has_a_silence_that_was_made_before_it_fired(tmp_path: Path) -> None:

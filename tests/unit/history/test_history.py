@@ -264,7 +264,7 @@ def test_after_many_alerts_at_the_start_the_memory_for_comparing_them_is_free_ag
         )
         await node.clock.sleep(10)
         assert node.metric("entries_total") > 0
-        assert node.app._history._store._database._known is None
+        assert node.app._history._store._database._firing_since_ns is None
 
     run_node(main, tmp_path)
 

@@ -39,7 +39,7 @@ def test_neither_the_api_nor_a_peer_gets_an_error_that_an_earlier_version_stored
 def test_the_error_of_an_older_peer_is_not_passed_on() -> None:
     reply = json.dumps([[[[1, 1], 1, "reloaded", OLD_MEMBERS, [], [], 0]], False]).encode()
     (entry,), _ = lookups.selection_in(reply)
-    assert entry.members["error"].startswith("the reason is not shown")
+    assert entry.fields["error"].startswith("the reason is not shown")
 
 
 def test_of_an_unexpected_failure_only_the_type_is_recorded(
