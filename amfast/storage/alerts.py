@@ -121,11 +121,11 @@ class AlertsFile:
         self._log = log
         self._run = run
         self._disk = disk
-        self.recent = (
-            None
-            if contents.recent is None
-            else RecentAlertsFile(directory, contents.recent, clock=clock, log=log, run=run, disk=disk)
-        )
+        self.recent: RecentAlertsFile | None = None
+        if contents.recent is not None:
+            self.recent = RecentAlertsFile(
+                directory, contents.recent, clock=clock, log=log, run=run, disk=disk
+            )
         self._new: NewFile | None = None
         """This is the file of the latest write."""
         self._is_failing = self._is_finishing = False
@@ -248,7 +248,8 @@ class AlertsFile:
     async def write_every(self, seconds: float) -> None:
         """Write the file every minute, or every ``seconds`` if that is sooner, until cancelled.
 
-        A new debt brings a write forward. If a write takes long, the file is written less often.
+        An alert that has to wait for its first notification brings a write forward. If a write takes long, the file is
+        written less often.
         """
         saved_debt = 0
         while True:
@@ -267,7 +268,8 @@ class AlertsFile:
 
     async def finish(self) -> bool:
         """Write the file for the last time. Returns False if the disk hangs, and a thread may then still be writing."""
-        errors, self._is_finishing = self._errors, True
+        errors = self._errors
+        self._is_finishing = True
         is_in_time = await self._write(lambda work: in_time(self._run(work)))
         if self.recent is not None and self._errors == errors:
             with contextlib.suppress(OSError):  # The next start ignores it, as it is older.
@@ -275,7 +277,8 @@ class AlertsFile:
         return is_in_time
 
     async def _write(self, run: RunInThread) -> bool:
-        started_us, recent_count = self._clock.monotonic_us(), len(self._contents.recent or ())
+        started_us = self._clock.monotonic_us()
+        recent_count = len(self._contents.recent or ())
         try:
             new = await run(self._begin)
             await run(partial(new.write, HEADER))
@@ -328,7 +331,7 @@ class AlertsFile:
     def _begin(self) -> NewFile:
         """Begin a write, in a thread. An earlier write may have been given up while another thread is still in it."""
         if self._new is not None:
-            self._new.give_up()  # The last file is in place, so there is nothing to give up.
+            self._new.give_up()  # This does nothing if that write has put its file in place.
         self._new = NewFile(self._path, self._disk)
         return self._new
 
@@ -340,7 +343,7 @@ class AlertsFile:
             yield b"P" + json.dumps(self._pauses).encode()
         yield from (b"R" + rows for rows in _slices(self._contents.rows))
         yield from (b"I" + records for records in _slices(self._contents.incidents))
-        yield from (b"S" + some for some in _slices(self._contents.resolutions) if some)
+        yield from (b"S" + records for records in _slices(self._contents.resolutions) if records)
         # With an interval of centuries, a flush may be due after the last time that the format has.
         timers = (
             [key, values, min(due_ns, TIMES_END_NS - 1)] for (key, values), due_ns in self._contents.timers()
@@ -397,10 +400,10 @@ def _read_json(body: bytes) -> object:
 
 
 def _read_list(body: bytes) -> list[object]:
-    found = _read_json(body)
-    if not isinstance(found, list):
+    parsed = _read_json(body)
+    if not isinstance(parsed, list):
         raise ValueError("it is no list")  # noqa: TRY004 - the file is wrong, not the caller
-    return found
+    return parsed
 
 
 def _time_of(value: object) -> int:
@@ -409,11 +412,11 @@ def _time_of(value: object) -> int:
     return value
 
 
-def _pause_of(item: object) -> tuple[int, int]:
-    match item:
+def _pause_of(row: object) -> tuple[int, int]:
+    match row:
         case [began_ns, ended_ns]:
             return _time_of(began_ns), _time_of(ended_ns)
-    raise ValueError(f"{item!r:.40} is no pause")
+    raise ValueError(f"{row!r:.40} is no pause")
 
 
 def _limit_of(value: object) -> int:
@@ -457,8 +460,8 @@ def _slices(dump: Callable[[int], tuple[int, bytes]]) -> Iterator[bytes]:
 
 
 def _list_frames(kind: bytes, rows: Iterator[object]) -> Iterator[bytes]:
-    for some in batches(rows):
-        yield from _frames_of(kind, some)
+    for batch in batches(rows):
+        yield from _frames_of(kind, batch)
 
 
 def _frames_of(kind: bytes, rows: Sequence[object]) -> Iterator[bytes]:

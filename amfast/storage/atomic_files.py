@@ -121,11 +121,11 @@ def _open(path: Path, disk: Disk) -> BinaryIO:
 
 def make_folder(folder: Path, disk: Disk = MACHINE) -> None:
     """Make a folder and those above it, and sync their names. Raises OSError."""
-    made = [one for one in (folder, *folder.parents) if not one.exists()]
+    missing = [path for path in (folder, *folder.parents) if not path.exists()]
     folder.mkdir(parents=True, exist_ok=True)
-    for one in reversed(made):
+    for path in reversed(missing):
         with contextlib.suppress(PermissionError):  # A folder that may not be read cannot be synced.
-            sync_folder(one.parent, disk)
+            sync_folder(path.parent, disk)
 
 
 def take_folder(folder: Path) -> int | None:
@@ -180,9 +180,9 @@ def used_by(folder: Path) -> str:
 def remove_leftovers(path: Path, disk: Disk = MACHINE) -> None:
     """Remove what crashes have left of unfinished writes to this file."""
     with contextlib.suppress(OSError):  # Leftovers do no harm.
-        for other in disk.listdir(path.parent):
-            if other.startswith(path.name) and _TEMPORARY.fullmatch(other[len(path.name) :]):
-                disk.unlink(path.with_name(other))
+        for name in disk.listdir(path.parent):
+            if name.startswith(path.name) and _TEMPORARY.fullmatch(name[len(path.name) :]):
+                disk.unlink(path.with_name(name))
 
 
 def set_aside(path: Path, now_ns: int, disk: Disk = MACHINE) -> Path:
@@ -202,7 +202,8 @@ def set_aside(path: Path, now_ns: int, disk: Disk = MACHINE) -> Path:
 def _set_aside(path: Path, now_ns: int, disk: Disk) -> Path:
     time = format_nano(Time(now_ns // NS * NS))
     for number in range(COPIES_MAX):
-        name = path.with_name(f"{path.name}.damaged-{time}{f'-{number}' if number else ''}")
+        suffix = f"-{number}" if number else ""
+        name = path.with_name(f"{path.name}.damaged-{time}{suffix}")
         try:
             disk.link(path, name)
         except FileExistsError:

@@ -149,10 +149,10 @@ class MachineDisk:
                 self._reclaim(0)
             if error.errno not in _UNABLE:
                 raise
-            what = "folders" if S_ISDIR(os.fstat(file).st_mode) else "files"
-            if what not in self._logged:
-                self._logged.add(what)
-                attrs = {"cannot_sync": what, "err": error.strerror}
+            kind = "folders" if S_ISDIR(os.fstat(file).st_mode) else "files"
+            if kind not in self._logged:
+                self._logged.add(kind)
+                attrs = {"cannot_sync": kind, "err": error.strerror}
                 log.warning("A power failure may lose the last changes", extra={"attrs": attrs})
 
 

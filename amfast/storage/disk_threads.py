@@ -44,23 +44,24 @@ class _Worker:
 
     def _run(self) -> None:
         while self._has_work.acquire() and self._work is not None:
-            (loop, done, work), self._work = self._work, None
-            found, error = None, None
+            loop, done, work = self._work
+            self._work = None
+            returned, error = None, None
             try:
-                found = work()
+                returned = work()
             except Exception as raised:  # noqa: BLE001 - the caller gets it
                 error = raised
             self._idle.append(self)  # Work that arrives from now on waits for the lock.
             with contextlib.suppress(RuntimeError):  # The event loop has ended.
-                loop.call_soon_threadsafe(answer, done, found, error)
-            del loop, done, work, found, error
+                loop.call_soon_threadsafe(answer, done, returned, error)
+            del loop, done, work, returned, error
 
 
-def answer(done: asyncio.Future[Any], found: object, error: Exception | None) -> None:
+def answer(done: asyncio.Future[Any], returned: object, error: Exception | None) -> None:
     """Give the result to the waiting task, in its event loop."""
     if done.done():
         return
     if error is None:
-        done.set_result(found)
+        done.set_result(returned)
     else:
         done.set_exception(error)

@@ -63,10 +63,10 @@ class DataFolder:
         self._lock = self._take(self._path)
         if self._lock is None:
             attrs = {"dir": str(self._path), "used_by": used_by(self._path)}
-            what = (
+            message = (
                 "Another process uses the data directory: it is read now, and written once that one has gone"
             )
-            self._log.warning(what, extra={"attrs": attrs})
+            self._log.warning(message, extra={"attrs": attrs})
         for file in self._files:
             if self._lock is None:
                 file.peek()
@@ -112,10 +112,10 @@ class DataFolder:
         Returns False if the disk hangs, and a thread may then still be writing.
         """
         if self._lock is None:
-            what = (
+            message = (
                 "Another process still uses the data directory, what was changed here is known to peers only"
             )
-            self._log.warning(what, extra={"attrs": {"dir": str(self._path)}})
+            self._log.warning(message, extra={"attrs": {"dir": str(self._path)}})
             return True
         finishing = [file.finish() for file in self._files]
         if self._keeps_alerts and with_alerts:

@@ -36,9 +36,9 @@ def frame(content: bytes) -> bytes:
 
 def frames_of(file: BinaryIO, header: bytes) -> FrameReader:
     """The frames after the header line of a file. Raises ValueError if the line names another version, and OSError."""
-    found = file.read(len(header))
-    if found != header:
-        if found.startswith(header[: header.rindex(b" ") + 1]):
+    first_line = file.read(len(header))
+    if first_line != header:
+        if first_line.startswith(header[: header.rindex(b" ") + 1]):
             raise ValueError("it is of another version")
         file.seek(0)  # The header line is damaged.
     return FrameReader(file)
@@ -47,7 +47,7 @@ def frames_of(file: BinaryIO, header: bytes) -> FrameReader:
 class FrameReader:
     """Reads the contents of the good frames of a file, from its present position.
 
-    Afterwards ``end`` is where the last good frame ends, and ``damages`` names the places of damaged frames. An
+    Afterwards ``end`` is where the last good frame ends, and ``damages`` has the offsets of damaged frames. An
     unfinished frame at the end of the file, cut off or filled with zeros, is what a crash leaves, and no damage.
     Reading raises OSError.
     """
@@ -62,15 +62,15 @@ class FrameReader:
         self._bytes_left = _READS_MAX * (self.size + _READ_BYTES)
 
     def __iter__(self) -> Iterator[bytes]:
-        at: int | None = self.end
-        while at is not None and self._bytes_left > 0:
-            content = self._content(at)
+        offset: int | None = self.end
+        while offset is not None and self._bytes_left > 0:
+            content = self._content(offset)
             if content is None:
-                at = self._next_mark(at + 1)
+                offset = self._next_mark(offset + 1)
                 continue
-            if at != self.end:
-                self._note_damage(at)
-            self.end = at = at + _HEAD_BYTES + len(content)
+            if offset != self.end:
+                self._note_damage(offset)
+            self.end = offset = offset + _HEAD_BYTES + len(content)
             yield content
         if self.end < self.size and not self._is_unfinished():
             self._note_damage(self.size)
@@ -79,28 +79,28 @@ class FrameReader:
         self.damages.append(self.end)
         self.lost_bytes += end - self.end
 
-    def _read(self, at: int, size: int) -> bytes:
-        self._file.seek(at)
+    def _read(self, offset: int, size: int) -> bytes:
+        self._file.seek(offset)
         self._bytes_left -= size
         return self._file.read(size)
 
-    def _content(self, at: int) -> bytes | None:
-        """The content of the frame at this place; None if there is no good one."""
-        head = self._read(at, _HEAD_BYTES)
+    def _content(self, offset: int) -> bytes | None:
+        """The content of the frame at this offset; None if there is no good one."""
+        head = self._read(offset, _HEAD_BYTES)
         if len(head) < _HEAD_BYTES or not head.startswith(MARK):
             return None
         length, checksum = struct.unpack_from("<II", head, len(MARK))
-        if length > self.size - at - _HEAD_BYTES:
+        if length > self.size - offset - _HEAD_BYTES:
             return None
-        content = self._read(at + _HEAD_BYTES, length)
+        content = self._read(offset + _HEAD_BYTES, length)
         return content if zlib.crc32(content, zlib.crc32(_LENGTH.pack(length))) == checksum else None
 
     def _next_mark(self, start: int) -> int | None:
         while start < self.size and self._bytes_left > 0:
-            portion = self._read(start, _READ_BYTES)
-            if (found := portion.find(MARK)) >= 0:
-                return start + found
-            start += max(len(portion) - len(MARK) + 1, 1)
+            chunk = self._read(start, _READ_BYTES)
+            if (index := chunk.find(MARK)) >= 0:
+                return start + index
+            start += max(len(chunk) - len(MARK) + 1, 1)
         return None
 
     def _is_unfinished(self) -> bool:
@@ -116,8 +116,8 @@ class FrameReader:
         start = self.end + _HEAD_BYTES
         if length <= self.size - start:
             return False
-        found = zlib.crc32(_LENGTH.pack(self.size - start))
-        for at in range(start, self.size, _READ_BYTES):
-            found = zlib.crc32(self._read(at, _READ_BYTES), found)
-        is_whole = found == checksum  # The frame is whole, and only its length is damaged.
+        computed = zlib.crc32(_LENGTH.pack(self.size - start))
+        for offset in range(start, self.size, _READ_BYTES):
+            computed = zlib.crc32(self._read(offset, _READ_BYTES), computed)
+        is_whole = computed == checksum  # The frame is whole, and only its length is damaged.
         return not is_whole

@@ -10,7 +10,7 @@ import asyncio
 import contextlib
 import os
 import threading
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -30,7 +30,7 @@ PENDING_BYTES_MAX: Final = 64 << 20
 
 
 class Mark(NamedTuple):
-    """A place in the journal. A snapshot makes everything before it superfluous."""
+    """A position in the journal. A snapshot makes everything before it superfluous."""
 
     generation: int
     size: int
@@ -59,11 +59,8 @@ class _Batch:
         self.records: list[bytes] = []
         self.bytes = 0
         self._on_failure = on_failure
-        self._ended = Gate()
+        self.ended = Gate()
         self._deadline = asyncio.get_running_loop().call_later(WAIT_MAX_S, self._give_up)
-
-    def pending_write(self) -> Awaitable[None] | None:
-        return None if self._ended.is_set() else self._ended.wait()
 
     def _give_up(self) -> None:
         self._on_failure(TimeoutError(f"a write has taken more than {WAIT_MAX_S:g} s"))
@@ -72,7 +69,7 @@ class _Batch:
     def end(self) -> None:
         """Wake all waiting tasks."""
         self._deadline.cancel()
-        self._ended.set()
+        self.ended.set()
 
 
 class Journal:
@@ -114,21 +111,22 @@ class Journal:
 
         Raises ValueError if the journal has another version, and OSError.
         """
-        begun = file.read(len(HEADER))
-        if HEADER.startswith(begun) and begun != HEADER:
+        first_line = file.read(len(HEADER))
+        if HEADER.startswith(first_line) and first_line != HEADER:
             return Replay()  # A crash came before the first record.
         file.seek(0)
         reader = frames_of(file, HEADER)
-        found = Replay()
+        replayed = Replay()
         for content in reader:
             take(content)
-            found.records += 1
+            replayed.records += 1
         self.size = reader.end
         if reader.damages:
-            found.damaged_at, found.lost_bytes = reader.damages[0], reader.lost_bytes
+            replayed.damaged_at = reader.damages[0]
+            replayed.lost_bytes = reader.lost_bytes
         else:
-            found.torn_bytes = reader.size - reader.end
-        return found
+            replayed.torn_bytes = reader.size - reader.end
+        return replayed
 
     def hold(self) -> None:
         """Sync the journal of the earlier process, which may have ended before it was on disk."""
@@ -161,10 +159,16 @@ class Journal:
         """Whether everything added so far is on disk or was given up."""
         return self._next is None and self._under_way is None
 
-    def pending_write(self) -> Awaitable[None] | None:
-        """Return an awaitable that ends when the journal is settled, or None if it is."""
+    @property
+    def is_write_pending(self) -> bool:
+        """Whether :meth:`wait_written` would have to wait. Nobody waits for a write that was given up."""
         latest = self._next or self._under_way
-        return None if latest is None else latest.pending_write()
+        return latest is not None and not latest.ended.is_set()
+
+    async def wait_written(self) -> None:
+        """Return when all records added so far are on disk or given up."""
+        if (latest := self._next or self._under_way) is not None:
+            await latest.ended.wait()
 
     def hurry(self) -> None:
         """Write the records that wait without keeping the spacing."""
@@ -172,7 +176,7 @@ class Journal:
             self._is_hurried.set()
 
     def mark(self) -> Mark:
-        """The place up to which a snapshot of the present state makes the journal superfluous."""
+        """The position up to which a snapshot of the present state makes the journal superfluous."""
         return Mark(self._generation, self.size)
 
     async def _write_pending(self) -> None:
@@ -218,8 +222,9 @@ class Journal:
             self._open()
             size = self.size
             try:
-                for content in _portions(records):
-                    write_all(self._file, framed := frame(content), self._disk)
+                for content in _frame_contents(records):
+                    framed = frame(content)
+                    write_all(self._file, framed, self._disk)
                     size += len(framed)
                 self._disk.fdatasync(self._file)
             except OSError:
@@ -276,12 +281,13 @@ class Journal:
                 self._disk.close(file)
 
 
-def _portions(records: list[bytes]) -> Iterator[bytes]:
+def _frame_contents(records: list[bytes]) -> Iterator[bytes]:
     """Join the records to contents of frames."""
     start = size = 0
-    for place, record in enumerate(records):
+    for index, record in enumerate(records):
         if size and size + len(record) > FRAME_BYTES_MAX:
-            yield b"".join(records[start:place])
-            start, size = place, 0
+            yield b"".join(records[start:index])
+            start = index
+            size = 0
         size += len(record)
     yield b"".join(records[start:])

@@ -48,14 +48,15 @@ class LinesFile:
         if lines == self._saved:
             return
         try:
-            await self._run(partial(self._write, "".join(f"{one}\n" for one in lines).encode()))
+            await self._run(partial(self._write, "".join(f"{line}\n" for line in lines).encode()))
         except OSError as error:
             if not self._is_failing:
                 attrs = {"file": str(self._path), "err": error.strerror}
                 self._log.warning("Cannot save the notes on the configuration", extra={"attrs": attrs})
             self._is_failing = True
         else:
-            self._saved, self._is_failing = lines, False
+            self._saved = lines
+            self._is_failing = False
 
     def _write(self, data: bytes) -> None:
         remove_leftovers(self._path, self._disk)

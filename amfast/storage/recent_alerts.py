@@ -80,7 +80,7 @@ class RecentAlertsFile:
         self._content = b""
         self._has_changed = asyncio.Event()
         self._latest_write, self._next_write = Gate(), Gate()
-        """These open when the write has ended that has begun last, and when the one after it has."""
+        """The first gate opens at the end of the write that began last, the second at the end of the next write."""
         self._latest_write.set()
         self._patience_s = WAIT_MAX_S
         self._is_overdue = self._is_failing = self._may_exist = False
@@ -110,7 +110,8 @@ class RecentAlertsFile:
         try:
             count, lost = take_rows(content[_TIME_BYTES:], written_ns)
         except ValueError:
-            count, lost = 0, 1
+            count = 0
+            lost = 1
         if lost:
             self._report_damage()
         self._rows.include_all()  # The next write replaces the file, and must have them too.
@@ -151,10 +152,12 @@ class RecentAlertsFile:
                 self._latest_write.set()
             self._patience_s -= (self._clock.monotonic_us() - began_us) / 1e6
             if self._is_overdue:
-                self._is_overdue, self._next_write = False, Gate()
+                self._is_overdue = False
+                self._next_write = Gate()
 
     def _saved(self) -> asyncio.Future[None]:
-        return (self._next_write if self._has_changed.is_set() else self._latest_write).wait()
+        write = self._next_write if self._has_changed.is_set() else self._latest_write
+        return write.wait()
 
     def _stop_waiting(self) -> None:
         self._is_overdue = True
@@ -165,7 +168,8 @@ class RecentAlertsFile:
         work = self.forget
         if len(self._rows):
             content = self._clock.now_ns().to_bytes(_TIME_BYTES, "little", signed=True) + self._rows.dump()
-            work, self._may_exist = partial(self._replace, HEADER + frame(content)), True
+            work = partial(self._replace, HEADER + frame(content))
+            self._may_exist = True
         try:
             await self._run(work)
         except OSError as error:

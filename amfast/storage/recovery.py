@@ -41,24 +41,21 @@ def salvage(data: bytes, take: Callable[[bytes], object], is_certain: Callable[[
     ``take`` raises ValueError for a record that it cannot read. ``is_certain`` returns whether bytes are certainly such
     a record.
     """
-    found = Recovered()
+    recovered = Recovered()
     search = _Search(data, is_certain)
-    at = 0
-    while at < len(data):
-        end = record_end(data, at)
-        if end is not None and _taken(data[at:end], take):
-            found.records += 1
-            at = end
+    offset = 0
+    while offset < len(data):
+        end = record_end(data, offset)
+        if end is not None and _taken(data[offset:end], take):
+            recovered.records += 1
+            offset = end
             continue
-        if found.first_at < 0:
-            found.first_at = at
-        # If only the content of a record is damaged, its length still leads to the next one.
-        onward = (
-            end if end is not None and (end == len(data) or search.is_record(end)) else search.next(at + 1)
-        )
-        found.lost_bytes += onward - at
-        at = onward
-    return found
+        if recovered.first_at < 0:
+            recovered.first_at = offset
+        onward = search.after_damage(offset, end)
+        recovered.lost_bytes += onward - offset
+        offset = onward
+    return recovered
 
 
 def _taken(record: bytes, take: Callable[[bytes], object]) -> bool:
@@ -69,15 +66,16 @@ def _taken(record: bytes, take: Callable[[bytes], object]) -> bool:
     return True
 
 
-def record_end(data: bytes, at: int) -> int | None:
+def record_end(data: bytes, offset: int) -> int | None:
     """The end of the record that begins at a position; None if none can begin there."""
     length = shift = 0
-    for place in range(at, min(at + LENGTH_BYTES_MAX, len(data))):
-        length |= (data[place] & ~_MORE) << shift
+    for index in range(offset, min(offset + LENGTH_BYTES_MAX, len(data))):
+        length |= (data[index] & ~_MORE) << shift
         shift += 7
-        if data[place] < _MORE:
-            end = place + 1 + length
-            return end if length <= RECORD_BYTES_MAX and end <= len(data) else None
+        if data[index] < _MORE:
+            end = index + 1 + length
+            is_possible = length <= RECORD_BYTES_MAX and end <= len(data)
+            return end if is_possible else None
     return None
 
 
@@ -89,6 +87,13 @@ class _Search:
         self._is_certain = is_certain
         self._tries = TRIES_MAX
 
+    def after_damage(self, start: int, end: int | None) -> int:
+        """Find where to go on after a damaged record. ``end`` is where it ends by its length, if it has one."""
+        # If only the content of a record is damaged, its length still leads to the next one.
+        if end is not None and (end == len(self._data) or self.is_record(end)):
+            return end
+        return self.next(start + 1)
+
     def next(self, start: int) -> int:
         """Find from ``start`` on a record that another one or the end follows. Returns the end if there is none."""
         data = self._data
@@ -96,28 +101,30 @@ class _Search:
         while tag_at >= 0 and self._tries > 0:
             self._tries -= 1
             # The length before the tag has one byte, or several, of which all but the last have their highest bit set.
-            for at in range(tag_at - 1, max(start, tag_at - LENGTH_BYTES_MAX) - 1, -1):
-                if at < tag_at - 1 and data[at] < _MORE:
+            for offset in range(tag_at - 1, max(start, tag_at - LENGTH_BYTES_MAX) - 1, -1):
+                if offset < tag_at - 1 and data[offset] < _MORE:
                     break
-                if self.is_record(at):
-                    return at
+                if self.is_record(offset):
+                    return offset
             tag_at = data.find(FIRST_TAG, tag_at + 1)
         return len(data)
 
-    def is_record(self, at: int) -> bool:
-        end = self._certain_end(at)
+    def is_record(self, offset: int) -> bool:
+        end = self._certain_end(offset)
         return end is not None and (end == len(self._data) or self._certain_end(end) is not None)
 
-    def _certain_end(self, at: int) -> int | None:
+    def _certain_end(self, offset: int) -> int | None:
         data = self._data
-        end = record_end(data, at)
+        end = record_end(data, offset)
         if end is None:
             return None
-        tag_at = at + 1
+        tag_at = offset + 1
         while data[tag_at - 1] >= _MORE:
             tag_at += 1
         # Field 1 must fit into the record. This quick check rules out most other bytes.
-        inner_end = record_end(data, tag_at + 1) if data[tag_at : tag_at + 1] == FIRST_TAG else None
+        if data[tag_at : tag_at + 1] != FIRST_TAG:
+            return None
+        inner_end = record_end(data, tag_at + 1)
         if inner_end is None or inner_end > end:
             return None
-        return end if self._is_certain(data[at:end]) else None
+        return end if self._is_certain(data[offset:end]) else None

@@ -103,9 +103,8 @@ class SnapshotFile:
 
     def peek(self) -> None:
         """Read what another process has written so far. Raises AmfastError if a file cannot be read at all."""
-        with open_if_there(
-            self._journal_path, self._disk
-        ) as file:  # The journal is opened first, as records that leave it are in the snapshot by then.
+        # The journal is opened first, as records that leave it are in the snapshot by then.
+        with open_if_there(self._journal_path, self._disk) as file:
             if file is not None:
                 with contextlib.suppress(ValueError):  # The journal has another version.
                     for content in frames_of(file, HEADER):
@@ -155,14 +154,14 @@ class SnapshotFile:
 
     def _salvage(self, data: bytes, take: Callable[[bytes], object], why: ValueError) -> None:
         name = self._set_aside(self._path)
-        found = salvage(data, take, self._state.is_certain)
+        recovered = salvage(data, take, self._state.is_certain)
         attrs = {
             "file": str(self._path),
             "err": str(why),
-            "first_damage_at": found.first_at,
+            "first_damage_at": recovered.first_at,
             "size": len(data),
-            "records_kept": found.records,
-            "bytes_lost": found.lost_bytes,
+            "records_kept": recovered.records,
+            "bytes_lost": recovered.lost_bytes,
             "damaged_file_kept_as": str(name),
         }
         self._log.error("The file is damaged, going on with what can be read of it", extra={"attrs": attrs})
@@ -180,19 +179,19 @@ class SnapshotFile:
 
         attrs: dict[str, object] = {"file": str(self._journal_path)}
         try:
-            found = self.journal.replay(file, take)
+            replayed = self.journal.replay(file, take)
         except ValueError as error:
             attrs |= {"err": str(error), "damaged_file_kept_as": str(self._set_aside(self._journal_path))}
             self._log.error("The journal cannot be read, going on without it", extra={"attrs": attrs})
             return
-        attrs |= {"writes": found.records, "unfinished_bytes": found.torn_bytes}
-        if found.damaged_at < 0 and not unreadable:
+        attrs |= {"writes": replayed.records, "unfinished_bytes": replayed.torn_bytes}
+        if replayed.damaged_at < 0 and not unreadable:
             self._log.info("Changes since the last snapshot read from the journal", extra={"attrs": attrs})
             return
         name = self._set_aside(self._journal_path)
         attrs |= {
-            "first_damage_at": found.damaged_at,
-            "bytes_lost": found.lost_bytes,
+            "first_damage_at": replayed.damaged_at,
+            "bytes_lost": replayed.lost_bytes,
             "unreadable": unreadable,
             "damaged_file_kept_as": str(name),
         }
@@ -253,9 +252,7 @@ class SnapshotFile:
         return True
 
     async def _finish(self) -> None:
-        settled = self.journal.pending_write()
-        if settled is not None:
-            await settled
+        await self.journal.wait_written()
         await self._run(self._wait)
         await self._run(partial(self._end, *await in_steps(self._preparing(), self._clock.pause)))
 
@@ -278,7 +275,9 @@ class SnapshotFile:
         collected_us = self._clock.monotonic_us()
         self._gc_durations.observe((collected_us - started_us) / 1e6)
         self._maintenances += 1
-        number, mark, pieces = self._maintenances, self.journal.mark(), []
+        number = self._maintenances
+        mark = self.journal.mark()
+        pieces = []
         for piece in self._state.marshalling():
             pieces.append(piece)
             yield
@@ -307,18 +306,18 @@ class SnapshotFile:
         self._snapshot_durations.observe((self._clock.monotonic_us() - started_us) / 1e6)
 
     def _journal_failed(self, error: Exception) -> None:
-        what = "Writing the journal failed, changes are only in memory until the next snapshot succeeds"
-        self._failed(what, self._journal_path, error)
+        message = "Writing the journal failed, changes are only in memory until the next snapshot succeeds"
+        self._failed(message, self._journal_path, error)
 
-    def _failed(self, what: str, path: Path, error: object) -> None:
+    def _failed(self, message: str, path: Path, error: object) -> None:
         """Log a failure of the disk once, although the node tries again every few seconds."""
         if self._failed_at is None:
             attrs = {"file": str(path), "err": str(error)}
-            self._log.error(what, extra={"attrs": attrs})
+            self._log.error(message, extra={"attrs": attrs})
         self._failed_at = self._maintenances
 
     def metrics(self) -> Iterator[Family]:
-        called = "the notification log" if self._name == "nflog" else self._name
+        subject = "the notification log" if self._name == "nflog" else self._name
         rows: tuple[tuple[str, Kind, str, Value], ...] = (
             ("gc_duration_seconds", "summary", "Time to remove what has expired of", self._gc_durations),
             ("snapshot_duration_seconds", "summary", "Time to write the file of", self._snapshot_durations),
@@ -327,8 +326,8 @@ class SnapshotFile:
             ("maintenance_errors_total", "counter", "Failed maintenance runs of", float(self._errors)),
         )
         for suffix, kind, text, value in rows:
-            yield single(f"alertmanager_{self._name}_{suffix}", kind, f"{text} {called}.", value)
-        ours: tuple[tuple[str, Kind, str, float], ...] = (
+            yield single(f"alertmanager_{self._name}_{suffix}", kind, f"{text} {subject}.", value)
+        amfast_rows: tuple[tuple[str, Kind, str, float], ...] = (
             (
                 "disk_failing",
                 "gauge",
@@ -339,5 +338,5 @@ class SnapshotFile:
             ("journal_size_bytes", "gauge", "Size of the journal of", self.journal.size),
             ("journal_writes_total", "counter", "Writes to the journal of", self.journal.writes),
         )
-        for suffix, kind, text, number in ours:
-            yield single(f"amfast_{self._name}_{suffix}", kind, f"{text} {called}.", float(number))
+        for suffix, kind, text, number in amfast_rows:
+            yield single(f"amfast_{self._name}_{suffix}", kind, f"{text} {subject}.", float(number))
