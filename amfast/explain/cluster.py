@@ -30,20 +30,22 @@ def view_in(reply: bytes) -> View:
     total, alerts = json.loads(reply)
     view = View(int(total), [alert for alert in alerts if alert["state"] in ("firing", "resolved")])
     for alert in view.alerts:
-        alert["fingerprint"], alert["sentences"] = str(alert["fingerprint"]), list(alert["sentences"])
+        alert["fingerprint"] = str(alert["fingerprint"])
+        alert["sentences"] = list(alert["sentences"])
         alert["labels"] = {str(name): str(value) for name, value in dict(alert["labels"]).items()}
+        # Comparing the alert with a copy of itself raises now what would otherwise fail while views are joined.
         list(_differences(json.loads(json.dumps(alert)), "", alert))
     return view
 
 
-def ended_elsewhere(own: View, others: Mapping[str, View]) -> list[dict[str, str]]:
+def ended_elsewhere(own_view: View, peer_views: Mapping[str, View]) -> list[dict[str, str]]:
     """Return the labels of the ended alerts that other nodes explain, and that this one is known to lack."""
-    if len(own.alerts) < own.total:
+    if len(own_view.alerts) < own_view.total:
         return []
-    explained = {alert["fingerprint"] for alert in own.alerts}
+    explained = {alert["fingerprint"] for alert in own_view.alerts}
     ended = {
         alert["fingerprint"]: alert["labels"]
-        for view in others.values()
+        for view in peer_views.values()
         for alert in view.alerts
         if alert["state"] == "resolved" and alert["fingerprint"] not in explained
     }
@@ -51,86 +53,100 @@ def ended_elsewhere(own: View, others: Mapping[str, View]) -> list[dict[str, str
 
 
 def merged(
-    name: str, own: View, others: Mapping[str, View], matchers: Sequence[Matcher], limit: int
+    name: str, own_view: View, peer_views: Mapping[str, View], matchers: Sequence[Matcher], limit: int
 ) -> tuple[int, list[Any]]:
     """Return how many alerts match in the cluster, as far as that can be known, and the explanations of some."""
-    known = {
-        alert["fingerprint"]: alert | {"node": name} for alert in own.alerts if alert["state"] != "absent"
+    by_fingerprint = {
+        alert["fingerprint"]: alert | {"node": name}
+        for alert in own_view.alerts
+        if alert["state"] != "absent"
     }
-    remembered = {alert["fingerprint"]: alert for alert in own.alerts if alert["lastFiring"]}
-    has_all, total = len(known) >= own.total, own.total
-    for node, view in sorted(others.items()):
-        for theirs in view.alerts:
-            if (alert := known.get(theirs["fingerprint"])) is not None:
-                differences = list(_differences(alert, node, theirs))
+    remembered = {alert["fingerprint"]: alert for alert in own_view.alerts if alert["lastFiring"]}
+    has_all = len(by_fingerprint) >= own_view.total
+    total = own_view.total
+    for node, view in sorted(peer_views.items()):
+        for peer_alert in view.alerts:
+            if (alert := by_fingerprint.get(peer_alert["fingerprint"])) is not None:
+                differences = list(_differences(alert, node, peer_alert))
                 alert["sentences"] = list(dict.fromkeys([*alert["sentences"], *differences]))
-            elif has_all and theirs["state"] == "resolved" and theirs["fingerprint"] in remembered:
+            elif has_all and peer_alert["state"] == "resolved" and peer_alert["fingerprint"] in remembered:
                 # This node has read the history of the whole cluster, and the other has not.
                 total += 1
-                alert = known[theirs["fingerprint"]] = remembered[theirs["fingerprint"]] | {"node": name}
-                attempts = list(_attempts(alert, node, theirs))
+                alert = by_fingerprint[peer_alert["fingerprint"]] = remembered[peer_alert["fingerprint"]] | {
+                    "node": name
+                }
+                attempts = list(_attempts(alert, node, peer_alert))
                 alert["sentences"] = [*alert["sentences"], *attempts]
             elif has_all:
                 total += 1
                 sentences = [
                     f"{name} does not have this alert. {node} has it, and answers:",
-                    *theirs["sentences"],
+                    *peer_alert["sentences"],
                 ]
-                known[theirs["fingerprint"]] = theirs | {"node": node, "sentences": sentences}
-    if not known:
-        return own.total, [alert | {"node": name} for alert in own.alerts]
-    labels = {one.name: one.value for one in matchers if one.value}
-    if all(not one.negative and one.pattern is None for one in matchers) and (
-        exact := [alert for alert in known.values() if alert["labels"] == labels]
+                by_fingerprint[peer_alert["fingerprint"]] = peer_alert | {
+                    "node": node,
+                    "sentences": sentences,
+                }
+    if not by_fingerprint:
+        return own_view.total, [alert | {"node": name} for alert in own_view.alerts]
+    labels = {matcher.name: matcher.value for matcher in matchers if matcher.value}
+    are_equalities = all(not matcher.negative and matcher.pattern is None for matcher in matchers)
+    if are_equalities and (
+        exact := [alert for alert in by_fingerprint.values() if alert["labels"] == labels]
     ):
         return 1, exact[:1]
-    in_order = sorted(known.values(), key=lambda alert: (alert["state"] != "firing", alert["fingerprint"]))
-    return max([total, *(view.total for view in others.values())]), in_order[:limit]
+    in_order = sorted(
+        by_fingerprint.values(), key=lambda alert: (alert["state"] != "firing", alert["fingerprint"])
+    )
+    return max([total, *(view.total for view in peer_views.values())]), in_order[:limit]
 
 
-def _differences(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
+def _differences(alert: Any, node: str, peer_alert: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     """Yield sentences on what another node knows of an alert."""
-    if (theirs["state"] == "firing") != (alert["state"] == "firing"):
-        yield f"At {node} it {'still fires' if theirs['state'] == 'firing' else 'has ended'}."
-    yield from _attempts(alert, node, theirs)
-    yield from _earlier_notifications(alert, node, theirs)
+    if (peer_alert["state"] == "firing") != (alert["state"] == "firing"):
+        state = "still fires" if peer_alert["state"] == "firing" else "has ended"
+        yield f"At {node} it {state}."
+    yield from _attempts(alert, node, peer_alert)
+    yield from _earlier_notifications(alert, node, peer_alert)
 
 
-def _earlier_notifications(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
-    """Another node's group may flush first, as after one of the two was replaced."""
+def _earlier_notifications(alert: Any, node: str, peer_alert: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
+    """Yield a sentence where another node's group flushes first, as it may after one of the nodes was replaced."""
     leads = {group["receiver"]["name"] for group in alert["groups"] if group.get("minAge")}
     integrations = dict(_integrations(alert))
-    for key, their_integration in _integrations(theirs):
+    for key, peer_integration in _integrations(peer_alert):
         integration = integrations.get(key)
-        if not (integration and integration["nextTold"] and their_integration["nextTold"]):
+        if not (integration and integration["nextTold"] and peer_integration["nextTold"]):
             continue
-        if bool(integration["lastTold"]) != bool(their_integration["lastTold"]):
+        if bool(integration["lastTold"]) != bool(peer_integration["lastTold"]):
             continue  # One of the two means a first notification, and the other a repeat.
         own_ns = parse_rfc3339(integration["nextTold"]["at"]).ns
-        their_ns = parse_rfc3339(their_integration["nextTold"]["at"]).ns
+        peer_ns = parse_rfc3339(peer_integration["nextTold"]["at"]).ns
         is_escalation = key[0] in leads and not integration["lastTold"]
-        if their_ns < own_ns - (_ESCALATION_EARLIER_NS if is_escalation else _EARLIER_NS):
-            yield f"{node} expects to notify {key[0]} earlier, at {moment(their_ns)}."
+        margin_ns = _ESCALATION_EARLIER_NS if is_escalation else _EARLIER_NS
+        if peer_ns < own_ns - margin_ns:
+            yield f"{node} expects to notify {key[0]} earlier, at {moment(peer_ns)}."
 
 
-def _attempts(alert: Any, node: str, theirs: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
+def _attempts(alert: Any, node: str, peer_alert: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     """Yield sentences on the attempts of another node, and add those to the integrations."""
     integrations = dict(_integrations(alert))
-    for key, one in _integrations(theirs):
-        if (attempt := one["attempt"]) is None:
+    for key, integration in _integrations(peer_alert):
+        if (attempt := integration["attempt"]) is None:
             continue
-        its_name = f"{key[0]}/{one['name']}[{one['index']}]"
+        full_name = f"{key[0]}/{integration['name']}[{integration['index']}]"
         if key in integrations:
             integrations[key].setdefault("otherAttempts", []).append(attempt | {"node": node})
             if attempt["underWay"] and alert["state"] == "firing":
-                _doubt(alert, integrations[key], its_name)
+                _doubt(alert, integrations[key], full_name)
             elif attempt["underWay"]:
-                _doubt_past(alert, integrations[key], its_name)
+                _doubt_past(alert, integrations[key], full_name)
+        # A time that is null stays None.
         began_ns, next_ns = (
             text and parse_rfc3339(text).ns for text in (attempt["startedAt"], attempt["next"])
         )
         yield attempt_elsewhere(
-            node, its_name, ExplainedAttempt(began_ns, attempt["underWay"], attempt["error"], next_ns)
+            node, full_name, ExplainedAttempt(began_ns, attempt["underWay"], attempt["error"], next_ns)
         )
 
 
@@ -148,17 +164,21 @@ def _doubt(alert: Any, integration: Any, name: str) -> None:  # noqa: ANN401 - J
 
 def _doubt_past(alert: Any, integration: Any, name: str) -> None:  # noqa: ANN401 - JSON
     """Take back the denial of an alert that is over. The history may not have the other node's attempt yet."""
-    for place, text in enumerate(alert["sentences"]):
+    for index, text in enumerate(alert["sentences"]):
         for whom in (None, name):
             if text.startswith(denial_of(whom)):
-                alert["sentences"][place], integration["notKnown"] = (
-                    f"{doubt_of(whom)}: {UNANSWERED}.",
-                    UNANSWERED,
-                )
+                alert["sentences"][index] = f"{doubt_of(whom)}: {UNANSWERED}."
+                integration["notKnown"] = UNANSWERED
 
 
 def _integrations(alert: Any) -> Iterator[tuple[tuple[str, ...], Any]]:  # noqa: ANN401 - JSON
     for group in alert["groups"]:
-        for one in group["integrations"]:
-            names = group["receiver"]["name"], group["matchers"], group["labels"], one["name"], one["index"]
-            yield tuple(map(str, names)), one
+        for integration in group["integrations"]:
+            names = (
+                group["receiver"]["name"],
+                group["matchers"],
+                group["labels"],
+                integration["name"],
+                integration["index"],
+            )
+            yield tuple(map(str, names)), integration

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Set as AbstractSet
 from dataclasses import replace
 from typing import Final, NamedTuple
 
@@ -18,14 +19,19 @@ from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.events import Recording
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
-from amfast.notify.ages import key_of_readings
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.log_keys import (
+    Key,
+    LogKey,
+    key_of_corrections,
+    key_of_partial,
+    key_of_readings,
+    key_of_recoveries,
+    log_key,
+)
 from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import LogKey, NotificationLog
-from amfast.notify.partial import key_of_partial
-from amfast.notify.pending_resolved import Key
+from amfast.notify.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.relapses import key_of_corrections, key_of_recoveries
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
 from amfast.runtime.tracing import CurrentTracer
@@ -33,7 +39,10 @@ from amfast.runtime.tracing import CurrentTracer
 NO_LOG: Final = logging.getLogger("amfast.dry_run")
 NO_LOG.disabled = True
 FLUSHES_FOR_ALL: Final = 4
-"""The end of another alert's mute makes a notification that has all alerts. But a group may have thousands of mutes."""
+"""For this many flushes, a dry run follows the mutes of all alerts of the group.
+
+The end of another alert's mute makes a notification that has all alerts. But a group may have thousands of mutes.
+"""
 Choose = Callable[[Alerts, NotificationLog], Awaitable[Alerts]]
 """Gives the alerts on which a dry run works. It may drop the others from the dry run's copy of the log."""
 
@@ -145,7 +154,7 @@ class DryRun:
         self.escalation = group.escalation
         self._context = context
         self._alerts: Alerts | None = None
-        self._left: Alerts
+        self._remaining: Alerts
         """The alerts that would be left in the group after the last flush."""
         self._held: list[StoredAlert] = []
         self._hashes: frozenset[int] | None = None
@@ -157,11 +166,16 @@ class DryRun:
         """From this time on, such alerts are notified in any case."""
         self._now_ns = clock.now_ns()
         self._clock = ShiftedClock(clock, self._now_ns)
-        self._integrations = [_DryIntegration(one.integration) for one in pipeline.deliveries]
-        keys: list[Key] = [key_of(group.key, group.rows.receiver, one) for one in self._integrations]
+        self._integrations = [_DryIntegration(delivery.integration) for delivery in pipeline.deliveries]
+        keys: list[Key] = [
+            key_of(group.key, group.rows.receiver, integration) for integration in self._integrations
+        ]
         if pipeline.fallback is not None:
-            keys += [one.key_of(group.key, group.rows.receiver) for one in pipeline.fallback.deliveries]
+            keys += [
+                delivery.key_of(group.key, group.rows.receiver) for delivery in pipeline.fallback.deliveries
+            ]
         keys += [*map(key_of_recoveries, keys), *map(key_of_corrections, keys), *map(key_of_partial, keys)]
+        cold_start = replace(context.cold_start, clock=self._clock) if context.cold_start else None
         dry_context = replace(
             context,
             clock=self._clock,
@@ -169,12 +183,12 @@ class DryRun:
             nflog=context.nflog.part([*keys, key_of_readings(group.key, group.rows.receiver)], self._clock),
             counts=NotifyCounts(),
             cluster_wait_s=lambda: 0.0,
-            cluster_settled=lambda: None,
+            cluster=None,
             release_ended=None,
             on_stopped=None,
             tracing=CurrentTracer(),
             recording=Recording(),
-            cold_start=context.cold_start and replace(context.cold_start, clock=self._clock),
+            cold_start=cold_start,
         )
         stop_watching_peers(dry_context)
         self._real = pipeline
@@ -182,7 +196,8 @@ class DryRun:
 
     def _pipeline_for(self, positions: Sequence[int], context: DeliveryContext) -> Pipeline:
         """A pipeline like the node's for some of its integrations."""
-        real, integrations = self._real, [self._integrations[position] for position in positions]
+        real = self._real
+        integrations = [self._integrations[position] for position in positions]
         pipeline = Pipeline(real.stages, integrations, context, None, real.min_age_ns)
         for dry, position in zip(pipeline.deliveries, positions, strict=True):
             dry.corrects = real.deliveries[position].corrects
@@ -201,8 +216,9 @@ class DryRun:
             chosen: Alerts = snapshot.alerts()
             if self._choose is not None:
                 chosen = await self._choose(chosen, self._pipeline.context.nflog)
-            self._alerts = self._left = chosen
-        alerts, group = scope.alerts() or self._left, DetachedGroup(self.escalation)
+            self._alerts = self._remaining = chosen
+        alerts = scope.alerts() or self._remaining
+        group = DetachedGroup(self.escalation)
         at_us = self._clock.monotonic_us()
         flush = self._group.flush_at(at_ns, at_us, group)
         if scope.only_for:
@@ -214,27 +230,32 @@ class DryRun:
             pipeline = self._pipeline_for(scope.positions, pipeline.context)
         pending = await pipeline(flush, alerts)
         is_for_all = not scope.only_for and len(pipeline.deliveries) == len(self._integrations)
-        if alerts is self._left:  # Those of a flush under way are only a part of the group.
+        if alerts is self._remaining:  # Those of a flush under way are only a part of the group.
             self.escalation = group.escalation
-        if is_for_all and (
-            forgotten := frozenset(alerts.resolved).intersection(self._left.resolved) - pending
-        ):
-            self._left = _without(self._left, forgotten.__contains__)
-        watched, self._flushes = self._alerts, self._flushes + 1
+        if is_for_all:
+            self._forget_resolved(alerts, pending)
+        watched = self._alerts
+        self._flushes += 1
         if group.escalation.has_young and not group.escalation.has_begun and group.flush_by_us is not None:
             # The first escalation has asked for its own flush. Until then, others matter only if any mute changes.
             group.escalation = group.escalation._replace(has_young=False)
         elif self._alert_hash is not None and self._flushes > FLUSHES_FOR_ALL:
             watched = _without(watched, self._alert_hash.__ne__)
-        return DryFlush(
-            [integration.notification for integration in self._integrations],
-            group.flush_by_us,
-            await pipeline.next_change_ns(flush, watched) if is_for_all else at_ns,
-        )
+        notifications = [integration.notification for integration in self._integrations]
+        flush_by_us = group.flush_by_us
+        next_change_ns = await pipeline.next_change_ns(flush, watched) if is_for_all else at_ns
+        return DryFlush(notifications, flush_by_us, next_change_ns)
+
+    def _forget_resolved(self, flushed: Alerts, pending: AbstractSet[int]) -> None:
+        """Drop the resolved alerts of a flush, as its group would, unless their resolutions are still pending."""
+        forgotten = frozenset(flushed.resolved).intersection(self._remaining.resolved) - pending
+        if forgotten:
+            self._remaining = _without(self._remaining, forgotten.__contains__)
 
     async def inspect(self) -> None:
         """Find the alerts that were not received since the start. Call this after the first flush."""
-        downtimes, cold_start = self._context.restored.downtimes, self._context.cold_start
+        downtimes = self._context.restored.downtimes
+        cold_start = self._context.cold_start
         if self._alerts is None or self._hashes is not None:
             return
         self._hashes = frozenset(self._alerts.hashes)
@@ -252,7 +273,9 @@ class DryRun:
 
 
 def _without(alerts: Alerts, is_omitted: Callable[[int], bool]) -> Alerts:
-    return alerts.without([position for position, one in enumerate(alerts.hashes) if is_omitted(one)])
+    return alerts.without(
+        [position for position, alert_hash in enumerate(alerts.hashes) if is_omitted(alert_hash)]
+    )
 
 
 def stop_watching_peers(context: DeliveryContext) -> None:
@@ -262,4 +285,4 @@ def stop_watching_peers(context: DeliveryContext) -> None:
 
 def key_of(group_key: str, receiver: str, integration: Integration) -> LogKey:
     """The key of a group and an integration in the notification log."""
-    return LogKey(group_key.encode(), receiver, integration.kind, integration.index)
+    return LogKey(*log_key(group_key, receiver, integration.kind, integration.index))

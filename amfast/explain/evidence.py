@@ -1,4 +1,4 @@
-"""Reads the history for one request of explain, and says what its silence proves.
+"""Reads the history for one request of explain, and says what a missing entry proves.
 
 An entry proves that somebody was notified. That nobody was is proved only by a record without holes, from the beginning
 of the alert's incident until its last notification can have been answered. :meth:`Evidence.doubt` names the first hole.
@@ -49,7 +49,7 @@ class Evidence:
     coverage: Coverage | None = None
     """This is None if the history was not read."""
     lack: str = ""
-    """Why it was not."""
+    """Why the history was not read."""
     has_failed: bool = False
     unread_ns: int = 0
     """Of the entries up to this time, or of their alerts, some are not on the page."""
@@ -90,7 +90,8 @@ def hole_in(coverage: Coverage, since_ns: int, until_ns: int) -> str:
 def period_of(gap: Gap) -> str:
     """The time of a gap and its reason, as they follow the words "no record"."""
     since, until = _time(gap.since_ns), _time(gap.until_ns)
-    return f"{f'of a moment at {since}' if since == until else f'from {since} to {until}'} ({gap.reason})"
+    period = f"of a moment at {since}" if since == until else f"from {since} to {until}"
+    return f"{period} ({gap.reason})"
 
 
 class Inquiry:
@@ -130,8 +131,8 @@ class Inquiry:
         if not shared.is_too_short(needed_ns) or self._own_pages >= _OWN_PAGES_MAX:
             return shared
         self._own_pages += 1
-        own = await self._read([Matcher(MatchType.EQUAL, *label) for label in labels.items()], _OWN_SIZE)
-        return shared if own.has_failed else own
+        own_page = await self._read([Matcher(MatchType.EQUAL, *label) for label in labels.items()], _OWN_SIZE)
+        return shared if own_page.has_failed else own_page
 
     async def of_any(self) -> Evidence:
         """The latest page, whatever the labels."""
@@ -162,7 +163,8 @@ def _evidence_in(
 ) -> Generator[None, None, Evidence]:
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)
-    at_ns, reloads_ns = 0, []
+    at_ns = 0
+    reloads_ns = []
     for entry in page["entries"]:
         at_ns = parse_rfc3339(entry["at"]).ns
         if entry["event"] in _INTERRUPTIONS:
@@ -198,9 +200,8 @@ def _evidence_in(
 def _interruption(entry: Any) -> str:  # noqa: ANN401 - JSON
     if entry["event"] == "lost":
         return f"{entry['member']} was lost"
-    return (
-        f"{entry.get('node') or 'the node'} {'stopped' if entry['event'] == 'stopped' else 'started again'}"
-    )
+    verb = "stopped" if entry["event"] == "stopped" else "started again"
+    return f"{entry.get('node') or 'the node'} {verb}"
 
 
 def _time(time_ns: int) -> str:

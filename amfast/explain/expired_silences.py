@@ -26,12 +26,12 @@ class ExpiredSilences:
         self._expired: list[Silence] | None = None
 
     async def matching(self, labels: Labels, firing: Span) -> list[Silence]:
-        """Those that have held at some time of a firing."""
+        """Return the expired silences that match the labels and have held at some time of a firing."""
         candidates = []
-        for some in batches(await self._all()):
+        for batch in batches(await self._all()):
             candidates += [
                 silence
-                for silence in some
+                for silence in batch
                 if silence.starts_at_ns < firing.until_ns
                 and firing.since_ns < silence.ends_at_ns
                 and _may_match(silence, labels)
@@ -41,10 +41,11 @@ class ExpiredSilences:
 
     async def _all(self) -> list[Silence]:
         if self._expired is None:
-            self._expired, now_ns = [], self._clock.now_ns()
-            for some in batches(self._silences.list()):
+            self._expired = []
+            now_ns = self._clock.now_ns()
+            for batch in batches(self._silences.list()):
                 self._expired += [
-                    silence for silence in some if silence.starts_at_ns < silence.ends_at_ns <= now_ns
+                    silence for silence in batch if silence.starts_at_ns < silence.ends_at_ns <= now_ns
                 ]
                 await self._clock.pause()
         return self._expired

@@ -19,6 +19,21 @@ from amfast.dispatch.flush import STAGGER, FlushPipeline, PagerTimers
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.explain import explanation as ex
+from amfast.explain.alert_facts import (
+    AlertFacts,
+    has_unasked,
+    is_of_earlier_firing,
+    is_of_earlier_incident,
+    is_resolved_by_sender,
+    is_resolved_late,
+    known_end_ns,
+    last_arrival_ns,
+    may_have_been_late,
+    may_have_moved,
+    name_in_history,
+    was_only_attempted,
+    would_be_recorded,
+)
 from amfast.explain.dry_run import key_of
 from amfast.explain.evidence import Evidence, Inquiry
 from amfast.explain.expired_silences import ExpiredSilences
@@ -31,7 +46,7 @@ from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
 from amfast.explain.past import add_unrecorded_silences, may_have_fired_ns
 from amfast.explain.why_not import with_doubt_about_start
-from amfast.explain.wording import ARRIVAL_NS, ON_TIME_NS, UNANSWERED
+from amfast.explain.wording import ARRIVAL_NS, UNANSWERED
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
@@ -47,8 +62,10 @@ from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
 from amfast.notify.attempts import Attempt
 from amfast.notify.delivery import Delivery
-from amfast.notify.fallback import notified_and_owner
-from amfast.notify.nflog import COLLISION_NS, LogKey, NotificationLog
+from amfast.notify.destination_queue import DestinationQueue
+from amfast.notify.log_keys import LogKey
+from amfast.notify.nflog import COLLISION_NS, NotificationLog
+from amfast.notify.outgoing import Outgoing
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
 from amfast.notify.writer import Writer
@@ -112,34 +129,36 @@ async def explain(
     while True:
         await parts.routing.wait_loaded()
         dispatcher = parts.routing.dispatcher
-        count, found = await _find(parts, matchers, labels, limit)
-        lack = (
-            "this member has answered without the history"
-            if parts.has_history
-            else "the history is switched off"
-        )
+        count, alerts = await _find(parts, matchers, labels, limit)
+        lack = "the history is switched off"
+        if parts.has_history:
+            lack = "this member has answered without the history"
         inquiry = Inquiry(
             parts.history, lack, matchers, parts.silences.get, parts.inhibitor().rules, parts.clock.pause
         )
-        gone = [] if found else [of_alert for of_alert, _ in (await inquiry.of_all()).alerts.values()]
+        gone = []
+        if not alerts:
+            gone = [past_labels for past_labels, _ in (await inquiry.of_all()).alerts.values()]
         explainer = _Explainer(parts, inquiry, at_ns)
         explanations = [
-            await explainer.explanation(alert.labels, alert) for alert in found if explainer.has_room
+            await explainer.explanation(alert.labels, alert) for alert in alerts if explainer.has_room
         ]
+        if labels and labels in gone:
+            gone = [labels]
+        else:
+            del gone[limit:]
         explanations += [
-            await explainer.explanation(of_alert, None)
-            for of_alert in ([labels] if labels and labels in gone else gone[:limit])
-            if explainer.has_room
+            await explainer.explanation(past_labels, None) for past_labels in gone if explainer.has_room
         ]
         if labels and not explanations:
             recent = Evidence() if (await inquiry.of_all()).has_failed else await inquiry.of_any()
             near = await near_labels(
-                labels, parts.store, (of_alert for of_alert, _ in recent.alerts.values()), parts.clock
+                labels, parts.store, (past_labels for past_labels, _ in recent.alerts.values()), parts.clock
             )
             retests = tuple((await inquiry.of_all()).retests)
             unknown = ex.Unknown(near, parts.store.limited_ns, retests, parts.store.limit)
             explanations = [replace(await explainer.explanation(labels, None), unknown=unknown)]
-        if parts.routing.dispatcher is dispatcher:  # otherwise a reload has replaced the groups
+        if parts.routing.dispatcher is dispatcher:  # Otherwise a reload has replaced the groups.
             return count, list(map(with_doubt_about_start, explanations))
 
 
@@ -147,8 +166,8 @@ async def answer(
     parts: ExplainerParts, matchers: Sequence[Matcher], limit: int, at_ns: int | None = None
 ) -> tuple[int, list[dict[str, object]]]:
     """The answer of the API for these matchers."""
-    total, found = await explain(parts, matchers, limit, at_ns)
-    return total, [as_json(one) for one in found]
+    total, explanations = await explain(parts, matchers, limit, at_ns)
+    return total, [as_json(explanation) for explanation in explanations]
 
 
 def _labels(matchers: Iterable[Matcher]) -> Labels | None:
@@ -163,27 +182,33 @@ async def _find(
 ) -> tuple[int, list[StoredAlert]]:
     """The number of alerts that match, and the first of them, firing ones first.
 
-    One with exactly these labels is alone.
+    If an alert has exactly these labels, only that one is returned.
     """
     now_ns = parts.clock.now_ns()
-    pairs = [(one.name, one.value) for one in matchers if one.type is MatchType.EQUAL and one.value]
-    others = [one for one in matchers if (one.name, one.value) not in pairs]
+    pairs = [
+        (matcher.name, matcher.value)
+        for matcher in matchers
+        if matcher.type is MatchType.EQUAL and matcher.value
+    ]
+    other_matchers = [matcher for matcher in matchers if (matcher.name, matcher.value) not in pairs]
     count = 0
-    found: list[StoredAlert] = []
+    matching: list[StoredAlert] = []
     start = -1
     while start:
-        start, some = parts.store.table.having(pairs, max(start, 0), STEP_ITEMS)
-        for alert in some:
-            its_labels = alert.labels
-            if its_labels == labels:
+        start, batch = parts.store.table.having(pairs, max(start, 0), STEP_ITEMS)
+        for alert in batch:
+            alert_labels = alert.labels
+            if alert_labels == labels:
                 return 1, [alert]
-            if await parts.thread.within_budget_or_apart(partial(_passes, others, its_labels)):
+            if await parts.thread.within_budget_or_apart(partial(_passes, other_matchers, alert_labels)):
                 count += 1
-                found.append(alert)
+                matching.append(alert)
             await parts.clock.pause()
-        found = nsmallest(limit, found, key=lambda alert: (alert.ends_at_ns <= now_ns, alert.fingerprint))
+        matching = nsmallest(
+            limit, matching, key=lambda alert: (alert.ends_at_ns <= now_ns, alert.fingerprint)
+        )
         await parts.clock.pause()
-    return count, found
+    return count, matching
 
 
 def _passes(matchers: Iterable[Matcher], labels: Labels, budget: Budget | None) -> bool:
@@ -219,31 +244,32 @@ class _Explainer:
         now_ns = self._now_ns
         silence_ids, _ = await self._parts.silences.search(labels, label_key(labels))
         stored = [
-            one
-            for one in map(self._parts.silences.get, silence_ids)
-            if one and one.state(now_ns) != "expired"
+            silence
+            for silence in map(self._parts.silences.get, silence_ids)
+            if silence and silence.state(now_ns) != "expired"
         ]
         if self._at_ns is not None:
             # An alert that begins to fire has a new incident, which nobody has acknowledged.
             stored = [silence for silence in stored if silence.named_alerts is None]
         silences = tuple(self._silences(stored))
         dispatcher = self._parts.routing.dispatcher
-        routes = (
-            []
-            if dispatcher is None
-            else await self._parts.thread.within_budget_or_apart(partial(dispatcher.root.match, labels))
-        )
+        routes: Sequence[Route] = []
+        if dispatcher is not None:
+            routes = await self._parts.thread.within_budget_or_apart(partial(dispatcher.root.match, labels))
         fingerprint = f"{label_fingerprint(labels):016x}"
-        ends_at_ns = None if alert is None or alert.ends_at_ns >= NEVER_NS else alert.ends_at_ns
+        ends_at_ns = None
+        if alert is not None and alert.ends_at_ns < NEVER_NS:
+            ends_at_ns = alert.ends_at_ns
         has_ended = ends_at_ns is not None and ends_at_ns <= now_ns
-        about = _About(
+        about = AlertFacts(
             labels, alert_hash(labels), alert is not None and not self._at_ns, now_ns, silences, stored
         )
         if not self._at_ns:
             about = about._replace(is_over=alert is None or has_ended, since_ns=self._since_ns(labels, alert))
         if about.is_over:
             about = await self._with_past(about, fingerprint, alert)
-            ends_at_ns = ends_at_ns and _end_ns(alert, about.past)
+            if ends_at_ns:
+                ends_at_ns = known_end_ns(alert, about.past)
             if (past := about.past) is not None and past.ends_at_ns is not None:
                 expired = await self._expired.matching(labels, Span(past.arrived_ns, past.ends_at_ns))
                 add_unrecorded_silences(past, label_fingerprint(labels), [*expired, *stored])
@@ -251,21 +277,28 @@ class _Explainer:
         if about.evidence is None and self._needs_history(about, alert, groups):
             about = await self._with_past(about, fingerprint, alert)
             groups = [await self._group(about, dispatcher, route, routes) for route in routes if dispatcher]
-        evidence = about.evidence or (await self._inquiry.of_all() if alert is None else Evidence())
+        evidence = about.evidence
+        if evidence is None:
+            evidence = await self._inquiry.of_all() if alert is None else Evidence()
+        names_lack = evidence.has_failed or alert is None
+        was_reloaded = (
+            about.firing_ns is not None
+            and max(about.firing_ns[0], about.since_ns or 0) < self._parts.loaded_ns
+        )
+        stored_state: ex.State = "resolved" if has_ended else "firing"
         return ex.Explanation(
             now_ns=self._at_ns or now_ns,
             is_other_time=self._at_ns is not None,
             past=about.past,
             ended_by=self._ended_by(about, alert),
-            is_resolved_late=alert is not None and _is_resolved_late(alert, about.past),
+            is_resolved_late=alert is not None and is_resolved_late(alert, about.past),
             coverage=evidence.coverage,
             doubt=about.doubt,
-            no_history=evidence.lack if evidence.has_failed or alert is None else "",
-            was_reloaded=about.firing_ns is not None
-            and max(about.firing_ns[0], about.since_ns or 0) < self._parts.loaded_ns,
+            no_history=evidence.lack if names_lack else "",
+            was_reloaded=was_reloaded,
             labels=labels,
             fingerprint=fingerprint,
-            state="absent" if alert is None else "resolved" if has_ended else "firing",
+            state="absent" if alert is None else stored_state,
             starts_at_ns=None if alert is None else alert.starts_at_ns,
             ends_at_ns=ends_at_ns,
             incident_began_ns=self._incident_began_ns(labels),
@@ -277,7 +310,7 @@ class _Explainer:
         )
 
     def _needs_history(
-        self, about: _About, alert: StoredAlert | None, groups: Sequence[ex.ExplainedGroup]
+        self, about: AlertFacts, alert: StoredAlert | None, groups: Sequence[ex.ExplainedGroup]
     ) -> bool:
         """The notification log mostly suffices for an alert that fires, which spares the history a search.
 
@@ -285,26 +318,24 @@ class _Explainer:
         Nor does the log say what has held up a page, or where an earlier configuration has sent it.
         """
         integrations = [integration for group in groups for integration in group.integrations]
-        if any(integration.doubt for integration in integrations) or any(
-            group.is_restored for group in groups
-        ):
+        has_doubt = any(integration.doubt for integration in integrations)
+        if has_doubt or any(group.is_restored for group in groups):
             return True
         if any(integration.last and integration.last.has_only_changes for integration in integrations):
             return True
         if alert is None or self._at_ns or alert.starts_at_ns > about.now_ns - ARRIVAL_NS:
             return False
-        if any(_may_have_been_late(group, alert.starts_at_ns) for group in groups):
+        if any(may_have_been_late(group, alert.starts_at_ns) for group in groups):
             return True
         pages_ns = [
             integration.last.at_ns
             for integration in integrations
             if integration.last and integration.last.fires
         ]
-        if alert.starts_at_ns < self._parts.loaded_ns or any(
-            0 < (at_ns or 0) < alert.starts_at_ns for at_ns in pages_ns
-        ):
+        was_paged_before_start = any(0 < (at_ns or 0) < alert.starts_at_ns for at_ns in pages_ns)
+        if alert.starts_at_ns < self._parts.loaded_ns or was_paged_before_start:
             return True
-        is_muted_throughout = any(one.starts_at_ns <= alert.starts_at_ns for one in about.silences)
+        is_muted_throughout = any(silence.starts_at_ns <= alert.starts_at_ns for silence in about.silences)
         return not is_muted_throughout and any(
             integration.last is None or not integration.last.fires for integration in integrations
         )
@@ -320,7 +351,7 @@ class _Explainer:
             return alert.starts_at_ns
         return may_have_fired_ns(alert.starts_at_ns, began_ns)
 
-    async def _with_past(self, about: _About, fingerprint: str, alert: StoredAlert | None) -> _About:
+    async def _with_past(self, about: AlertFacts, fingerprint: str, alert: StoredAlert | None) -> AlertFacts:
         """Add what the history has of an alert."""
         evidence = await self._inquiry.of_alert(about.labels, fingerprint, about.since_ns)
         _, past = evidence.alerts.get(fingerprint, (about.labels, None))
@@ -331,31 +362,36 @@ class _Explainer:
         if not about.is_over:
             doubt = evidence.doubt(about.since_ns or 0, about.now_ns)
             return about._replace(evidence=evidence, past=past, doubt=doubt)
-        firing_ns = ex.firing_of(alert and alert.starts_at_ns, _end_ns(alert, past), past)
+        starts_ns = None if alert is None else alert.starts_at_ns
+        firing_ns = ex.firing_of(starts_ns, known_end_ns(alert, past), past)
         if alert is not None and alert.starts_at_ns == alert.ends_at_ns and not past and evidence.coverage:
             firing_ns = alert.starts_at_ns, alert.starts_at_ns  # It has arrived resolved.
-        beginnings_ns = about.since_ns, None if past is None else past.since_ns
+        recorded_since_ns = None if past is None else past.since_ns
+        beginnings_ns = about.since_ns, recorded_since_ns
         since_ns = min((time_ns for time_ns in beginnings_ns if time_ns is not None), default=None)
         ends_ns = about.now_ns if firing_ns is None else firing_ns[1]
-        doubt = evidence.doubt(since_ns or 0, ends_ns) if alert is not None or past else ""
+        has_fired = alert is not None or past is not None
+        doubt = evidence.doubt(since_ns or 0, ends_ns) if has_fired else ""
         return about._replace(
             evidence=evidence, past=past, firing_ns=firing_ns, since_ns=since_ns, doubt=doubt
         )
 
-    def _ended_by(self, about: _About, alert: StoredAlert | None) -> ex.EndedBy | None:
+    def _ended_by(self, about: AlertFacts, alert: StoredAlert | None) -> ex.EndedBy | None:
         if not about.is_over:
             return None
         recorded = None if about.past is None else about.past.ended_by
         if recorded is not None or alert is None:
             return recorded
-        if _is_resolved_by_sender(alert):
+        if is_resolved_by_sender(alert):
             return "sender"
         is_doubted_by_history = about.past is not None and about.past.ends_at_ns is not None
         return None if is_doubted_by_history else "expiry"
 
     def _incident_began_ns(self, labels: Labels) -> int | None:
         incident = self._parts.store.incidents.of(label_fingerprint(labels))
-        return None if incident is None or self._at_ns is not None else incident.began_ns
+        if incident is None or self._at_ns is not None:
+            return None
+        return incident.began_ns
 
     def _wall_ns(self, monotonic_us: int | None) -> int | None:
         clock = self._parts.clock
@@ -372,12 +408,19 @@ class _Explainer:
 
     def _silences(self, stored: Sequence[Silence]) -> Iterator[ex.ExplainedSilence]:
         now_ns = self._now_ns
-        for silence in stored if self._at_ns is None else as_of(stored, self._at_ns, now_ns):
-            holds = silence.state(now_ns) == "active"  # the clock may have been ahead when it was written
-            times = min(silence.starts_at_ns, now_ns) if holds else silence.starts_at_ns, silence.ends_at_ns
+        silences = stored if self._at_ns is None else as_of(stored, self._at_ns, now_ns)
+        for silence in silences:
+            starts_ns = silence.starts_at_ns
+            if silence.state(now_ns) == "active":
+                starts_ns = min(starts_ns, now_ns)  # The clock may have been ahead when it was written.
             acknowledged_ns = silence.acknowledged_at_ns if silence.is_acknowledgement else None
             yield ex.ExplainedSilence(
-                silence.id, *times, silence.created_by, silence.comment, acknowledged_ns
+                silence.id,
+                starts_ns,
+                silence.ends_at_ns,
+                silence.created_by,
+                silence.comment,
+                acknowledged_ns,
             )
 
     def _muted_then(self, route: Route, firing_ns: tuple[int, int] | None) -> tuple[str, ...]:
@@ -387,13 +430,13 @@ class _Explainer:
         muting = muting_intervals(route, self._intervals, starts_ns)
         return tuple(interval.name for interval in muting if ends_ns <= (interval.until_ns or NEVER_NS))
 
-    def _unmuted_ns(self, route: Route, about: _About) -> int | None:
+    def _unmuted_ns(self, route: Route, about: AlertFacts) -> int | None:
         if about.firing_ns is None:
             return None
-        return unmuted_ns(route, self._intervals, _last_arrival_ns(about), about.firing_ns[1])
+        return unmuted_ns(route, self._intervals, last_arrival_ns(about), about.firing_ns[1])
 
     async def _would_notify_ns(
-        self, about: _About, route: Route, pager: PagerTimers, pipeline: FlushPipeline
+        self, about: AlertFacts, route: Route, pager: PagerTimers, pipeline: FlushPipeline
     ) -> int | None:
         if self._at_ns is None or not isinstance(pipeline, Pipeline) or not pipeline.deliveries:
             return None
@@ -410,17 +453,17 @@ class _Explainer:
         )
 
     async def _inhibited(self, labels: Labels) -> ex.ExplainedInhibition | None:
-        found, _ = await self._parts.inhibitor().search(labels, label_key(labels))
-        if found is None:
+        verdict, _ = await self._parts.inhibitor().search(labels, label_key(labels))
+        if verdict is None:
             return None
-        rule, source = found
+        rule, source = verdict
         fingerprint = f"{source.fingerprint:016x}"
         return ex.ExplainedInhibition(
             fingerprint, source.labels, rule.name, rule.source, rule.target, rule.equal
         )
 
     async def _group(
-        self, about: _About, dispatcher: Dispatcher, route: Route, routes: Sequence[Route]
+        self, about: AlertFacts, dispatcher: Dispatcher, route: Route, routes: Sequence[Route]
     ) -> ex.ExplainedGroup:
         refusals = await self._parts.thread.within_budget_or_apart(
             lambda budget: tuple(_refusals(dispatcher.root, route, about.labels, budget))
@@ -428,19 +471,24 @@ class _Explainer:
         group = dispatcher.group_of(route, about.labels)
         pipeline = dispatcher.pipeline_of(route)
         deliveries = pipeline.deliveries if isinstance(pipeline, Pipeline) else ()
-        options, values = route.options, route.group_values(about.labels)
+        options = route.options
+        values = route.group_values(about.labels)
         coming: Sequence[ex.NextNotification | None] = [None] * len(deliveries)
-        has_alert, is_restored, held_until_us, foreseen_until_ns = False, False, None, None
+        has_alert = is_restored = False
+        held_until_us = foreseen_until_ns = None
         if about.is_there and group is not None and isinstance(pipeline, Pipeline) and deliveries:
             forecast = self._forecast(about, group, pipeline)
             coming = await forecast.next_notifications(about.hash)
-            dry_run, foreseen_until_ns = forecast.dry_run, forecast.given_up_ns if None in coming else None
+            dry_run = forecast.dry_run
+            if None in coming:
+                foreseen_until_ns = forecast.given_up_ns
             await dry_run.inspect()
             has_alert = dry_run.has(about.hash)
             is_restored = about.hash in dry_run.restored
             held_until_us = dry_run.held_until_us if about.hash in dry_run.maybe_inhibited else None
-        labels, last = route.group_labels(values), partial(self._last_of_fallback, about)
-        regular_ns = self._wall_ns(group.timer.due_after(self._parts.clock.monotonic_us()) if group else None)
+        labels = route.group_labels(values)
+        regular_us = group.timer.due_after(self._parts.clock.monotonic_us()) if group else None
+        regular_ns = self._wall_ns(regular_us)
         return ex.ExplainedGroup(
             id=id_of((route.name, values)),
             key=route.group_key(labels),
@@ -467,26 +515,33 @@ class _Explainer:
                 about, route, dispatcher.pager_of(route, routes, self._at_ns), pipeline
             ),
             integrations=tuple(
-                self._integration(about, route, pipeline, *its, has_alert=has_alert)
-                for its in zip(deliveries, coming, strict=True)
+                self._integration(about, route, pipeline, delivery, next_notification, has_alert=has_alert)
+                for delivery, next_notification in zip(deliveries, coming, strict=True)
                 if isinstance(pipeline, Pipeline)
             ),
-            fallback=fallback_of(pipeline, route.group_key(labels), regular_ns, last, self._attempt)
-            if isinstance(pipeline, Pipeline)
-            else None,
+            fallback=self._fallback(about, pipeline, route.group_key(labels), regular_ns),
         )
 
-    def _forecast(self, about: _About, group: Group, pipeline: Pipeline) -> Forecast:
+    def _fallback(
+        self, about: AlertFacts, pipeline: FlushPipeline, group_key: str, regular_ns: int | None
+    ) -> ex.ExplainedFallback | None:
+        if not isinstance(pipeline, Pipeline):
+            return None
+        return fallback_of(
+            pipeline, group_key, regular_ns, partial(self._last_of_fallback, about), self._attempt
+        )
+
+    def _forecast(self, about: AlertFacts, group: Group, pipeline: Pipeline) -> Forecast:
         key = group, tuple(silence.id for silence in about.silences)
         if key not in self._forecasts:
-            if any(group is known for known, _ in self._forecasts):
+            if any(group is earlier_group for earlier_group, _ in self._forecasts):
                 self._forecast_again += len(group.rows)
             self._forecasts[key] = Forecast(group, pipeline, self._parts.clock, self._now_ns, about.hash)
         return self._forecasts[key]
 
     def _integration(
         self,
-        about: _About,
+        about: AlertFacts,
         route: Route,
         pipeline: Pipeline,
         delivery: Delivery,
@@ -498,23 +553,24 @@ class _Explainer:
         group_key = route.group_key(route.group_labels(route.group_values(about.labels)))
         key = key_of(group_key, route.options.receiver, integration)
         outgoing = delivery.outgoing(key)
-        queue = outgoing.queue if outgoing is not None and outgoing.is_in_line else None
-        is_paused = queue is not None and queue.paused_until_us > self._parts.clock.monotonic_us()
+        queue = _queue_of(outgoing)
         last = self._last(about, key, integration.send_resolved)
         if last is not None and last.at_ns is not None and last.at_ns < delivery.attempts.changed_ns:
             last = replace(last, is_of_other_settings=True)
-        name, past = _name_of(key), about.past or ex.LastFiring()
+        name = name_in_history(key)
+        past = about.past or ex.LastFiring()
         is_unrecorded = (about.is_there or about.past is not None) and name not in past.notified
         doubt = ""
         if is_unrecorded and last is not None and last.at_ns is None and name not in past.notified_earlier:
             # The log owes a resolution for an earlier incident, or after an attempt that may have arrived.
-            doubt = about.doubt or (
-                UNANSWERED if integration.send_resolved and name in past.unanswered else ""
-            )
-        if is_unrecorded and about.is_over and _is_of_earlier_firing(about, last) and _has_unasked(about):
+            doubt = about.doubt
+            if not doubt and integration.send_resolved and name in past.unanswered:
+                doubt = UNANSWERED
+        if is_unrecorded and about.is_over and is_of_earlier_firing(about, last) and has_unasked(about):
             doubt = about.doubt  # The member that could not be asked may have a later entry.
+        # A page in the log counts as a record, unless it is left over from an earlier incident.
         is_unrecorded &= not (last and last.fires) or (
-            integration.send_resolved and _is_of_earlier_incident(about, name, last)
+            integration.send_resolved and is_of_earlier_incident(about, name, last)
         )
         if is_unrecorded:
             is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
@@ -529,7 +585,7 @@ class _Explainer:
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
-            if about.is_over and _may_have_moved(name, past, delivery.attempts.changed_ns):
+            if about.is_over and may_have_moved(name, past, delivery.attempts.changed_ns):
                 doubt = doubt or "this integration was added or moved since"
         return ex.ExplainedIntegration(
             has_missed=about.is_over and is_unrecorded and not doubt,
@@ -547,23 +603,22 @@ class _Explainer:
             and not (about.doubt and delivery.attempts.failed_ns > (about.since_ns or 0)),
             is_refusing=queue is not None and queue.is_dead,
             is_waiting=queue is not None and not queue.is_dead,
-            paused_until_ns=self._wall_ns(queue.paused_until_us) if queue and is_paused else None,
+            paused_until_ns=self._paused_until_ns(queue),
         )
+
+    def _paused_until_ns(self, queue: DestinationQueue | None) -> int | None:
+        if queue is None or queue.paused_until_us <= self._parts.clock.monotonic_us():
+            return None
+        return self._wall_ns(queue.paused_until_us)
 
     def _logged(self, key: LogKey) -> _Logged:
         if key not in self._log:
             self._log[key] = _Logged.of(self._parts, key)
         return self._log[key]
 
-    def _last(self, about: _About, key: LogKey, send_resolved: bool) -> ex.LastNotification | None:
+    def _last(self, about: AlertFacts, key: LogKey, send_resolved: bool) -> ex.LastNotification | None:
         last = self._logged(key).last(about.hash, send_resolved=send_resolved)
-        if (
-            last
-            and last.at_ns
-            and not last.fires
-            and about.firing_ns
-            and last.at_ns < _last_arrival_ns(about)
-        ):
+        if last and last.at_ns and not last.fires and about.firing_ns and last.at_ns < last_arrival_ns(about):
             return None  # That was the resolution of an earlier firing.
         if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
             # A resolution may be owed only because an attempt without an answer may have arrived.
@@ -571,45 +626,56 @@ class _Explainer:
         return last if about.past is None else self._by_history(about, about.past, key, last)
 
     def _by_history(
-        self, about: _About, past: ex.LastFiring, key: LogKey, last: ex.LastNotification | None
+        self, about: AlertFacts, past: ex.LastFiring, key: LogKey, last: ex.LastNotification | None
     ) -> ex.LastNotification | None:
         """Correct the last notification of the log by what the history has of the messages."""
-        if last and not last.fires and _name_of(key) not in past.resolved and _would_be_recorded(about, last):
+        if (
+            last
+            and not last.fires
+            and name_in_history(key) not in past.resolved
+            and would_be_recorded(about, last)
+        ):
             return None  # An entry of the log keeps the resolutions that its message has left out as known.
-        if last and last.at_ns is None and not about.is_over and _was_only_attempted(past, _name_of(key)):
+        if (
+            last
+            and last.at_ns is None
+            and not about.is_over
+            and was_only_attempted(past, name_in_history(key))
+        ):
             last = None
         if last and last.has_only_changes:
             incidents = filter(None, (past, past.previous))
             listed = (
-                (incident.notified_earlier | incident.notified_last).get(_name_of(key))
+                (incident.notified_earlier | incident.notified_last).get(name_in_history(key))
                 for incident in incidents
             )
             return next(filter(None, listed), last)
         if (last is None or last.at_ns is None) and not about.is_over:
-            return past.notified_last.get(_name_of(key), last)
-        resolution = past.resolved.get(_name_of(key))
+            return past.notified_last.get(name_in_history(key), last)
+        resolution = past.resolved.get(name_in_history(key))
         if last and not last.fires and resolution and (resolution.at_ns or 0) + NS < (last.at_ns or 0):
             return resolution
         return last
 
     def _last_of_fallback(
-        self, about: _About, key: LogKey, send_resolved: bool
+        self, about: AlertFacts, key: LogKey, send_resolved: bool
     ) -> ex.LastNotification | None:
         """Without ``send_resolved``, only the history shows whether the end of an alert was sent or merely logged."""
         last = self._last(about, key, send_resolved)
         if last is not None or about.past is None or not about.is_over:
             return last
-        return about.past.told_of_end.get(_name_of(key))
+        return about.past.told_of_end.get(name_in_history(key))
 
     def _log_is_proof(
-        self, about: _About, key: LogKey, route: Route, pipeline: Pipeline, *, is_followed: bool
+        self, about: AlertFacts, key: LogKey, route: Route, pipeline: Pipeline, *, is_followed: bool
     ) -> bool:
         """Whether the notification log alone shows that an integration was not notified of an alert that it lacks.
 
         It does only for a time that this process has seen. With ``is_followed`` the log keeps a notified alert until
         its resolution is sent.
         """
-        since_ns, peer = about.since_ns, self._parts.peer
+        since_ns = about.since_ns
+        peer = self._parts.peer
         if not about.is_there or since_ns is None or since_ns < pipeline.context.started_ns:
             return False
         # A member that has ended and come back may have taken the entry of its last notification with it.
@@ -656,145 +722,53 @@ class _Logged(NamedTuple):
     @classmethod
     def of(cls, parts: ExplainerParts, key: LogKey) -> Self:
         """Read an entry of the log."""
-        entry, omitted = parts.nflog.peek(key), parts.nflog.omitted(key)
+        entry = parts.nflog.peek(key)
+        omitted = parts.nflog.omitted(key)
         if entry is None:
             return cls(Writer("", 0), frozenset(), frozenset(), omitted)
         texts = parts.nflog.notes_of(entry)
+        resolved = () if NO_RESOLUTIONS in texts else entry.resolved
+        listed = None
+        if ALL_LISTED_AT in texts:
+            listed = listed_in(texts) or frozenset()
         return cls(
             parts.writer(entry),
             frozenset(entry.firing),
-            frozenset(() if NO_RESOLUTIONS in texts else entry.resolved),
+            frozenset(resolved),
             omitted,
             is_cut=WAS_CUT in texts,
             warning=texts.get(WARNING, ""),
-            listed=(listed_in(texts) or frozenset()) if ALL_LISTED_AT in texts else None,
+            listed=listed,
         )
 
     def last(self, alert: int, *, send_resolved: bool) -> ex.LastNotification | None:
         """The last notification of the alert with this hash."""
         if alert in self.firing or (alert in self.resolved and send_resolved):
             fires = alert in self.firing
-            notes = self.is_cut, self.warning, fires and self.listed is not None and alert not in self.listed
+            has_only_changes = fires and self.listed is not None and alert not in self.listed
+            notes = self.is_cut, self.warning, has_only_changes
             return ex.LastNotification(fires, self.writer.at_ns, self.writer.name, *notes)
         return ex.LastNotification(fires=True, at_ns=None) if alert in self.omitted else None
 
 
-class _About(NamedTuple):
-    """The alert that is explained."""
-
-    labels: Labels
-    hash: int
-    """Its hash in the notification log."""
-    is_there: bool
-    now_ns: int
-    silences: tuple[ex.ExplainedSilence, ...]
-    stored: Sequence[Silence]
-    """The silences that match and have not expired."""
-    is_over: bool = False
-    past: ex.LastFiring | None = None
-    firing_ns: tuple[int, int] | None = None
-    """The start and the end of an alert that is over, if both are known."""
-    since_ns: int | None = None
-    """From when it may have been notified."""
-    evidence: Evidence | None = None
-    doubt: str = "the history was not asked"
-    """Why the history may lack a notification of it; empty if it cannot."""
-
-
-def _may_have_moved(name: tuple[str, str], past: ex.LastFiring, changed_ns: int) -> bool:
-    """Whether an integration may have been notified under the index of another one of its receiver and kind."""
-    return any(
-        (receiver, other.partition("[")[0]) == (name[0], name[1].partition("[")[0])
-        and (page.at_ns or 0) < changed_ns
-        for (receiver, other), page in past.notified.items()
-    )
-
-
-def _is_of_earlier_firing(about: _About, last: ex.LastNotification | None) -> bool:
-    return last is not None and last.fires and (last.at_ns or 0) < _last_arrival_ns(about)
-
-
-def _is_of_earlier_incident(about: _About, name: tuple[str, str], last: ex.LastNotification) -> bool:
-    """Whether the log has an alert that is over as firing only because an old resolution was not delivered."""
-    if not about.is_over or about.past is None or name in about.past.notified_earlier:
-        return False
-    return (last.at_ns or 0) < (about.since_ns or 0)
-
-
-def _has_unasked(about: _About) -> bool:
-    return bool(about.evidence and about.evidence.coverage and about.evidence.coverage.unasked)
-
-
-def _would_be_recorded(about: _About, resolution: ex.LastNotification) -> bool:
-    """Whether the history has the end of an alert, and a whole record of the time of a message."""
-    if about.evidence is None or about.past is None or about.past.ends_at_ns is None:
-        return False
-    sent_ns = resolution.at_ns or 0
-    coverage, is_read = about.evidence.coverage, not about.evidence.is_too_short(sent_ns)
-    return about.is_over and is_read and coverage is not None and coverage.covers(sent_ns, sent_ns + NS)
-
-
-def _was_only_attempted(past: ex.LastFiring, name: tuple[str, str]) -> bool:
-    """Whether a resolution is owed only because an attempt without an answer may have arrived."""
-    incidents = list(filter(None, (past, past.previous)))
-    was_paged = any(name in incident.notified_first for incident in incidents)
-    return not was_paged and any(name in incident.unanswered for incident in incidents)
-
-
-def _last_arrival_ns(about: _About) -> int:
-    """When the last firing of an alert that is over began here. After an expiry, its sender names an earlier start."""
-    return max(
-        0 if about.firing_ns is None else about.firing_ns[0], (about.past or ex.LastFiring()).arrived_ns
-    )
-
-
-def _is_resolved_late(alert: StoredAlert, past: ex.LastFiring | None) -> bool:
-    """Whether a resolution was reported after the recorded end. What a peer hands to a returning node is older."""
-    _, _, _, _, (reported_ns, _), _, _ = alert.fields()
-    return _is_resolved_by_sender(alert) and past is not None and (past.ends_at_ns or NEVER_NS) < reported_ns
-
-
-def _is_resolved_by_sender(alert: StoredAlert) -> bool:
-    _, _, _, _, (reported_ns, _), _, _ = alert.fields()
-    return alert.ends_at_ns <= reported_ns
-
-
-def _may_have_been_late(group: ex.ExplainedGroup, starts_ns: int) -> bool:
-    """Whether the last notification of an integration came later than a new group would have sent its first."""
-    due_ns = starts_ns + max(group.group_wait_ns, group.min_age_ns)
-    notifications = filter(None, (integration.last for integration in group.integrations))
-    return any((last.at_ns or 0) > due_ns + ON_TIME_NS for last in notifications)
-
-
-def _end_ns(alert: StoredAlert | None, past: ex.LastFiring | None) -> int | None:
-    """The end of an alert that is over. A node that was away at that time only knows that it has ended since."""
-    if alert is None:
+def _queue_of(outgoing: Outgoing | None) -> DestinationQueue | None:
+    """The queue in which a notification waits, if it does."""
+    if outgoing is None or not outgoing.is_in_line:
         return None
-    recorded_ns = None if past is None else past.ends_at_ns
-    is_earlier = recorded_ns is not None and alert.starts_at_ns < recorded_ns < alert.ends_at_ns - NS
-    has_missed_repeats = alert.is_restored and (recorded_ns or 0) > alert.ends_at_ns
-    has_fired_since = past is not None and alert.ends_at_ns + NS < past.arrived_ns <= (recorded_ns or 0)
-    is_resolved_later = (
-        past is not None and past.ended_by == "sender" and alert.ends_at_ns + NS < (recorded_ns or 0)
-    )
-    has_fired_since |= is_resolved_later
-    return recorded_ns if is_earlier or has_missed_repeats or has_fired_since else alert.ends_at_ns
-
-
-def _name_of(key: LogKey) -> tuple[str, str]:
-    """How the history names the integration of an entry of the log."""
-    return notified_and_owner(key.receiver)[0], f"{key.integration}[{key.idx}]"
+    return outgoing.queue
 
 
 def _refusals(root: Route, taker: Route, labels: Labels, budget: Budget | None) -> Iterator[ex.RefusingRoute]:
     """The routes that were asked before one took the labels. A route is asked after those below it."""
-    way: Route | None = root
-    while way is not None:
-        route, way = way, None
+    next_route: Route | None = root
+    while next_route is not None:
+        route, next_route = next_route, None
         for child in route.children:
-            mismatch = next((one for one in child.matchers if not one.matches_labels(labels, budget)), None)
+            mismatch = next(
+                (matcher for matcher in child.matchers if not matcher.matches_labels(labels, budget)), None
+            )
             if mismatch is not None:
                 yield ex.RefusingRoute(child.options.receiver, child.matchers, mismatch)
             elif route is not taker and taker in child.walk():
-                way = child
+                next_route = child
                 break

@@ -245,7 +245,7 @@ class PastMute(NamedTuple):
     began_ns: int | None
     ends_ns: int | None = None
     is_end_known: bool = False
-    """Otherwise there is none, or it is that which a silence had at the flush, and may have been changed since."""
+    """If False, ``ends_ns`` is None or the end that a silence had at the flush, which may have changed since."""
     has_pauses: bool = False
     is_rule_gone: bool = False
     """Whether it is an inhibition by a rule that the present configuration lacks."""
@@ -253,7 +253,9 @@ class PastMute(NamedTuple):
     @property
     def known_end_ns(self) -> int:
         """Its end, or never if that is not known."""
-        return (self.ends_ns or NEVER_NS) if self.is_end_known else NEVER_NS
+        if self.is_end_known and self.ends_ns:
+            return self.ends_ns
+        return NEVER_NS
 
 
 @dataclass(slots=True)
@@ -316,7 +318,7 @@ class LastFiring:
     words_by_silence: dict[str, str] = field(default_factory=dict)
     """By the id of a silence, the words under which a flush first found it. It may have been edited since."""
     was_muted_otherwise: bool = False
-    """Whether one of those may have lasted into this firing."""
+    """Whether one of ``mutes_earlier`` may have lasted into this firing."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """As ``notified``, for the latest earlier firing of the same incident that each has got."""
     notified_first: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
@@ -326,7 +328,7 @@ class LastFiring:
     still_open: set[tuple[str, str]] = field(default_factory=set)
     """Those of these integrations that got no resolution before the last firing began."""
     acknowledged_earlier: list[str] = field(default_factory=list)
-    """As ``mutes``, for the acknowledgements during those."""
+    """The words for the acknowledgements during the earlier firings of its incident."""
     previous: LastFiring | None = None
     """If nobody was notified of this incident, the latest earlier one that was notified, has failed or was muted."""
 
@@ -439,9 +441,8 @@ class Explanation:
 def firing_of(starts_ns: int | None, ends_ns: int | None, past: LastFiring | None) -> tuple[int, int] | None:
     """The start and the end of an alert. One that was posted with only an end has that as its start too."""
     if past is not None and (starts_ns is None or starts_ns == ends_ns):
-        starts_ns, ends_ns = past.starts_at_ns, ends_ns or past.ends_at_ns
-    return (
-        (starts_ns, ends_ns)
-        if starts_ns is not None and ends_ns is not None and starts_ns < ends_ns
-        else None
-    )
+        starts_ns = past.starts_at_ns
+        ends_ns = ends_ns or past.ends_at_ns
+    if starts_ns is None or ends_ns is None or starts_ns >= ends_ns:
+        return None
+    return starts_ns, ends_ns

@@ -11,22 +11,25 @@ from amfast.model.timestamp import Time, format_ms
 def as_json(about: ex.Explanation) -> dict[str, object]:
     """The JSON of one alert's explanation."""
     return {
-        "coverage": about.coverage and about.coverage.as_json(),
+        "coverage": about.coverage.as_json() if about.coverage else None,
         "endedBy": about.ended_by,
         "endsAt": _time(about.ends_at_ns),
         "fingerprint": about.fingerprint,
         "groups": [_group(about, group) for group in about.groups],
         "incidentBeganAt": _time(about.incident_began_ns),
-        "inhibitedBy": about.inhibited and _inhibited(about.inhibited),
+        "inhibitedBy": _inhibited(about.inhibited) if about.inhibited else None,
         "labels": dict(about.labels),
-        "lastFiring": about.past
-        and {"endsAt": _time(about.past.ends_at_ns), "startsAt": _time(about.past.starts_at_ns)},
+        "lastFiring": _last_firing(about.past) if about.past else None,
         "sentences": sentences(about),
         "silencedBy": [_silence(silence) for silence in about.silences],
         "startsAt": _time(about.starts_at_ns),
         "state": about.state,
-        "turn": about.turn and _turn(about.turn),
+        "turn": _turn(about.turn) if about.turn else None,
     }
+
+
+def _last_firing(past: ex.LastFiring) -> dict[str, object]:
+    return {"endsAt": _time(past.ends_at_ns), "startsAt": _time(past.starts_at_ns)}
 
 
 def _silence(silence: ex.ExplainedSilence) -> dict[str, object]:
@@ -61,35 +64,37 @@ def _turn(turn: ex.Turn) -> dict[str, object]:
 
 
 def _group(about: ex.Explanation, group: ex.ExplainedGroup) -> dict[str, object]:
-    return {
-        "fallback": group.fallback and _fallback(group.fallback),
+    fields: dict[str, object] = {
+        "fallback": _fallback(group.fallback) if group.fallback else None,
         "flushing": group.is_flushing,
         "foreseenUntil": _time(group.foreseen_until_ns),
         "groupInterval": format_duration(group.group_interval_ns),
         "groupWait": format_duration(group.group_wait_ns),
         "id": group.id if group.is_there else None,
-        "integrations": [_integration(about, group, one) for one in group.integrations],
+        "integrations": [_integration(about, group, integration) for integration in group.integrations],
         "labels": dict(group.labels),
         "lastFlush": _time(group.flushed_at_ns),
         "matchers": [str(matcher) for matcher in group.matchers],
         "minAge": format_duration(group.min_age_ns) if group.min_age_ns else None,
         "mutedBy": [
-            {"active": one.is_active, "endsAt": _time(one.until_ns), "name": one.name}
-            for one in group.intervals
+            {"active": interval.is_active, "endsAt": _time(interval.until_ns), "name": interval.name}
+            for interval in group.intervals
         ],
         "nextFlush": _time(group.due_at_ns),
         "receiver": {"name": group.receiver},
         "refusedBy": [
             {
-                "matchers": [str(matcher) for matcher in one.matchers],
-                "mismatch": str(one.mismatch),
-                "receiver": {"name": one.receiver},
+                "matchers": [str(matcher) for matcher in refusal.matchers],
+                "mismatch": str(refusal.mismatch),
+                "receiver": {"name": refusal.receiver},
             }
-            for one in group.refusals
+            for refusal in group.refusals
         ],
         "repeatInterval": format_duration(group.repeat_interval_ns),
-        **({"wouldNotifyAt": _time(group.would_notify_ns)} if about.is_other_time else {}),
     }
+    if about.is_other_time:
+        fields["wouldNotifyAt"] = _time(group.would_notify_ns)
+    return fields
 
 
 def _fallback(fallback: ex.ExplainedFallback) -> dict[str, object]:
@@ -102,34 +107,46 @@ def _fallback(fallback: ex.ExplainedFallback) -> dict[str, object]:
 
 
 def _integration(
-    about: ex.Explanation, group: ex.ExplainedGroup, one: ex.ExplainedIntegration
+    about: ex.Explanation, group: ex.ExplainedGroup, integration: ex.ExplainedIntegration
 ) -> dict[str, object]:
-    last, coming, attempt = one.last, one.next, one.attempt
     return {
-        "attempt": attempt
-        and {
-            "error": attempt.error,
-            "next": _time(attempt.next_at_ns),
-            "startedAt": _time(attempt.began_at_ns),
-            "underWay": attempt.is_under_way,
-        },
-        "index": one.index,
-        "lastTold": last
-        and {"at": _time(last.at_ns), "state": _state(fires=last.fires)}
-        | ({"node": last.node} if last.node else {})
-        | ({"cut": True} if last.is_cut else {})
-        | ({"warning": last.warning} if last.warning else {}),
-        "name": one.kind,
-        "nextTold": coming
-        and {
-            "at": _time(coming.at_ns),
-            "earliest": _time(coming.earliest_ns or coming.at_ns),
-            "reason": coming.reason,
-            "state": _state(fires=coming.fires),
-        },
-        "notKnown": one.doubt or None,
-        "sendResolved": one.send_resolved,
-        "sentence": sentence(about, group, one),
+        "attempt": _attempt(integration.attempt) if integration.attempt else None,
+        "index": integration.index,
+        "lastTold": _last_notification(integration.last) if integration.last else None,
+        "name": integration.kind,
+        "nextTold": _next_notification(integration.next) if integration.next else None,
+        "notKnown": integration.doubt or None,
+        "sendResolved": integration.send_resolved,
+        "sentence": sentence(about, group, integration),
+    }
+
+
+def _attempt(attempt: ex.ExplainedAttempt) -> dict[str, object]:
+    return {
+        "error": attempt.error,
+        "next": _time(attempt.next_at_ns),
+        "startedAt": _time(attempt.began_at_ns),
+        "underWay": attempt.is_under_way,
+    }
+
+
+def _last_notification(last: ex.LastNotification) -> dict[str, object]:
+    fields: dict[str, object] = {"at": _time(last.at_ns), "state": _state(fires=last.fires)}
+    if last.node:
+        fields["node"] = last.node
+    if last.is_cut:
+        fields["cut"] = True
+    if last.warning:
+        fields["warning"] = last.warning
+    return fields
+
+
+def _next_notification(coming: ex.NextNotification) -> dict[str, object]:
+    return {
+        "at": _time(coming.at_ns),
+        "earliest": _time(coming.earliest_ns or coming.at_ns),
+        "reason": coming.reason,
+        "state": _state(fires=coming.fires),
     }
 
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from amfast.explain import explanation as ex
+from amfast.explain.dry_run import key_of
 from amfast.notify.attempts import Attempt
 from amfast.notify.delivery import Delivery
 from amfast.notify.failing import failing
 from amfast.notify.failure_log import clock_since_ns, failing_since_ns
-from amfast.notify.nflog import LogKey
+from amfast.notify.log_keys import LogKey
 from amfast.notify.pipeline import Pipeline
 
 
@@ -24,11 +25,9 @@ def fallback_of(
     fallback = pipeline.fallback
     if fallback is None:
         return None
-    settings, group, nflog = fallback.settings, group_key.encode(), pipeline.context.nflog
-    keys = [
-        LogKey(group, settings.owner, one.integration.kind, one.integration.index)
-        for one in pipeline.deliveries
-    ]
+    settings = fallback.settings
+    nflog = pipeline.context.nflog
+    keys = [key_of(group_key, settings.owner, delivery.integration) for delivery in pipeline.deliveries]
     clocks_ns = [
         (failing_ns, clock_since_ns(nflog, key, failing_ns))
         for key in keys
@@ -37,19 +36,22 @@ def fallback_of(
     since_ns = min((clock_ns for _, clock_ns in clocks_ns), default=None)
     integrations = tuple(
         ex.ExplainedIntegration(
-            kind=(its := one.integration).kind,
-            index=its.index,
-            send_resolved=its.send_resolved,
-            last=last(LogKey(group, one.logged_as, its.kind, its.index), its.send_resolved),
+            kind=(integration := delivery.integration).kind,
+            index=integration.index,
+            send_resolved=integration.send_resolved,
+            last=last(
+                key_of(group_key, delivery.logged_as, integration),
+                integration.send_resolved,
+            ),
             next=None,
-            attempt=attempt(one.attempts.of(group_key)),
+            attempt=attempt(delivery.attempts.of(group_key)),
             is_refusing=False,
-            failure=failure_of(settings.receiver, one, pipeline),
+            failure=failure_of(settings.receiver, delivery, pipeline),
         )
-        for one in fallback.deliveries
+        for delivery in fallback.deliveries
     )
     due_ns = min((fallback.clock.due_ns(*times_ns) for times_ns in clocks_ns), default=None)
-    is_lacking = not all(one.last and one.last.fires for one in integrations)
+    is_lacking = not all(explained.last and explained.last.fires for explained in integrations)
     if is_lacking and regular_flush_ns and since_ns and due_ns and due_ns <= pipeline.context.clock.now_ns():
         # A fallback that has been due already gets further alerts at the group's interval.
         due_ns = fallback.clock.due_ns(regular_flush_ns, since_ns)
@@ -58,6 +60,7 @@ def fallback_of(
 
 def failure_of(receiver: str, delivery: Delivery, pipeline: Pipeline) -> tuple[int, str] | None:
     """See :attr:`amfast.explain.explanation.ExplainedIntegration.failure`."""
-    name, context = (receiver, delivery.integration.kind, delivery.integration.index), pipeline.context
+    name = receiver, delivery.integration.kind, delivery.integration.index
+    context = pipeline.context
     failure = failing(context.nflog, name, delivery.attempts, context.clock)
-    return failure and (failure.since_ns, failure.error)
+    return None if failure is None else (failure.since_ns, failure.error)

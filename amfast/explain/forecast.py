@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from amfast.dispatch.group import Group, GroupState
+from amfast.dispatch.group import Group
+from amfast.dispatch.group_state import GroupState
 from amfast.explain.dry_run import FLUSHES_FOR_ALL, WHOLE, Choose, DryNotification, DryRun, Scope
 from amfast.explain.explanation import NextNotification
 from amfast.model.flush_alerts import Alerts
@@ -70,23 +71,23 @@ class Forecast:
 
     async def next_notifications(self, alert_hash: int) -> list[NextNotification | None]:
         """Each integration's next notification of an alert; None if none is due, or by :attr:`given_up_ns`."""
-        found: list[NextNotification | None] = [None] * len(self._deliveries)
+        coming: list[NextNotification | None] = [None] * len(self._deliveries)
         for number in range(self._flushes_max):
             if number == len(self._flushes) and not await self._flush():
                 break
             at_ns, notifications, earliest_ns = self._flushes[number]
-            for index, one in enumerate(notifications):
-                if found[index] is None and one is not None and one.has(alert_hash):
-                    found[index] = NextNotification(
-                        alert_hash in one.firing,
+            for index, notification in enumerate(notifications):
+                if coming[index] is None and notification is not None and notification.has(alert_hash):
+                    coming[index] = NextNotification(
+                        alert_hash in notification.firing,
                         at_ns,
-                        one.reason,
+                        notification.reason,
                         earliest_ns,
-                        alert_hash not in one.known_firing,
+                        alert_hash not in notification.known_firing,
                     )
-            if None not in found:
+            if None not in coming:
                 break
-        return found
+        return coming
 
     @property
     def given_up_ns(self) -> int | None:
@@ -111,9 +112,11 @@ class Forecast:
         if at_ns is None or at_ns > _HORIZON_NS:
             return False
         is_under_way = not self._flushes and self._is_flushing
-        result = await self.dry_run.flush(at_ns, self._scopes.pop(0) if self._scopes else WHOLE)
-        self._flushes.append(_Flushed(at_ns, result.notifications, self._earliest_ns))
-        self._earliest_ns, change_ns = None, result.next_change_ns
+        scope = self._scopes.pop(0) if self._scopes else WHOLE
+        flushed = await self.dry_run.flush(at_ns, scope)
+        self._flushes.append(_Flushed(at_ns, flushed.notifications, self._earliest_ns))
+        self._earliest_ns = None
+        change_ns = flushed.next_change_ns
         if is_under_way:
             self._next_ns = self._due_ns()  # Alerts may have joined since the present flush began.
         elif change_ns is None:
@@ -121,34 +124,36 @@ class Forecast:
         elif change_ns <= at_ns:
             self._next_ns = self._flush_after(at_ns + 1)
         else:
-            self._next_ns, earliest_ns = (
-                self._flush_after(change_ns),
-                self._flush_after(change_ns - _DRIFT_NS),
-            )
+            self._next_ns = self._flush_after(change_ns)
+            earliest_ns = self._flush_after(change_ns - _DRIFT_NS)
             self._earliest_ns = None if earliest_ns == self._next_ns else earliest_ns
-        if result.flush_by_us is not None:
-            self._flush_by(self._shift_ns + result.flush_by_us * 1000 + _READINGS_NS)
+        if flushed.flush_by_us is not None:
+            self._flush_by(self._shift_ns + flushed.flush_by_us * 1000 + _READINGS_NS)
         return True
 
     def _flush_by(self, asked_ns: int) -> None:
         """Take into account that a flush has asked for another. A regular one may come first."""
         if self._next_ns is None or asked_ns <= self._next_ns:
-            self._next_ns, self._earliest_ns = asked_ns, None
+            self._next_ns = asked_ns
+            self._earliest_ns = None
 
     def _present_scope(self) -> Scope:
         group = self._group
         scope = Scope(group.only_for(is_under_way=True), self._under_way)
         if group.state is not GroupState.DELIVERING:
             return scope
-        outgoing = [one.outgoing(one.key_of(group.key, group.rows.receiver)) for one in self._deliveries]
+        outgoing = [
+            delivery.outgoing(delivery.key_of(group.key, group.rows.receiver))
+            for delivery in self._deliveries
+        ]
         return scope._replace(
-            positions=[position for position, one in enumerate(outgoing) if one is not None]
+            positions=[position for position, notification in enumerate(outgoing) if notification is not None]
         )
 
     def _under_way(self) -> Alerts | None:
         """The alerts of the present flush, if an integration is attempting to deliver them or will retry."""
-        found = (delivery.attempts.alerts_under_way(self._group.key) for delivery in self._deliveries)
-        return next((alerts for alerts in found if alerts is not None), None)
+        under_way = (delivery.attempts.alerts_under_way(self._group.key) for delivery in self._deliveries)
+        return next((alerts for alerts in under_way if alerts is not None), None)
 
     def _due_ns(self) -> int | None:
         return None if self._due_us is None else self._shift_ns + self._due_us * 1000
@@ -157,13 +162,16 @@ class Forecast:
         """The time of the first flush at or after a time."""
         if (at_us := self._due_us) is None:
             return None
-        wanted_us = -((self._shift_ns - time_ns) // 1000)
-        watch_us = self._group.watch_after(max(wanted_us, at_us) - 1, self.dry_run.escalation)
-        if at_us < wanted_us:
+        target_us = -((self._shift_ns - time_ns) // 1000)
+        watch_us = self._group.watch_after(max(target_us, at_us) - 1, self.dry_run.escalation)
+        if at_us < target_us:
             period_us = self._group.route.options.group_interval_ns // 1000
             # A group that has put its flush off after a collision keeps the new phase.
-            at_us = self._group.timer.due_after(at_us) if at_us == self._group.due_us else at_us + period_us
-            at_us += max(-((at_us - wanted_us) // period_us), 0) * period_us
+            if at_us == self._group.due_us:
+                at_us = self._group.timer.due_after(at_us)
+            else:
+                at_us += period_us
+            at_us += max(-((at_us - target_us) // period_us), 0) * period_us
         return self._shift_ns + min(at_us, watch_us or at_us) * 1000
 
 

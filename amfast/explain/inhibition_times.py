@@ -67,16 +67,17 @@ class SourceCourses:
         by_source = {entry["by"]["fingerprint"]: entry for entry in inhibitions if entry["by"]["labels"]}
         new = [source for source in by_source if source not in self._kin][:_SOURCES_MAX]
         self._kin |= {source: self._kin_of(by_source[source]) for source in new}
-        wanted = [kin for kin in dict.fromkeys(self._kin.values()) if kin not in self._courses]
-        wanted = wanted[: _SEARCHES_MAX - len(self._courses)]
-        self._courses |= dict(zip(wanted, await asyncio.gather(*map(self._read, wanted)), strict=True))
+        unread = [kin for kin in dict.fromkeys(self._kin.values()) if kin not in self._courses]
+        unread = unread[: _SEARCHES_MAX - len(self._courses)]
+        self._courses |= dict(zip(unread, await asyncio.gather(*map(self._read, unread)), strict=True))
 
     def _kin_of(self, entry: Any) -> _Kin:  # noqa: ANN401 - JSON
         """Select the alerts that have the name of an entry's source and inhibit the same, or else only that one."""
         source, target = make_labels(entry["by"]["labels"]), make_labels(entry["alerts"][0]["labels"])
         budget = Budget()
+        rules = self._rules if "alertname" in source else ()
         with suppress(OverBudgetError):
-            for rule in self._rules if "alertname" in source else ():
+            for rule in rules:
                 if (
                     rule.name == entry["by"]["rule"]
                     and all(source.get(name) == target.get(name) for name in rule.equal)
@@ -87,22 +88,23 @@ class SourceCourses:
                         Matcher(MatchType.EQUAL, name, source.get(name, ""))
                         for name in ("alertname", *rule.equal)
                     )
-                    return _Kin(
-                        (*same, *rule.source), rule.target if _fulfils(target, rule.source, budget) else None
-                    )
+                    unless = rule.target if _fulfils(target, rule.source, budget) else None
+                    return _Kin((*same, *rule.source), unless)
         self.without_rule.add(entry["by"]["fingerprint"])
         return _Kin(tuple(Matcher(MatchType.EQUAL, *label) for label in source.items()))
 
     async def _read(self, kin: _Kin) -> Sequence[SourceChange]:
         try:
             query = HistoryQuery(kin.matchers, kinds=CHANGES, limit=_PAGE_SIZE, alerts=_PAGE_SIZE)
-            entries, budget = json.loads(await self._ask(query))["entries"], Budget()
-            for entry in entries if kin.unless is not None else ():
-                entry["alerts"] = [
-                    alert
-                    for alert in entry["alerts"]
-                    if not _fulfils(alert["labels"], kin.unless or (), budget)
-                ]
+            entries = json.loads(await self._ask(query))["entries"]
+            if kin.unless is not None:
+                budget = Budget()
+                for entry in entries:
+                    entry["alerts"] = [
+                        alert
+                        for alert in entry["alerts"]
+                        if not _fulfils(alert["labels"], kin.unless, budget)
+                    ]
             return list(_course([entry for entry in entries if entry["alerts"]]))
         except (NoHistory, TooMuch, OverBudgetError, *NONSENSE):
             return ()
@@ -121,10 +123,11 @@ def _course(entries: Sequence[Any]) -> Iterator[SourceChange]:
             if not firing:
                 yield SourceChange(parse_rfc3339(entry["at"]).ns, is_end=False)
             firing |= fingerprints
-        elif firing and not (firing := firing - fingerprints):
-            yield SourceChange(
-                max(parse_rfc3339(alert["endsAt"]).ns for alert in entry["alerts"]), is_end=True
-            )
+        elif firing:
+            firing -= fingerprints
+            if not firing:
+                ends_ns = max(parse_rfc3339(alert["endsAt"]).ns for alert in entry["alerts"])
+                yield SourceChange(ends_ns, is_end=True)
 
 
 class Inhibition(NamedTuple):
@@ -145,10 +148,12 @@ def inhibition_from(
     A source may end and come back between two flushes, which leaves no such entry. So the inhibition goes on over a
     pause that is shorter than the interval.
     """
-    starts = [place for place, change in enumerate(course) if not change.is_end and change.at_ns <= found_ns]
+    starts = [index for index, change in enumerate(course) if not change.is_end and change.at_ns <= found_ns]
     if not starts:
         return Inhibition()
-    began_ns, later, has_pauses = course[starts[-1]].at_ns, course[starts[-1] + 1 :], False
+    began_ns = course[starts[-1]].at_ns
+    later = course[starts[-1] + 1 :]
+    has_pauses = False
     for end, start in zip_longest(later[::2], later[1::2]):
         if start is None or start.at_ns >= min(end.at_ns + interval_ns, next_ns):
             return Inhibition(began_ns, end.at_ns, has_pauses)

@@ -20,7 +20,7 @@ def muting_intervals(route: Route, intervals: IntervalsByName, now_ns: int) -> I
 
 
 def unmuted_ns(route: Route, intervals: IntervalsByName, muted_ns: int, until_ns: int) -> int | None:
-    """When the intervals that mute a route at one time have let it go; None unless that was before another time."""
+    """When the intervals that mute a route at ``muted_ns`` let it go; None unless that is before ``until_ns``."""
     at_ns = muted_ns
     while at_ns < until_ns and (muting := list(muting_intervals(route, intervals, at_ns))):
         at_ns = min(interval.until_ns or until_ns for interval in muting)

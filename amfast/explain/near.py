@@ -19,10 +19,10 @@ _SHOWN: Final = 3
 
 
 async def near_labels(
-    given: Labels, store: AlertStore, others: Iterable[Labels], clock: Clock
+    typed: Labels, store: AlertStore, past_alerts: Iterable[Labels], clock: Clock
 ) -> tuple[tuple[str, str], ...]:
-    """Labels of stored or other alerts that are spelt like given ones that no alert has."""
-    wrong = dict(islice(given.items(), _GIVEN_MAX))
+    """Suggest labels of stored or past alerts that are spelt like those typed labels that no alert has."""
+    wrong = dict(islice(typed.items(), _GIVEN_MAX))
     values: dict[str, set[str]] = {name: set() for name in wrong}
     names: set[str] = set()
 
@@ -36,24 +36,25 @@ async def near_labels(
                 elif len(values[name]) < _KNOWN_MAX:
                     values[name].add(labels[name])
 
-    note(others)
+    note(past_alerts)
     start = -1
     while start and wrong:
-        start, some = store.table.having([], max(start, 0), STEP_ITEMS)
-        note(alert.labels for alert in some)
+        start, batch = store.table.having([], max(start, 0), STEP_ITEMS)
+        note(alert.labels for alert in batch)
         await clock.pause()
-    found = []
+    suggestions = []
     for name, value in wrong.items():
         if values[name]:
-            found += [(name, one) for one in await _near(value, values[name], clock)]
+            suggestions += [(name, near_value) for near_value in await _near(value, values[name], clock)]
         else:
-            found += [(one, value) for one in await _near(name, names, clock)]
-    return tuple(found[:_SHOWN])
+            suggestions += [(near_name, value) for near_name in await _near(name, names, clock)]
+    return tuple(suggestions[:_SHOWN])
 
 
-async def _near(typed: str, known: set[str], clock: Clock) -> list[str]:
+async def _near(typed: str, candidates: set[str], clock: Clock) -> list[str]:
     """The nearest names, found in steps."""
-    names, step = sorted(known), 20
+    names = sorted(candidates)
+    step = 20
     best: list[str] = []
     for start in range(0, len(names), step):
         best = near_names(typed, [*best, *names[start : start + step]], _SHOWN)

@@ -16,8 +16,8 @@ from amfast.model.flush_alerts import Alerts
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.notify.ages import Reading, read_readings, write_readings
+from amfast.notify.log_keys import Key
 from amfast.notify.nflog import NotificationLog
-from amfast.notify.pending_resolved import Key
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
 
@@ -46,8 +46,9 @@ class OldestAlerts:
     async def __call__(self, alerts: Alerts, dry_log: NotificationLog) -> Alerts:
         if len(alerts) <= FEW:
             return alerts
-        firing, readings = alerts.still_firing(), read_readings(dry_log, self.readings_key)
-        others = list(range(len(firing)))
+        firing = alerts.still_firing()
+        readings = read_readings(dry_log, self.readings_key)
+        omitted = list(range(len(firing)))
         positions: list[int] = []
         for alike in await self._by_mutes(firing, readings):
             oldest_ns = min(alike)
@@ -57,13 +58,13 @@ class OldestAlerts:
         if self.kept_hash is not None and self.kept_hash in firing.hashes:
             positions.append(firing.hashes.index(self.kept_hash))
         for position in sorted(set(positions), reverse=True):
-            del others[position]
-        chosen = firing.without(others)
+            del omitted[position]
+        chosen = firing.without(omitted)
         if readings:  # Each flush would otherwise read and write those of all alerts.
-            kept = {
+            chosen_readings = {
                 alert_hash: readings[alert_hash] for alert_hash in chosen.hashes if alert_hash in readings
             }
-            write_readings(dry_log, self.readings_key, kept)
+            write_readings(dry_log, self.readings_key, chosen_readings)
         return chosen
 
     async def _by_mutes(self, firing: Alerts, readings: Mapping[int, Reading]) -> list[_Positions]:

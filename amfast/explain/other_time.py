@@ -79,19 +79,24 @@ class _PlannedSilences:
 
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
         coming = as_of(self._silences, now_ns, self._today_ns)
-        return list(range(len(alerts))) if any(silence.starts_at_ns <= now_ns for silence in coming) else []
+        is_muted = any(silence.starts_at_ns <= now_ns for silence in coming)
+        return list(range(len(alerts))) if is_muted else []
 
     async def next_change_ns(self, _alerts: Alerts, since_ns: int) -> int | None:
         coming = list(as_of(self._silences, since_ns, self._today_ns))
         ends_ns = [silence.ends_at_ns for silence in coming if silence.starts_at_ns <= since_ns]
-        return max(ends_ns) if ends_ns else min((silence.starts_at_ns for silence in coming), default=None)
+        if ends_ns:
+            return max(ends_ns)
+        return min((silence.starts_at_ns for silence in coming), default=None)
 
     async def muted_spans(self, alerts: Alerts, since_ns: int, now_ns: int) -> dict[int, Sequence[Span]]:
         planned = [
-            one for at_ns in (since_ns, now_ns) for one in as_of(self._silences, at_ns, self._today_ns)
+            silence
+            for at_ns in (since_ns, now_ns)
+            for silence in as_of(self._silences, at_ns, self._today_ns)
         ]
         return dict.fromkeys(
-            range(len(alerts)), tuple(Span(one.starts_at_ns, one.ends_at_ns) for one in planned)
+            range(len(alerts)), tuple(Span(silence.starts_at_ns, silence.ends_at_ns) for silence in planned)
         )
 
     async def acknowledged(

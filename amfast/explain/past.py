@@ -82,14 +82,17 @@ def _with_own_ends(mentions: Sequence[Mention]) -> list[Mention]:
     Of two senders, one repeats its resolution of 03:00 while the other still reports the alert. Each repeat ends a
     firing, and names 03:00.
     """
-    found, arrived_ns = [], 0
+    corrected = []
+    arrived_ns = 0
     for mention in reversed(mentions):
-        arrived_ns = mention.at_ns if mention.kind == "fired" else arrived_ns
+        if mention.kind == "fired":
+            arrived_ns = mention.at_ns
         is_stale = mention.kind == "ended" and _ns(mention.alert["endsAt"]) < arrived_ns - NS
-        found.append(
-            mention._replace(alert=mention.alert | {"endsAt": mention.entry["at"]}) if is_stale else mention
-        )
-    return found[::-1]
+        if is_stale:
+            corrected.append(mention._replace(alert=mention.alert | {"endsAt": mention.entry["at"]}))
+        else:
+            corrected.append(mention)
+    return corrected[::-1]
 
 
 def _without_echoes(mentions: Sequence[Mention]) -> list[Mention]:
@@ -98,18 +101,18 @@ def _without_echoes(mentions: Sequence[Mention]) -> list[Mention]:
     Of two Prometheus servers, one resolves an alert at 03:00:00. The other lags, repeats it at 03:00:10 with its old
     start, and resolves it at 03:00:20. That is one firing.
     """
-    found: list[Mention] = []
+    corrected: list[Mention] = []
     for mention in mentions:
-        later = found[-1] if found else mention
+        later = corrected[-1] if corrected else mention
         is_taken_back = (
             mention.kind == "ended" and later.kind == "fired" and later.at_ns - mention.at_ns < _ECHO_NS
         )
         is_resolution = is_taken_back and mention.alert.get("endedBy") == "sender"
         if is_resolution and _ns(later.alert["startsAt"]) < _ns(mention.alert["endsAt"]):
-            found.pop()
+            corrected.pop()
         else:
-            found.append(mention)
-    return found
+            corrected.append(mention)
+    return corrected
 
 
 def _with_times_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
@@ -118,20 +121,20 @@ def _with_times_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
         route for mention in mentions if mention.kind == "fired" for route in mention.alert.get("routes", ())
     )
     interval_ns = min((_route(route).group_interval_ns for route in routes), default=0)
-    found: list[Mention] = []
+    corrected: list[Mention] = []
     next_ns = paged_ns = NEVER_NS
     for mention in mentions:
         inhibition = inhibition_from(mention.source, mention.at_ns + _BATCH_NS, interval_ns, next_ns)
         if (inhibition.ends_ns or 0) > paged_ns:
             inhibition = Inhibition(inhibition.began_ns)
-        found.append(mention._replace(inhibition=inhibition))
+        corrected.append(mention._replace(inhibition=inhibition))
         if mention.kind == "inhibited":
             next_ns = _ns(mention.entry["by"].get("startsAt", mention.entry["at"])) - NS
         elif mention.kind == "ended":
             next_ns = mention.at_ns
         elif _is_page(mention):
             next_ns = paged_ns = mention.at_ns
-    return found
+    return corrected
 
 
 def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Mention]]:
@@ -153,10 +156,10 @@ def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Me
     past.incident_began_ns = _incident_began_ns(events[: sum(map(len, firings))])
     _note_mutes(past, [mention for mention in reversed(mentions) if mention.kind in MUTES])
     for mention in mentions:
-        if mention.kind in MUTED_GROUPS and (past.since_ns or 0) <= mention.at_ns < (
-            past.ends_at_ns or NEVER_NS
-        ):
-            group_id, intervals = mention.entry["group"]["id"], tuple(mention.entry["by"]["timeIntervals"])
+        is_in_incident = (past.since_ns or 0) <= mention.at_ns < (past.ends_at_ns or NEVER_NS)
+        if mention.kind in MUTED_GROUPS and is_in_incident:
+            group_id = mention.entry["group"]["id"]
+            intervals = tuple(mention.entry["by"]["timeIntervals"])
             past.first_muted[group_id] = mention.at_ns, intervals
             if past.arrived_ns <= mention.at_ns:
                 past.muted_groups[group_id] = intervals
@@ -226,12 +229,14 @@ def _note(past: LastFiring, mention: Mention) -> None:
     """Add an entry of the last firing."""
     entry, alert = mention.entry, mention.alert
     if mention.kind == "fired":
-        past.starts_at_ns, past.arrived_ns = min(_ns(alert["startsAt"]), mention.at_ns), mention.at_ns
+        past.starts_at_ns = min(_ns(alert["startsAt"]), mention.at_ns)
+        past.arrived_ns = mention.at_ns
         past.routes = tuple(map(_route, alert.get("routes", ()))) or past.routes
         _note_start(past, mention)
     elif mention.kind == "ended":
         # The end that was recorded first is noted last, and counts. A later one is from a node that was away.
-        past.ends_at_ns, past.ended_by = _ns(alert["endsAt"]), alert.get("endedBy")
+        past.ends_at_ns = _ns(alert["endsAt"])
+        past.ended_by = alert.get("endedBy")
     elif alert["state"] != "firing":
         _note_resolution(past, mention)
     elif mention.kind == "failed":
@@ -292,7 +297,8 @@ def _note_start(past: LastFiring, fired: Mention) -> None:
 
 def _note_notified(notified: dict[tuple[str, str], LastNotification], mention: Mention) -> None:
     """Keep the first notification that has listed the alert for certain, or else the first."""
-    earlier, later = _notification(mention), notified.get(_integration(mention))
+    earlier = _notification(mention)
+    later = notified.get(_integration(mention))
     if later is None or earlier.has_listed or not later.has_listed:
         notified[_integration(mention)] = earlier
 
@@ -314,7 +320,8 @@ def _note_mutes(past: LastFiring, mutes: Sequence[Mention]) -> None:
         was_over = ends_ns is not None and ends_ns <= past.arrived_ns
         if mention.at_ns < past.since_ns - _BATCH_NS or is_too_late:
             continue
-        mute, start = _mute(mention.kind, by), by.get("acknowledgedAt") or by.get("startsAt")
+        mute = _mute(mention.kind, by)
+        start = by.get("acknowledgedAt") or by.get("startsAt")
         if "silence" in by:
             mute = past.words_by_silence.setdefault(by["silence"], mute)
         is_end_known = mention.silence is not None or mention.inhibition.ends_ns is not None
@@ -329,7 +336,8 @@ def _note_mutes(past: LastFiring, mutes: Sequence[Mention]) -> None:
         )
         is_of_last_firing = mention.at_ns >= past.arrived_ns - _BATCH_NS
         if not (is_of_last_firing and was_over):
-            key, of_firing = (mute, times.began_ns), past.mutes if is_of_last_firing else past.mutes_earlier
+            key = mute, times.began_ns
+            of_firing = past.mutes if is_of_last_firing else past.mutes_earlier
             past.every_mute[key] = _joined(past.every_mute.get(key, times), times)
             of_firing[mute] = _joined(of_firing.get(mute, times), times)
         if is_of_last_firing:
@@ -347,7 +355,8 @@ def add_unrecorded_silences(past: LastFiring, fingerprint: int, silences: Iterab
     another mute, or has taken over from one. It also counts if it has kept the incident from growing old enough to
     escalate, and an acknowledgement counts in any case.
     """
-    ends_ns, since_ns = past.ends_at_ns or 0, past.since_ns or past.arrived_ns
+    ends_ns = past.ends_at_ns or 0
+    since_ns = past.since_ns or past.arrived_ns
     could_escalate = any(0 < route.min_age_ns <= ends_ns - since_ns for route in past.routes)
     for silence in sorted(silences, key=lambda silence: silence.starts_at_ns):
         is_acknowledgement = silence.is_acknowledgement
@@ -414,8 +423,10 @@ def _mute(kind: str, by: Any) -> str:  # noqa: ANN401 - JSON
 
 
 def _silenced(created_by: str, comment: str, *, is_acknowledged: bool) -> str:
-    who, why = f" by {created_by}" if created_by else "", f" ({comment})" if comment else ""
-    return f"{'acknowledged' if is_acknowledged else 'silenced'}{who}{why}"
+    verb = "acknowledged" if is_acknowledged else "silenced"
+    who = f" by {created_by}" if created_by else ""
+    why = f" ({comment})" if comment else ""
+    return f"{verb}{who}{why}"
 
 
 def _ns(text: str) -> int:

@@ -54,16 +54,18 @@ def past_sentences(about: Explanation) -> Iterator[str]:
     for notified in past.notified:
         yield from _page(about, past, notified)
     yield from _early_resolutions(about, past, past.ends_at_ns or 0)
-    integrations = [(group, one) for group in about.groups for one in group.integrations]
+    integrations = [(group, integration) for group in about.groups for integration in group.integrations]
     unrecorded = {
-        (group.receiver, one.name): _unrecorded(about, why_not(about, past, group, one), one.doubt)
-        for group, one in integrations
-        if (one.has_missed or one.doubt or was_no_news(about, past, group, one))
-        and not (one.next and one.next.fires)
-        and (group.receiver, one.name) not in past.partly_notified
+        (group.receiver, integration.name): _unrecorded(
+            about, why_not(about, past, group, integration), integration.doubt
+        )
+        for group, integration in integrations
+        if (integration.has_missed or integration.doubt or was_no_news(about, past, group, integration))
+        and not (integration.next and integration.next.fires)
+        and (group.receiver, integration.name) not in past.partly_notified
     }
     still_open = past.still_open & {
-        (group.receiver, one.name) for group, one in integrations if one.send_resolved
+        (group.receiver, integration.name) for group, integration in integrations if integration.send_resolved
     }
     for name in [name for name in past.notified_earlier if name not in past.notified]:
         yield from _earlier_page(about, past, name, unrecorded.pop(name, None), is_open=name in still_open)
@@ -96,9 +98,11 @@ def _other_messages(about: Explanation, past: LastFiring) -> Iterator[str]:
         if name not in past.notified:
             yield f"{'/'.join(name)} was notified only in part ({error})."
     for group in about.groups:
-        for one in group.integrations:
-            if not one.send_resolved and (late := past.ended_in_line.get((group.receiver, one.name))):
-                yield f"{group.receiver}/{one.name} got it as resolved at {moment(late.at_ns or 0)}."
+        for integration in group.integrations:
+            if not integration.send_resolved and (
+                late := past.ended_in_line.get((group.receiver, integration.name))
+            ):
+                yield f"{group.receiver}/{integration.name} got it as resolved at {moment(late.at_ns or 0)}."
 
 
 def _later_gap(about: Explanation, past: LastFiring) -> Iterator[str]:
@@ -148,7 +152,9 @@ def late_pages(about: Explanation) -> Iterator[str]:
         if _was_late(past, name[0], first) and (facts := _delays(about, past, name, first)):
             yield f"Before {'/'.join(name)} was notified at {moment(first.at_ns or 0)}, {listed(facts[-LISTED_MAX:])}."
     yield from _delays_so_far(about, past)
-    present = {(group.receiver, one.name) for group in about.groups for one in group.integrations}
+    present = {
+        (group.receiver, integration.name) for group in about.groups for integration in group.integrations
+    }
     fallbacks = {group.fallback.receiver for group in about.groups if group.fallback}
     for name, page in past.notified.items():
         if name not in present and name[0] not in fallbacks:
@@ -157,7 +163,8 @@ def late_pages(about: Explanation) -> Iterator[str]:
 
 def _start_before_record(about: Explanation, past: LastFiring) -> Iterator[str]:
     """A node that has lost its files notifies an old alert anew, which must not read as its first, late page."""
-    arrived_ns, starts_ns = past.arrived_ns or about.incident_began_ns, about.starts_at_ns
+    arrived_ns = past.arrived_ns or about.incident_began_ns
+    starts_ns = about.starts_at_ns
     if about.coverage is None or not (arrived_ns and starts_ns) or arrived_ns - starts_ns <= ARRIVAL_NS:
         return
     if hole := hole_in(about.coverage, starts_ns, arrived_ns):
@@ -167,10 +174,11 @@ def _start_before_record(about: Explanation, past: LastFiring) -> Iterator[str]:
 def _delays_so_far(about: Explanation, past: LastFiring) -> Iterator[str]:
     """The mutes that are over and the failures that have passed, while an integration has not been notified."""
     waiting = {
-        (group.receiver, one.name): one
+        (group.receiver, integration.name): integration
         for group in about.groups
-        for one in group.integrations
-        if not (one.last and one.last.fires) and (group.receiver, one.name) not in past.notified
+        for integration in group.integrations
+        if not (integration.last and integration.last.fires)
+        and (group.receiver, integration.name) not in past.notified
     }
     over = [
         f"{words}{_period(mute)}" for words, mute in past.mutes.items() if mute.known_end_ns <= about.now_ns
@@ -193,7 +201,8 @@ def _earlier_expiry(past: LastFiring) -> Iterator[str]:
 def _early_resolutions(about: Explanation, past: LastFiring, ends_ns: int) -> Iterator[str]:
     """Name each resolution that people got while the alert fired on. The history shows no end for it."""
     for name, resolution in past.first_resolutions.items():
-        page, resolved_ns = past.notified.get(name), resolution.at_ns or 0
+        page = past.notified.get(name)
+        resolved_ns = resolution.at_ns or 0
         if page is None or not (page.at_ns or 0) < resolved_ns < ends_ns - ARRIVAL_NS:
             continue
         by = f" from {resolution.node}" if resolution.node else ""
@@ -223,9 +232,12 @@ def _previous_incident(past: LastFiring) -> str:
     facts = [f"{'/'.join(name)} was notified{notified_at(first)}" for name, first in pages.items()]
     errors = past.errors_earlier | past.errors
     facts += [failure_of("/".join(name), error) for name, error in errors.items() if name not in pages]
-    facts += [UNANSWERED] if past.unanswered - pages.keys() else []
-    facts += [] if pages else [f"it was {mute}" for mute in past.mutes_earlier | past.mutes]
-    facts = facts or [muted_by(intervals) for _, intervals in past.first_muted.values()][:1]
+    if past.unanswered - pages.keys():
+        facts.append(UNANSWERED)
+    if not pages:
+        facts += [f"it was {mute}" for mute in past.mutes_earlier | past.mutes]
+    if not facts:
+        facts = [muted_by(intervals) for _, intervals in past.first_muted.values()][:1]
     until = "" if past.ends_at_ns is None else f", until {moment(past.ends_at_ns)}"
     return f"It had an earlier incident{until}, in which {listed(facts[:LISTED_MAX])}."
 
@@ -245,7 +257,8 @@ def _expired(about: Explanation) -> str:
 
 def _page(about: Explanation, past: LastFiring, name: tuple[str, str]) -> Iterator[str]:
     """The notification of an integration, and what else it has got or missed since the alert's start."""
-    whom, page = "/".join(name), past.notified[name]
+    whom = "/".join(name)
+    page = past.notified[name]
     changes_ns = (integration.changed_ns for integration in _integrations_named(about, name))
     page = replace(page, is_of_other_settings=(page.at_ns or 0) < max(changes_ns, default=0))
     yield f"{whom} was notified{notified_at(page, ' that it fired')}."
@@ -259,12 +272,18 @@ def _page(about: Explanation, past: LastFiring, name: tuple[str, str]) -> Iterat
 
 
 def _integrations_named(about: Explanation, name: tuple[str, str]) -> list[ExplainedIntegration]:
-    return [one for group in about.groups for one in group.integrations if (group.receiver, one.name) == name]
+    return [
+        integration
+        for group in about.groups
+        for integration in group.integrations
+        if (group.receiver, integration.name) == name
+    ]
 
 
 def _missing_resolution(about: Explanation, past: LastFiring, name: tuple[str, str]) -> Iterator[str]:
     """That an integration which was paged has got no resolution, and that none is to come."""
-    whom, integrations = "/".join(name), _integrations_named(about, name)
+    whom = "/".join(name)
+    integrations = _integrations_named(about, name)
     is_forgotten = not any(integration.last or integration.next for integration in integrations)
     fallbacks = {group.fallback.receiver for group in about.groups if group.fallback}
     is_gone = not integrations and name[0] not in fallbacks
@@ -283,7 +302,8 @@ def _earlier_page(
     about: Explanation, past: LastFiring, name: tuple[str, str], lack: _Unrecorded | None, *, is_open: bool
 ) -> Iterator[str]:
     """The notification of an integration that has got only earlier firings of the incident."""
-    whom, page = "/".join(name), past.notified_earlier[name]
+    whom = "/".join(name)
+    page = past.notified_earlier[name]
     but = _of_last_firing(lack, is_open=is_open)
     yield f"{whom} was notified{notified_at(page, ' that it fired')}{but}."
     yield from _first_page(about, past, name, page)
@@ -303,14 +323,17 @@ def _earlier_page(
 def _error_of_delay(past: LastFiring, name: tuple[str, str]) -> str:
     """The error that :func:`_first_page` names; empty if it names none."""
     first = past.notified_first.get(name)
-    return past.errors_before_page.get(name, "") if first and _was_late(past, name[0], first) else ""
+    if first and _was_late(past, name[0], first):
+        return past.errors_before_page.get(name, "")
+    return ""
 
 
 def _first_page(
     about: Explanation, past: LastFiring, name: tuple[str, str], named: LastNotification
 ) -> Iterator[str]:
     """The first notification of the incident unless it is named already, and what may have made it late."""
-    whom, first = "/".join(name), past.notified_first.get(name, named)
+    whom = "/".join(name)
+    first = past.notified_first.get(name, named)
     if first.at_ns != named.at_ns:
         # The record may begin within the incident, so this is not called the first.
         yield f"{whom} was notified already{notified_at(first)}, before the alert ended and came back."
@@ -359,7 +382,8 @@ def _mutes_found(past: LastFiring, receiver: str, since_ns: int, until_ns: int) 
 
 def _period(mute: PastMute) -> str:
     since = ON_AND_OFF if mute.has_pauses else ""
-    since += "" if mute.began_ns is None else f" from {moment(mute.began_ns)}"
+    if mute.began_ns is not None:
+        since += f" from {moment(mute.began_ns)}"
     return f"{since} until {moment(mute.ends_ns or 0)}" if mute.is_end_known else since
 
 
@@ -378,7 +402,9 @@ def _former_receivers(about: Explanation, past: LastFiring) -> Iterator[str]:
     for route in {route.receiver: route for route in past.routes if route.has_integrations}.values():
         if route.receiver not in named:
             is_unanswered = any(receiver == route.receiver for receiver, _ in past.unanswered)
-            doubt = about.doubt or (UNANSWERED if is_unanswered else "")
+            doubt = about.doubt
+            if is_unanswered and not doubt:
+                doubt = UNANSWERED
             yield _not_notified(
                 route.receiver, _Unrecorded(why_not_former_receiver(about, past, route), doubt)
             )
@@ -400,19 +426,25 @@ def _unrecorded(about: Explanation, reason: str, doubt: str) -> _Unrecorded:
 
 def may_others_know(about: Explanation) -> bool:
     """Whether a fallback, or a receiver of an earlier configuration, has or may have got the alert."""
-    fallbacks = [one for group in about.groups if group.fallback for one in group.fallback.integrations]
+    fallbacks = [
+        integration for group in about.groups if group.fallback for integration in group.fallback.integrations
+    ]
     # The log has only the last word, and a resolution may have followed a firing.
-    has_fallen_back = any(one.last and (one.last.fires or about.past is None) for one in fallbacks)
+    has_fallen_back = any(
+        integration.last and (integration.last.fires or about.past is None) for integration in fallbacks
+    )
     past = about.past or LastFiring()
-    routed = {(group.receiver, one.name) for group in about.groups for one in group.integrations}
+    routed = {
+        (group.receiver, integration.name) for group in about.groups for integration in group.integrations
+    }
     return has_fallen_back or bool(past.notified or past.partly_notified) or not past.unanswered <= routed
 
 
 def _not_notified(name: str | None, lack: _Unrecorded) -> str:
     """Without a name, this is said of everybody."""
     if lack.doubt:
-        known = f" No notification is recorded: {lack.reason}." if lack.reason else ""
-        return f"{doubt_of(name)}: {lack.doubt}.{known}"
+        explanation = f" No notification is recorded: {lack.reason}." if lack.reason else ""
+        return f"{doubt_of(name)}: {lack.doubt}.{explanation}"
     return f"{denial_of(name)}: {lack.reason or _NO_REASON}."
 
 
@@ -421,8 +453,8 @@ def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
     if lack is None:
         return ""
     if lack.doubt:
-        known = f". No notification of that is recorded: {lack.reason}" if lack.reason else ""
-        return f"; whether also of its last firing is not known: {lack.doubt}{known}"
+        explanation = f". No notification of that is recorded: {lack.reason}" if lack.reason else ""
+        return f"; whether also of its last firing is not known: {lack.doubt}{explanation}"
     if is_open:
         return ", and got no resolution before it fired again"
     return f", but not of its last firing: {lack.reason or _NO_REASON}"

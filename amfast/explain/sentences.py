@@ -42,10 +42,10 @@ _ENDED: Final = {"sender": "Resolved by its sender", "expiry": "Expired", None: 
 
 def sentences(about: Explanation) -> list[str]:
     """All sentences, the most important first."""
-    said = list(dict.fromkeys(_all(replace(about, groups=with_twins_joined(about.groups)))))
-    # One that only names the end of the alert is left out if another begins with that.
-    beginnings = {f"{one.partition('; ')[0]}." for one in said if "; " in one}
-    return [one for one in said if one not in beginnings]
+    texts = list(dict.fromkeys(_all(replace(about, groups=with_twins_joined(about.groups)))))
+    # A sentence that only names the end of the alert is left out if another begins with that.
+    beginnings = {f"{text.partition('; ')[0]}." for text in texts if "; " in text}
+    return [text for text in texts if text not in beginnings]
 
 
 def _all(about: Explanation) -> Iterator[str]:
@@ -69,7 +69,7 @@ def _all(about: Explanation) -> Iterator[str]:
     delay = about.delay
     if about.now_ns < delay.until_ns or delay.since_ns <= since_ns < until_ns < delay.until_ns:
         yield f"By --dispatch.start-delay, the node sends nothing before {moment(delay.until_ns)}."
-    is_due = any(one.next for group in about.groups for one in group.integrations)
+    is_due = any(integration.next for group in about.groups for integration in group.integrations)
     if about.turn is not None and is_due:
         yield from _turn(about, about.turn)
 
@@ -79,12 +79,15 @@ def _is_anything_owed(about: Explanation) -> bool:
 
     Without a history, the present mutes are also the only hint at why it may not have been notified.
     """
+    integrations = [integration for group in about.groups for integration in group.integrations]
+    for group in about.groups:
+        if group.fallback:
+            integrations += group.fallback.integrations
     return any(
         integration.next
         or (integration.doubt and about.coverage is None)
         or (integration.send_resolved and integration.last and integration.last.fires)
-        for group in about.groups
-        for integration in (*group.integrations, *(group.fallback.integrations if group.fallback else ()))
+        for integration in integrations
     )
 
 
@@ -92,7 +95,9 @@ def _end(about: Explanation) -> str:
     """How and when an alert has ended."""
     # A resolution that comes after an expiry gives the alert the end that its sender has seen.
     is_overwritten = about.ended_by == "expiry" and about.is_resolved_late
-    ended_ns = about.past.ends_at_ns if about.past and is_overwritten else about.ends_at_ns
+    ended_ns = about.ends_at_ns
+    if about.past and is_overwritten:
+        ended_ns = about.past.ends_at_ns
     return f"{_ENDED[about.ended_by]} at {moment(ended_ns or about.now_ns)}"
 
 
@@ -108,10 +113,14 @@ def _groups(about: Explanation) -> Iterator[str]:
             if about.state == "resolved":
                 yield f"{_end(about)}."
             yield f"It goes to {group.receiver}, which has no integrations and notifies nobody."
-        yield from filter(None, (sentence(about, group, one) for one in group.integrations))
+        yield from filter(None, (sentence(about, group, integration) for integration in group.integrations))
         if group.fallback is not None:
             yield from filter(
-                None, (_fallback(about, group, group.fallback, one) for one in group.fallback.integrations)
+                None,
+                (
+                    _fallback(about, group, group.fallback, integration)
+                    for integration in group.fallback.integrations
+                ),
             )
 
 
@@ -120,14 +129,16 @@ def _failures(about: Explanation) -> Iterator[str]:
     for group in about.groups:
         for integration in group.integrations:
             is_promised = about.is_other_time or about.state == "absent" or integration.next is not None
-            attempt, said = integration.attempt, sentence(about, group, integration)
+            attempt = integration.attempt
+            said = sentence(about, group, integration)
             # A retry that hangs has only its own time, which hides how long the outage has lasted.
             is_said = attempt and _attempt(attempt) in said and not (attempt.is_under_way and attempt.error)
             if is_promised and not is_said:
                 yield from _failure(group.receiver, integration)
         if group.fallback is not None and group.fallback.due_at_ns is not None:
             for integration in group.fallback.integrations:
-                yield from () if integration.attempt else _failure(group.fallback.receiver, integration)
+                if not integration.attempt:
+                    yield from _failure(group.fallback.receiver, integration)
 
 
 def _failure(receiver: str, integration: ExplainedIntegration) -> Iterator[str]:
@@ -136,22 +147,27 @@ def _failure(receiver: str, integration: ExplainedIntegration) -> Iterator[str]:
         yield f"{receiver}/{integration.name} has been failing since {moment(since_ns)}: {error}."
 
 
-def sentence(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration) -> str:
+def sentence(about: Explanation, group: ExplainedGroup, integration: ExplainedIntegration) -> str:
     """One integration's last and next notification of the alert."""
-    name = f"{group.receiver}/{one.name}"
+    name = f"{group.receiver}/{integration.name}"
     if about.is_other_time:
         return ""
     if about.state == "firing":
-        return _firing(about, group, one, name)
+        return _firing(about, group, integration, name)
     if about.state == "resolved":
-        if not (one.last or one.next):  # The log drops a resolution with the group's next message.
-            one = replace(one, last=(about.past or LastFiring()).resolved.get((group.receiver, one.name)))
-        then = "" if one.has_missed and not (one.next or one.last) else f"; {_resolution(one, name)}"
+        # The log drops a resolution with the group's next message.
+        if not (integration.last or integration.next):
+            integration = replace(
+                integration,
+                last=(about.past or LastFiring()).resolved.get((group.receiver, integration.name)),
+            )
+        has_no_message = integration.has_missed and not (integration.next or integration.last)
+        then = "" if has_no_message else f"; {_resolution(integration, name)}"
         return f"{_end(about)}{then}."
-    if one.last is None:
+    if integration.last is None:
         return ""
-    what = "fires" if one.last.fires else "has ended"
-    return f"{name} was notified{notified_at(one.last, f' that such an alert {what}')}."
+    verb = "fires" if integration.last.fires else "has ended"
+    return f"{name} was notified{notified_at(integration.last, f' that such an alert {verb}')}."
 
 
 # Which alert this is
@@ -162,7 +178,8 @@ def _which_alert(about: Explanation) -> Iterator[str]:
     if unknown is not None:
         for at_ns, receiver in unknown.retests[:LISTED_MAX]:
             yield f"A retest has sent a made-up alert with these labels to {receiver} at {moment(at_ns)}."
-        nor = "" if about.coverage is None or unknown.retests else ", and the history has none"
+        is_unrecorded = about.coverage is not None and not unknown.retests
+        nor = ", and the history has none" if is_unrecorded else ""
         yield f"This node knows no alert with these labels{nor}."
         if about.coverage is not None:
             yield "One that has reached the node only after its end leaves no entry."
@@ -191,9 +208,9 @@ def _unknown(about: Explanation, unknown: Unknown) -> Iterator[str]:
         yield f"By --alerts.per-alertname-limit, a node drops such an alert while {unknown.limit} of its name fire."
     if unknown.near:
         yield f"Did you mean {' or '.join(f'{name}={quote(value)}' for name, value in unknown.near)}?"
-    asked = [one.mismatch.name for group in about.groups for one in group.refusals]
-    asked += [one.name for group in about.groups for one in group.matchers]
-    missing = [name for name in dict.fromkeys(asked) if name not in about.labels][:LISTED_MAX]
+    routed_names = [refusal.mismatch.name for group in about.groups for refusal in group.refusals]
+    routed_names += [matcher.name for group in about.groups for matcher in group.matchers]
+    missing = [name for name in dict.fromkeys(routed_names) if name not in about.labels][:LISTED_MAX]
     labels = ", ".join(f"{name}={quote(value)}" for name, value in about.labels.items())
     routes = f"; routes also ask for {listed(missing)}" if missing else ""
     yield f"What follows assumes no other labels than {{{labels}}}{routes}."
@@ -214,7 +231,9 @@ def _other_time(about: Explanation) -> Iterator[str]:
     yield f"Suppose that it begins to fire at {moment(about.now_ns)}, as the first alert of its group."
     last_ns = max([about.now_ns, *(group.would_notify_ns or about.now_ns for group in about.groups)])
     yield from _mutes(
-        replace(about, silences=tuple(one for one in about.silences if one.starts_at_ns <= last_ns))
+        replace(
+            about, silences=tuple(silence for silence in about.silences if silence.starts_at_ns <= last_ns)
+        )
     )
     unless = "" if about.inhibited is None else ", if nothing inhibits it then"
     for group in about.groups:
@@ -244,9 +263,8 @@ def _mutes(about: Explanation) -> Iterator[str]:
         yield f"Inhibited as long as {_alert(about.inhibited.labels)} fires, {_rule(about.inhibited)}."
     is_heard = any(group.integrations and not group.intervals for group in about.groups)
     for group in about.groups:
-        yield from _intervals(
-            group.intervals, f"The route to {group.receiver} is muted" if is_heard else "Muted"
-        )
+        muted = f"The route to {group.receiver} is muted" if is_heard else "Muted"
+        yield from _intervals(group.intervals, muted)
 
 
 def _rule(inhibited: ExplainedInhibition) -> str:
@@ -256,11 +274,11 @@ def _rule(inhibited: ExplainedInhibition) -> str:
 
 
 def _intervals(intervals: Sequence[Interval], muted: str) -> Iterator[str]:
-    for one in intervals:
-        if not one.is_active:
-            yield f"{muted}{_until(one)} by the time interval {one.name}."
-    if active := [one for one in intervals if one.is_active]:
-        names = ", ".join(one.name for one in active)
+    for interval in intervals:
+        if not interval.is_active:
+            yield f"{muted}{_until(interval)} by the time interval {interval.name}."
+    if active := [interval for interval in intervals if interval.is_active]:
+        names = ", ".join(interval.name for interval in active)
         yield f"{muted}{_until(active[0])}, outside {names}."
 
 
@@ -271,15 +289,17 @@ def _until(interval: Interval) -> str:
 # What the receivers know
 
 
-def _firing(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration, name: str) -> str:
-    last = one.last if one.last is not None and one.last.fires else None
-    coming = one.next
-    if last is not None and one.doubt:
+def _firing(about: Explanation, group: ExplainedGroup, integration: ExplainedIntegration, name: str) -> str:
+    last = integration.last
+    if last is not None and not last.fires:
+        last = None
+    coming = integration.next
+    if last is not None and integration.doubt:
         then = "" if coming is None else f" Its next notification is at {_when(coming)}."
-        return f"It is not known whether {name} has been notified: {one.doubt}.{then}"
-    notified = (
-        "" if last is None else f"{name} was notified{notified_at(last)}{_of_which_firing(about, last)}"
-    )
+        return f"It is not known whether {name} has been notified: {integration.doubt}.{then}"
+    notified = ""
+    if last is not None:
+        notified = f"{name} was notified{notified_at(last)}{_of_which_firing(about, last)}"
     if coming is None and group.foreseen_until_ns is not None and about.inhibited is None:
         was = f"{notified}, and" if notified else name
         return (
@@ -288,11 +308,11 @@ def _firing(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration
     if coming is None and group.is_restored and not (notified or about.is_muted(group)):
         return f"{name} will be notified that it fires only if its sender repeats it."
     if coming is None:
-        return notified and f"{notified}."
-    trouble = _trouble(about, group, one)
+        return f"{notified}." if notified else ""
+    trouble = _trouble(about, group, integration)
     if last is None:
-        return _not_yet(about, group, one, coming, trouble)
-    return f"{notified}{_since(about, one, last, coming, trouble)}."
+        return _not_yet(about, group, integration, coming, trouble)
+    return f"{notified}{_since(about, integration, last, coming, trouble)}."
 
 
 def _of_which_firing(about: Explanation, last: LastNotification) -> str:
@@ -306,7 +326,7 @@ def _of_which_firing(about: Explanation, last: LastNotification) -> str:
 
 def _since(
     about: Explanation,
-    one: ExplainedIntegration,
+    integration: ExplainedIntegration,
     last: LastNotification,
     coming: NextNotification,
     trouble: str,
@@ -316,9 +336,9 @@ def _since(
     if trouble:
         which = "that of this firing" if is_of_earlier_firing else "the next notification"
         return f"; {which} has not arrived yet: {trouble}"
-    is_no_news = is_of_earlier_firing and not (one.send_resolved or coming.is_news)
+    is_no_news = is_of_earlier_firing and not (integration.send_resolved or coming.is_news)
     why = f" ({NO_NEWS})" if is_no_news else ""
-    if one.only_changes and coming.fires and not coming.is_news and coming.reason != REPEAT:
+    if integration.only_changes and coming.fires and not coming.is_news and coming.reason != REPEAT:
         return f"{why}; the message at {_when(coming)} lists only what has changed in its group"
     return why + _again(coming)
 
@@ -326,41 +346,51 @@ def _since(
 def _not_yet(
     about: Explanation,
     group: ExplainedGroup,
-    one: ExplainedIntegration,
+    integration: ExplainedIntegration,
     coming: NextNotification,
     trouble: str,
 ) -> str:
     """No notification of an alert that fires is recorded."""
-    name = f"{group.receiver}/{one.name}"
+    name = f"{group.receiver}/{integration.name}"
     if about.is_muted(group) and not (trouble and coming.at_ns <= about.now_ns):
         return f"{name} is notified at {_when(coming)}, if the alert fires then."
-    if group.min_age_ns and not (trouble or one.attempt) and coming.at_ns > about.now_ns:
+    if group.min_age_ns and not (trouble or integration.attempt) and coming.at_ns > about.now_ns:
         return f"{group.receiver} is notified at {_when(coming)} unless somebody acknowledges."
-    fails = "" if one.attempt is None else f"; at present {name} {_attempt(one.attempt)}"
+    fails = "" if integration.attempt is None else f"; at present {name} {_attempt(integration.attempt)}"
     why = trouble or _waits(about, group, coming) + fails
-    if sentence := _not_to_be_denied(about, group, one, why):
+    if sentence := _not_to_be_denied(about, group, integration, why):
         return sentence
     is_alone = len(about.groups) == len(about.groups[0].integrations) == 1
     if trouble or not is_alone or may_others_know(about):
-        twice = sum(other.receiver == group.receiver for other in about.groups) > 1
+        twice = sum(other_group.receiver == group.receiver for other_group in about.groups) > 1
         route = f" by the route {format_matchers(group.matchers)}" if twice else ""
         return f"{name} has not been notified yet{route}: {why}."
     starts_ns = min(about.starts_at_ns or 0, about.now_ns)
     has_fired_before = (about.incident_began_ns or about.now_ns) + _CLOCKS_NS < starts_ns
-    return f"Nobody has been notified {'of this firing ' if has_fired_before else ''}yet: {why}."
+    which = "of this firing " if has_fired_before else ""
+    return f"Nobody has been notified {which}yet: {why}."
 
 
-def _not_to_be_denied(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration, why: str) -> str:
+def _not_to_be_denied(
+    about: Explanation, group: ExplainedGroup, integration: ExplainedIntegration, why: str
+) -> str:
     """What to say if the integration was or may have been notified all the same; empty if it was not."""
-    name = f"{group.receiver}/{one.name}"
-    earlier = (about.past or LastFiring()).notified_earlier.get((group.receiver, one.name))
+    name = f"{group.receiver}/{integration.name}"
+    earlier = (about.past or LastFiring()).notified_earlier.get((group.receiver, integration.name))
     if earlier is not None and (earlier.at_ns or 0) >= (about.starts_at_ns or 0):
         return f"{name} was notified{notified_at(earlier)}, before the alert ended and came back; now {why}."
-    if _trouble(about, group, one) and one.attempt is not None and one.attempt.may_have_arrived:
-        but = "" if one.attempt.is_under_way else f", but {UNANSWERED}"
+    if (
+        _trouble(about, group, integration)
+        and integration.attempt is not None
+        and integration.attempt.may_have_arrived
+    ):
+        but = "" if integration.attempt.is_under_way else f", but {UNANSWERED}"
         return f"It is not known whether {name} has been notified: {why}{but}."
-    if one.doubt:
-        return f"It is not known whether {name} has been notified: {one.doubt}. No notification is recorded: {why}."
+    if integration.doubt:
+        return (
+            f"It is not known whether {name} has been notified: {integration.doubt}. "
+            f"No notification is recorded: {why}."
+        )
     return ""
 
 
@@ -370,11 +400,9 @@ def _again(coming: NextNotification) -> str:
     if not coming.fires:
         return f", and gets its resolution at {_when(coming)}"
     if coming.reason == REPEAT:
-        return (
-            f"{again}, as its acknowledgement is over then"
-            if coming.is_news
-            else f"; this repeats at {_when(coming)}"
-        )
+        if coming.is_news:
+            return f"{again}, as its acknowledgement is over then"
+        return f"; this repeats at {_when(coming)}"
     if coming.is_news:
         return again
     if coming.reason == MORE_FIRING:
@@ -396,76 +424,76 @@ def _waits(about: Explanation, group: ExplainedGroup, coming: NextNotification) 
     return f"changes of the group are sent every {format_duration(group.group_interval_ns)}, next at {at}"
 
 
-def _resolution(one: ExplainedIntegration, name: str) -> str:
+def _resolution(integration: ExplainedIntegration, name: str) -> str:
     """When an integration is notified of an alert's resolution."""
-    coming, last = one.next, one.last
+    coming, last = integration.next, integration.last
     if last is not None and not last.fires:
         return f"{name} was notified{notified_at(last)}"
     if coming is not None:
-        return _coming_resolution(one, coming, name)
-    if not one.send_resolved:
+        return _coming_resolution(integration, coming, name)
+    if not integration.send_resolved:
         return f"{name} gets no notifications of ends"
     if last is not None:
         return f"{name} is notified when nothing mutes the alert any more"
     return f"{name} has no notification to come"
 
 
-def _coming_resolution(one: ExplainedIntegration, coming: NextNotification, name: str) -> str:
-    if one.attempt is not None:
-        knows = "may not know" if one.attempt.may_have_arrived else "does not know"
-        return f"{name} {_attempt(one.attempt)}, so it {knows} yet{' that the alert fired' if coming.fires else ''}"
-    if line := _line(one):
+def _coming_resolution(integration: ExplainedIntegration, coming: NextNotification, name: str) -> str:
+    if integration.attempt is not None:
+        knows = "may not know" if integration.attempt.may_have_arrived else "does not know"
+        news = " that the alert fired" if coming.fires else ""
+        return f"{name} {_attempt(integration.attempt)}, so it {knows} yet{news}"
+    if line := _line(integration):
         return f"{name} is notified of that when its turn comes: {line}"
     return f"{name} is notified at {_when(coming)}"
 
 
-def _trouble(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration) -> str:
+def _trouble(about: Explanation, group: ExplainedGroup, integration: ExplainedIntegration) -> str:
     """Why the present or the last flush has not reached an integration; empty if it has."""
-    if _is_for_others(about, group, one):
+    if _is_for_others(about, group, integration):
         return ""
-    if one.attempt is not None:
-        return f"it {_attempt(one.attempt)}"
+    if integration.attempt is not None:
+        return f"it {_attempt(integration.attempt)}"
     if not group.is_flushing:
         return ""
-    if line := _line(one):
+    if line := _line(integration):
         return line
-    turn, began_ns = about.turn, group.flushed_at_ns
+    turn = about.turn
+    began_ns = group.flushed_at_ns
     if turn is not None and turn.before and began_ns is not None and about.now_ns < began_ns + turn.wait_ns:
         return f"{listed(turn.before)} may notify first, until {moment(began_ns + turn.wait_ns)}"
     return ""
 
 
-def _line(one: ExplainedIntegration) -> str:
+def _line(integration: ExplainedIntegration) -> str:
     """Why a notification waits without an attempt; empty if it does not."""
-    if one.paused_until_ns is not None:
-        return f"its destination has asked for a pause until {moment(one.paused_until_ns)}"
-    if one.is_waiting:
+    if integration.paused_until_ns is not None:
+        return f"its destination has asked for a pause until {moment(integration.paused_until_ns)}"
+    if integration.is_waiting:
         return "it waits in line, as its destination takes only so many notifications at a time"
-    return "its latest attempts have all failed, so this one waits in line" if one.is_refusing else ""
+    return "its latest attempts have all failed, so this one waits in line" if integration.is_refusing else ""
 
 
 def _fallback(
-    about: Explanation, group: ExplainedGroup, fallback: ExplainedFallback, one: ExplainedIntegration
+    about: Explanation, group: ExplainedGroup, fallback: ExplainedFallback, integration: ExplainedIntegration
 ) -> str:
     """What an integration of the fallback has got of the alert, or when it will."""
-    name = f"fallback {fallback.receiver}/{one.name}"
-    if one.attempt is not None:
-        return f"The {name} {_attempt(one.attempt)}."
-    if one.last is not None and (one.last.fires or about.state != "firing"):
-        return (
-            f"The {name} was notified{notified_at(one.last, '' if one.last.fires else ' of the resolution')}."
-        )
+    name = f"fallback {fallback.receiver}/{integration.name}"
+    if integration.attempt is not None:
+        return f"The {name} {_attempt(integration.attempt)}."
+    if integration.last is not None and (integration.last.fires or about.state != "firing"):
+        subject = "" if integration.last.fires else " of the resolution"
+        return f"The {name} was notified{notified_at(integration.last, subject)}."
     if fallback.due_at_ns is None or about.state != "firing" or about.is_muted(group):
         return ""
-    when = (
-        f"by {moment(fallback.due_at_ns)}" if fallback.due_at_ns > about.now_ns else "with the next attempt"
-    )
+    is_ahead = fallback.due_at_ns > about.now_ns
+    when = f"by {moment(fallback.due_at_ns)}" if is_ahead else "with the next attempt"
     return f"If {group.receiver} keeps failing, the {name} is notified {when}."
 
 
-def _is_for_others(about: Explanation, group: ExplainedGroup, one: ExplainedIntegration) -> bool:
+def _is_for_others(about: Explanation, group: ExplainedGroup, integration: ExplainedIntegration) -> bool:
     """Whether a flush is under way that does not mention this alert."""
-    return group.is_flushing and one.next is not None and one.next.at_ns > about.now_ns
+    return group.is_flushing and integration.next is not None and integration.next.at_ns > about.now_ns
 
 
 def _attempt(attempt: ExplainedAttempt) -> str:
@@ -505,19 +533,17 @@ def _with_its_group(about: Explanation, group: ExplainedGroup, due_ns: int) -> s
         return f"One would be sent to {group.receiver} when nothing mutes it any more."
     sent = f"One would be sent to {group.receiver} at {moment(due_ns)}, with others of its group"
     still_firing = [
-        f"{group.receiver}/{one.name}"
-        for one in group.integrations
-        if not one.send_resolved and one.last is not None and one.last.fires
+        f"{group.receiver}/{integration.name}"
+        for integration in group.integrations
+        if not integration.send_resolved and integration.last is not None and integration.last.fires
     ]
     if not still_firing:
         return f"{sent}."
     no_news = f"may reach {listed(still_firing)} only with the next change or repeat of its group"
     why = "without send_resolved, the node still takes it for notified"
-    return (
-        f"One {no_news}: {why}."
-        if len(still_firing) == len(group.integrations)
-        else f"{sent}, but {no_news}: {why}."
-    )
+    if len(still_firing) == len(group.integrations):
+        return f"One {no_news}: {why}."
+    return f"{sent}, but {no_news}: {why}."
 
 
 def _would_relapse(about: Explanation, group: ExplainedGroup) -> bool:
@@ -544,8 +570,9 @@ def _turn(about: Explanation, turn: Turn) -> Iterator[str]:
 
 def _alert(labels: Labels) -> str:
     """An alert with its name and, in braces, its other labels."""
-    others = ", ".join(f'{name}="{value}"' for name, value in labels.items() if name != "alertname")
-    return labels.get("alertname", "") + (f"{{{others}}}" if others else "")
+    other_labels = ", ".join(f'{name}="{value}"' for name, value in labels.items() if name != "alertname")
+    braces = f"{{{other_labels}}}" if other_labels else ""
+    return labels.get("alertname", "") + braces
 
 
 def _when(coming: NextNotification) -> str:

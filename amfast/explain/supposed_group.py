@@ -43,7 +43,8 @@ def supposed_group(
         stopwatch_ns=lambda: 0,
         is_uri=lambda _url: True,
     )
-    places, timers = store.places, FlushTimers(clock, 1)
+    places = store.places
+    timers = FlushTimers(clock, 1)
     group = Group(
         _group_route(route, pipeline, store, timers, clock), route.group_values(labels), clock.now_ns(), pager
     )

@@ -15,17 +15,20 @@ def with_twins_joined(groups: Sequence[ExplainedGroup]) -> tuple[ExplainedGroup,
     by_key: dict[tuple[str, str], list[ExplainedGroup]] = defaultdict(list)
     for group in groups:
         by_key[group.key or group.id, group.receiver].append(group)
-    return tuple(twins[0] if len(twins) == 1 else _joined(twins) for twins in by_key.values())
+    return tuple(map(_joined, by_key.values()))
 
 
 def _joined(twins: Sequence[ExplainedGroup]) -> ExplainedGroup:
-    on_duty, *others = sorted(twins, key=_order_of_duty)
-    integrations = zip(on_duty.integrations, *[group.integrations for group in others], strict=True)
+    if len(twins) == 1:
+        return twins[0]
+    on_duty, *off_duty = sorted(twins, key=_order_of_duty)
+    integrations = zip(on_duty.integrations, *[group.integrations for group in off_duty], strict=True)
+    were_all_muted = all(group.muted_then for group in twins)
     return replace(
         on_duty,
         twins=tuple(twins),
         integrations=tuple(min(alike, key=_next_ns) for alike in integrations),
-        muted_then=on_duty.muted_then if all(group.muted_then for group in twins) else (),
+        muted_then=on_duty.muted_then if were_all_muted else (),
         would_notify_ns=min(filter(None, (group.would_notify_ns for group in twins)), default=None),
     )
 

@@ -38,7 +38,8 @@ def why_not(
     about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
 ) -> str:
     """What is known to have kept an incident from an integration; empty if nothing is."""
-    name, reason = (group.receiver, integration.name), _of_last_firing(about, past, group, integration)
+    name = group.receiver, integration.name
+    reason = _of_last_firing(about, past, group, integration)
     if name in past.errors_earlier and name not in past.errors and name not in past.notified_earlier:
         earlier = f"{failure_of(integration.name, past.errors_earlier[name])} earlier in its incident"
         return f"{earlier}, and the last time {reason}" if reason else earlier
@@ -66,12 +67,13 @@ def _after_earlier_page(
         return f"either its group had no chance to notify it ({reason}), or, {NO_NEWS}"
     if reason and not _is_only_a_partial_mute(past, group, name):
         return reason
-    # That page is the usual way left in which a long firing can go without a message.
+    # If a long firing went without a message, that earlier page is the most likely cause that is left.
     is_long = _length_ns(about) > group.group_interval_ns + group.group_wait_ns
     may_have_been_muted = past.was_muted_otherwise and not _has_outlasted_mutes(past, group)
     is_all_known = bool(past.routes) and not (integration.doubt or may_have_been_muted)
     if is_long and is_all_known:
-        return f"most likely, {NO_NEWS}" + (f"; besides, {reason}" if reason else "")
+        besides = f"; besides, {reason}" if reason else ""
+        return f"most likely, {NO_NEWS}{besides}"
     return reason
 
 
@@ -97,7 +99,8 @@ def with_doubt_about_start(about: Explanation) -> Explanation:
     if past is None or about.coverage is None:
         return about
     began_ns = past.incident_began_ns or past.arrived_ns
-    if not (hole := began_ns and hole_in(about.coverage, began_ns - QUIET_S * NS, began_ns)):
+    hole = hole_in(about.coverage, began_ns - QUIET_S * NS, began_ns) if began_ns else ""
+    if not hole:
         return about
 
     def doubted(group: ExplainedGroup, integration: ExplainedIntegration) -> ExplainedIntegration:
@@ -119,13 +122,12 @@ def _of_former_integrations(
     about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
 ) -> str:
     """That an integration came later than the alert, and how those have failed that the receiver had before."""
-    present = {one.name for one in group.integrations}
-    facts = [
-        f"{failure_of(name, error)}, which {receiver} no longer has"
-        + (f"; there, {UNANSWERED}" if (receiver, name) in past.unanswered else "")
-        for (receiver, name), error in (past.errors_earlier | past.errors).items()
-        if receiver == group.receiver and name not in present and (receiver, name) not in past.notified
-    ]
+    present = {sibling.name for sibling in group.integrations}
+    facts = []
+    for (receiver, name), error in (past.errors_earlier | past.errors).items():
+        if receiver == group.receiver and name not in present and (receiver, name) not in past.notified:
+            doubt = f"; there, {UNANSWERED}" if (receiver, name) in past.unanswered else ""
+            facts.append(f"{failure_of(name, error)}, which {receiver} no longer has{doubt}")
     is_later = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
     if not facts and is_later and not was_no_news(about, past, group, integration):
         return "this integration was added, changed or moved after the alert's end"
@@ -164,7 +166,9 @@ def was_no_news(
 def _of_last_firing(
     about: Explanation, past: LastFiring, group: ExplainedGroup, integration: ExplainedIntegration
 ) -> str:
-    mutes = _mutes_of(past) or (past.acknowledged_earlier if group.min_age_ns else [])
+    mutes = _mutes_of(past)
+    if not mutes and group.min_age_ns:
+        mutes = past.acknowledged_earlier
     if error := past.errors.get((group.receiver, integration.name)):
         return _with_mutes(
             failure_of(integration.name, error) + _with_old_settings(about, integration), mutes
@@ -182,7 +186,9 @@ def _of_last_firing(
         return _with_mutes("", mutes)
     by_routes = _by_recorded_routes if past.routes else _by_present_route
     reason = by_routes(about, past, group, may_have_been_muted=bool(mutes or integration.doubt))
-    rest = "" if reason or integration.doubt else _beside_mutes(about, past, group)
+    rest = ""
+    if not (reason or integration.doubt):
+        rest = _beside_mutes(about, past, group)
     return ", and ".join(filter(None, (_with_mutes(reason, mutes), rest))) or _lasting_mutes(past)
 
 
@@ -234,7 +240,8 @@ def _mutes_of(past: LastFiring) -> list[str]:
             until = " until a time that the node no longer knows"
         if mute.is_rule_gone and mute.found_ns < past.reloaded_ns < mute.known_end_ns:
             until += f" (unless the reload at {moment(past.reloaded_ns)} has ended that)"
-        mutes.append(words + (ON_AND_OFF if mute.has_pauses else "") + since + until)
+        pauses = ON_AND_OFF if mute.has_pauses else ""
+        mutes.append(words + pauses + since + until)
     return mutes
 
 
@@ -242,7 +249,9 @@ def _time_beside(past: LastFiring, mutes: Collection[PastMute]) -> tuple[int, in
     """For how long the last firing is known to have lasted before the first of some mutes, and after the last."""
     before_ns = min(mute.began_ns or 0 for mute in mutes) - past.arrived_ns
     ended_ns = max(mute.known_end_ns for mute in mutes)
-    return before_ns if before_ns > NS else 0, max((past.ends_at_ns or 0) - ended_ns, 0)
+    if before_ns <= NS:
+        before_ns = 0
+    return before_ns, max((past.ends_at_ns or 0) - ended_ns, 0)
 
 
 def _beside_mutes(about: Explanation, past: LastFiring, group: ExplainedGroup) -> str:
@@ -295,13 +304,15 @@ def _by_recorded_routes(
     # Of a route for the day and one for the night to the same receiver, one is always muted.
     unmuted = [route for route in routes if route.group_id not in past.muted_groups]
     if not unmuted:
-        too_young = (
-            _too_short(about, past, routes[0], may_have_been_muted=True) if routes[0].min_age_ns else ""
-        )
+        too_young = ""
+        if routes[0].min_age_ns:
+            too_young = _too_short(about, past, routes[0], may_have_been_muted=True)
         muted = muted_by(past.muted_groups[routes[0].group_id])
         if group.unmuted_ns and len(routes) == 1 and about.firing_ns and not about.was_reloaded:
             after_ns = about.firing_ns[1] - group.unmuted_ns
-            rest = "" if too_young or past.mutes else _of_unmuted_time(past, routes[0], 0, after_ns)
+            rest = ""
+            if not (too_young or past.mutes):
+                rest = _of_unmuted_time(past, routes[0], 0, after_ns)
             muted = ", and ".join(filter(None, (f"{muted} until {moment(group.unmuted_ns)}", rest)))
         return ", and ".join(filter(None, (_unless_reloaded(past, too_young), muted)))
     # The alert may have ended before any flush could record that its route was muted.
@@ -376,7 +387,8 @@ def _too_short(about: Explanation, past: LastFiring, route: PastRoute, *, may_ha
     if 0 <= age_ns < route.min_age_ns:
         young = f"its incident had lasted only {format_duration(age_ns // NS * NS)}"
         is_one_firing = 0 <= length_ns - age_ns <= ARRIVAL_NS and length_ns < route.min_age_ns
-        return f"{short if is_one_firing else young}, less than the min_age of {format_duration(route.min_age_ns)}"
+        brief = short if is_one_firing else young
+        return f"{brief}, less than the min_age of {format_duration(route.min_age_ns)}"
     if wait := _group_wait_not_outlasted(past, route, length_ns, ends_ns):
         return f"{short}, {wait}"
     if _was_mostly_muted(past, route, ends_ns):
@@ -431,7 +443,8 @@ def _between_flushes(
         return ""  # It is not recorded how much of its age was muted, and did not count.
     if past.routes and not (route.has_joined or route.min_age_ns):
         return ""  # The first flush of a group does not wait for the group_interval.
-    had_ns, due_ns = ends_ns - past.arrived_ns, age_ns - route.min_age_ns
+    had_ns = ends_ns - past.arrived_ns
+    due_ns = age_ns - route.min_age_ns
     if length_ns < route.group_interval_ns:
         brief = f"it fired for only {format_duration(length_ns // NS * NS)}"
     elif route.min_age_ns and 0 <= due_ns < route.group_interval_ns:

@@ -24,28 +24,31 @@ _ONLY_CHANGES: Final = " in a message that listed only what had changed"
 
 def listed(names: Sequence[object]) -> str:
     """Join names as in "a, b and c"."""
-    *others, last = map(str, names)
-    return f"{', '.join(others)} and {last}" if others else last
+    *leading, last = map(str, names)
+    return f"{', '.join(leading)} and {last}" if leading else last
 
 
-def notified_at(last: LastNotification, what: str = "") -> str:
+def notified_at(last: LastNotification, subject: str = "") -> str:
     """The words after "was notified"."""
     by = f" by {last.node}" if last.node else ""
     when = " before" if last.at_ns is None else f" at {moment(last.at_ns)}{by}"
     but = f" (not all of it worked: {last.warning})" if last.warning else ""
-    but += _CHANGED if last.is_of_other_settings else ""
+    if last.is_of_other_settings:
+        but += _CHANGED
     if last.is_cut or last.has_only_changes:
-        return f" of its group{when}{_CUT if last.is_cut else _ONLY_CHANGES}{but}"
-    return f"{when}{what}{but}"
+        message = _CUT if last.is_cut else _ONLY_CHANGES
+        return f" of its group{when}{message}{but}"
+    return f"{when}{subject}{but}"
 
 
 def denial_of(name: str | None) -> str:
-    """That an integration, or without a name everybody, has not got an alert that is over."""
-    return f"{'Nobody was' if name is None else f'{name} was not'} notified that it fired"
+    """Say that an integration was not notified of an alert that is over. Without a name, say that nobody was."""
+    denial = "Nobody was" if name is None else f"{name} was not"
+    return f"{denial} notified that it fired"
 
 
 def doubt_of(name: str | None) -> str:
-    """That this is not known."""
+    """Say that it is not known whether an integration, or without a name anybody, was notified."""
     return f"It is not known whether {name or 'anybody'} was notified that it fired"
 
 
@@ -61,4 +64,5 @@ def is_only_a_wait(error: str) -> bool:
 
 def failure_of(integration: str, error: str) -> str:
     """Say that an integration has not got an alert, with the history's error."""
-    return f"{integration} {'never got it' if is_only_a_wait(error) else 'failed'} ({error})"
+    verb = "never got it" if is_only_a_wait(error) else "failed"
+    return f"{integration} {verb} ({error})"
