@@ -13,29 +13,33 @@ from amfast.web.ports import LabelsAsked
 
 
 def count_labels(
-    listing: Listing, asked: LabelsAsked, group: GroupRows | None = None
+    listing: Listing, request: LabelsAsked, group: GroupRows | None = None
 ) -> Generator[None, None, bytes]:
     """Count in steps the label names and values that contain the requested text, and return JSON."""
     tally = LabelCounts(listing, group)
     while not tally.count_labels():
         yield
-    part = asked.part.lower()
-    found = [it for it in tally.names_found() if part in it[0].lower() and asked.name in ("", it[0])]
-    found.sort(key=lambda it: (not it[0].lower().startswith(part), -it[1], it[0]))
-    names = [{"name": name, "alerts": alerts, "values": values} for name, alerts, values in found]
-    word = TextSearch(asked.part)
-    while (pairs := tally.labels_with(word, asked.name, asked.limit)) is None:
+    part = request.part.lower()
+    name_counts = [
+        counted
+        for counted in tally.names_found()
+        if part in counted[0].lower() and request.name in ("", counted[0])
+    ]
+    name_counts.sort(key=lambda counted: (not counted[0].lower().startswith(part), -counted[1], counted[0]))
+    names = [{"name": name, "alerts": alerts, "values": values} for name, alerts, values in name_counts]
+    word = TextSearch(request.part)
+    while (pairs := tally.labels_with(word, request.name, request.limit)) is None:
         yield
     labels = [{"name": name, "value": value, "alerts": alerts} for name, value, alerts in pairs]
-    return as_json({"names": names[: asked.limit], "labels": labels})
+    return as_json({"names": names[: request.limit], "labels": labels})
 
 
 def count_by_silence(listing: Listing) -> Generator[None, None, dict[str, int]]:
     """Count the alerts that each silence matches, without the silences that match none."""
     tally = LabelCounts(listing)
-    while (found := tally.count_by_silence()) is None:
+    while (counts := tally.count_by_silence()) is None:
         yield
-    return found
+    return counts
 
 
 def count_alerts(listing: Listing, group: GroupRows | None) -> Generator[None, None, int]:
@@ -51,9 +55,9 @@ def label_sets(
 ) -> Generator[None, None, list[dict[str, str]]]:
     """Collect the labels of at most so many alerts, in steps."""
     tally = LabelCounts(listing, group)
-    while (found := tally.label_sets(most)) is None:
+    while (collected := tally.label_sets(most)) is None:
         yield
-    return found
+    return collected
 
 
 def as_json(value: object) -> bytes:

@@ -50,7 +50,7 @@ Counted = dict[tuple[str, ...], tuple[int, ...]]
 class _Query:
     """What one request asks for. It keeps the results of its searches when its listing begins again."""
 
-    wanted: AlertFilter
+    selection: AlertFilter
     conditions: list[Condition]
     searches: ListSearches | None
     """Without it, listings block for as long as their searches take."""
@@ -99,51 +99,55 @@ class AlertQueries:
         while self.dispatcher is not None and not self.dispatcher.loaded.is_set():
             await self.dispatcher.loaded.wait()
 
-    def alerts(self, wanted: AlertFilter) -> Iterator[Part]:
+    def alerts(self, selection: AlertFilter) -> Iterator[Part]:
         """The list of all stored alerts.
 
         Their receivers are those of the routes that match, in the order of the routes.
         """
-        query = self._query(wanted)
+        query = self._query(selection)
         listing = self._listing(query)
         return _portions(query, listing, listing.alerts)
 
-    def groups(self, wanted: AlertFilter) -> Iterator[Part]:
+    def groups(self, selection: AlertFilter) -> Iterator[Part]:
         """The list of groups with their alerts."""
-        query = self._query(wanted)
+        query = self._query(selection)
         return self._unless_reloaded(self._in_groups(self._listing(query), query))
 
     def _in_groups(self, listing: Listing, query: _Query) -> Iterator[Part]:
         """Write the list of all groups, or of the one that is wanted, a portion at a time."""
-        wanted = query.wanted
+        selection = query.selection
         yield from _without_text(self._mark_muted_groups())
-        if wanted.group_id:
-            found = yield from self._find(wanted.group_id)
-            members = [found.rows] if found else []
+        if selection.group_id:
+            chosen = yield from self._find(selection.group_id)
+            group_rows = [chosen.rows] if chosen else []
         else:
-            members = []
+            group_rows = []
             if self.dispatcher is not None:
-                members = yield from _without_text(self.dispatcher.members_in_order())
-        if not wanted.muted:
-            members, all_members = large_list(()), members
-            for number, some in enumerate(batches(all_members)):
+                group_rows = yield from _without_text(self.dispatcher.rows_in_order())
+        if not selection.muted:
+            all_group_rows = group_rows
+            group_rows = large_list(())
+            for number, batch in enumerate(batches(all_group_rows)):
                 if number:
                     yield b""
-                members += [group for group in some if not group.muted_by]
-        listing.set_groups(members)
+                group_rows += [group for group in batch if not group.muted_by]
+        listing.set_groups(group_rows)
         yield from _portions(query, listing, listing.in_groups)
 
     def _mark_muted_groups(self) -> Generator[None, None, None]:
         """Note which time intervals mute each group now, because its last flush may be long ago or yet to come."""
         if self.dispatcher is None:
             return
-        now_ns, muting = self._clock.now_ns(), cache(self.intervals.muting)
+        now_ns = self._clock.now_ns()
+        muting = cache(self.intervals.muting)
         by_route = {
             route: muting(route.active_time_intervals, route.mute_time_intervals, now_ns)
             for route in self.dispatcher.routes_with_groups()
             if route.active_time_intervals or route.mute_time_intervals
         }
-        for number, group in enumerate(self.dispatcher.groups() if by_route else (), 1):
+        if not by_route:
+            return
+        for number, group in enumerate(self.dispatcher.groups(), 1):
             names = by_route.get(group.route)
             if names is not None and names != group.rows.muted_by:
                 group.rows.muted_by = names
@@ -153,16 +157,17 @@ class AlertQueries:
 
     def _find(self, group_id: str) -> Generator[bytes, None, Group | None]:
         """Return the group with an id. The generator yields an empty portion after each step."""
-        for number, group in enumerate(self.dispatcher.groups() if self.dispatcher else (), 1):
+        groups = self.dispatcher.groups() if self.dispatcher else ()
+        for number, group in enumerate(groups, 1):
             if group.id == group_id:
                 return group
             if number % STEP_ITEMS == 0:
                 yield b""
         return None
 
-    async def tag(self, wanted: AlertFilter, *, in_groups: bool) -> str:
+    async def tag(self, selection: AlertFilter, *, in_groups: bool) -> str:
         """A text that changes whenever the list of alerts, or of groups, would."""
-        tag = await self._worked_out(wanted, partial(self._tag, in_groups=in_groups))
+        tag = await self._worked_out(selection, partial(self._tag, in_groups=in_groups))
         return tag.decode()
 
     def _tag(self, query: _Query, *, in_groups: bool) -> Generator[Part, None, bytes]:
@@ -182,7 +187,10 @@ class AlertQueries:
         )
         listing = self._listing(query)
         listing.is_tagging = True
-        yield from self._in_groups(listing, query) if in_groups else _portions(query, listing, listing.alerts)
+        if in_groups:
+            yield from self._in_groups(listing, query)
+        else:
+            yield from _portions(query, listing, listing.alerts)
         return f"{listing.tag:x}.{hash(before) & HASH_MAX:x}".encode()
 
     def firing_state(self) -> object:
@@ -195,7 +203,7 @@ class AlertQueries:
         return self.firing_state(), deliveries, self._store.places.epoch
 
     async def summary(
-        self, wanted: AlertFilter, page: SummaryPage, query: str | None = None, *, is_live: bool = False
+        self, selection: AlertFilter, page: SummaryPage, query: str | None = None, *, is_live: bool = False
     ) -> bytes:
         """Return a page of the summary of groups, the worst first.
 
@@ -203,7 +211,7 @@ class AlertQueries:
         """
 
         def summarized(passing: Passing | None, state: object) -> Awaitable[bytes]:
-            return self._worked_out(wanted, partial(self._summary_steps, page, passing, state))
+            return self._worked_out(selection, partial(self._summary_steps, page, passing, state))
 
         return await self._summaries.answer(query, summarized, is_live=is_live)
 
@@ -215,71 +223,79 @@ class AlertQueries:
         self, page: SummaryPage, passing: Passing | None, state: object, query: _Query
     ) -> Generator[object, None, bytes]:
         """Compute a summary. The states of all alerts are refreshed first, unless they are still valid."""
-        wanted = query.wanted
+        selection = query.selection
         yield from self._mark_muted_groups()
-        now_us, states_of = self._clock.monotonic_us(), (self.dispatcher, state)
+        now_us = self._clock.monotonic_us()
+        states_of = self.dispatcher, state
         if state is None or self._states_of != states_of or now_us - self._states_at_us >= SUMMARY_KEPT_US:
             self._states_of = None
             listing = self._listing(_Query(AlertFilter(), [], query.searches))
             while not self._alert_states.look(listing):
                 yield None
             self._heartbeats = yield from heartbeat_rows(self._store.table, self.expected)
-            self._states_of, self._states_at_us = states_of, now_us
+            self._states_of = states_of
+            self._states_at_us = now_us
             self._unprocessed = len(query.searches.unknown) if query.searches else 0
         sources = SummarySources(
             self.dispatcher, self.mutes.silences, self._deliveries, self._heartbeats, self._unprocessed
         )
         listing = self._listing(query)
-        return (yield from summarize(listing, self._alert_states, wanted, page, passing, sources=sources))
+        return (yield from summarize(listing, self._alert_states, selection, page, passing, sources=sources))
 
-    async def labels(self, wanted: AlertFilter, asked: LabelsAsked) -> bytes:
+    async def labels(self, selection: AlertFilter, request: LabelsAsked) -> bytes:
         """Count the labels of alerts, for suggestions."""
-        return await self._worked_out(wanted, partial(self._label_steps, asked))
+        return await self._worked_out(selection, partial(self._label_steps, request))
 
-    def _label_steps(self, asked: LabelsAsked, query: _Query) -> Generator[object, None, bytes]:
-        wanted = query.wanted
-        if not wanted.group_id:
-            return (yield from count_labels(self._listing(query), asked))
-        group = yield from self._find(wanted.group_id)
+    def _label_steps(self, request: LabelsAsked, query: _Query) -> Generator[object, None, bytes]:
+        selection = query.selection
+        if not selection.group_id:
+            return (yield from count_labels(self._listing(query), request))
+        group = yield from self._find(selection.group_id)
         if group is None:
             return NO_LABELS
-        return (yield from count_labels(self._listing(query), asked, group.rows))
+        return (yield from count_labels(self._listing(query), request, group.rows))
 
-    async def silenced(self, wanted: AlertFilter) -> bytes:
+    async def silenced(self, selection: AlertFilter) -> bytes:
         """Return as JSON how many of the wanted alerts each silence matches."""
-        return as_json(await self.counts_by_silence(wanted))
+        return as_json(await self.counts_by_silence(selection))
 
-    async def counts_by_silence(self, wanted: AlertFilter) -> dict[str, int]:
+    async def counts_by_silence(self, selection: AlertFilter) -> dict[str, int]:
         """Count how many of the wanted alerts each silence matches."""
-        return await self._worked_out(wanted, lambda query: count_by_silence(self._listing(query)))
+        return await self._worked_out(selection, lambda query: count_by_silence(self._listing(query)))
 
-    async def count_of(self, wanted: AlertFilter) -> int:
+    async def count_of(self, selection: AlertFilter) -> int:
         """The number of the wanted alerts."""
 
         def steps(query: _Query) -> Generator[object, None, int]:
-            group = (yield from self._find(wanted.group_id)) if wanted.group_id else None
-            if wanted.group_id and group is None:
-                return 0
-            return (yield from count_alerts(self._listing(query), group.rows if group else None))
+            rows = None
+            if selection.group_id:
+                group = yield from self._find(selection.group_id)
+                if group is None:
+                    return 0
+                rows = group.rows
+            return (yield from count_alerts(self._listing(query), rows))
 
-        return await self._worked_out(wanted, steps)
+        return await self._worked_out(selection, steps)
 
-    async def label_sets(self, wanted: AlertFilter, most: int) -> list[dict[str, str]]:
+    async def label_sets(self, selection: AlertFilter, most: int) -> list[dict[str, str]]:
         """The labels of at most so many of the wanted alerts."""
 
         def steps(query: _Query) -> Generator[object, None, list[dict[str, str]]]:
-            group = (yield from self._find(wanted.group_id)) if wanted.group_id else None
-            if wanted.group_id and group is None:
-                return []
-            return (yield from label_sets(self._listing(query), group.rows if group else None, most))
+            rows = None
+            if selection.group_id:
+                group = yield from self._find(selection.group_id)
+                if group is None:
+                    return []
+                rows = group.rows
+            return (yield from label_sets(self._listing(query), rows, most))
 
-        return await self._worked_out(wanted, steps)
+        return await self._worked_out(selection, steps)
 
     async def _worked_out(
-        self, wanted: AlertFilter, begin: Callable[[_Query], Generator[object, None, T]]
+        self, selection: AlertFilter, begin: Callable[[_Query], Generator[object, None, T]]
     ) -> T:
         """Run the steps of a query. They begin again after a reload, and after a search for a filter."""
-        query = self._query(wanted)
+        query = self._query(selection)
         while True:
             await self.wait_loaded()
             dispatcher = self.dispatcher
@@ -292,10 +308,14 @@ class AlertQueries:
                 except UndecidedError as error:
                     await _search_for(error)()
                     break
-                await (step() if callable(step) else self._between_steps(query))
+                if callable(step):
+                    await step()
+                else:
+                    await self._between_steps(query)
 
     def _between_steps(self, query: _Query) -> Awaitable[None]:
-        return (_pending(query) or self._clock.pause)()
+        search = _pending(query)
+        return self._clock.pause() if search is None else search()
 
     def _unless_reloaded(self, portions: Iterator[Part]) -> Iterator[Part]:
         """End the list with an error when a reload replaces the groups, so that a part does not look like the whole."""
@@ -321,12 +341,12 @@ class AlertQueries:
                 yield
             return {(): total}
         counted: Counted = {}
-        groups = () if self.dispatcher is None else self.dispatcher.members_by_key()
-        for number, (key, members) in enumerate(groups, 1):
-            while (found := listing.count_in(members)) is None:
+        groups = () if self.dispatcher is None else self.dispatcher.rows_by_key()
+        for number, (key, group_rows) in enumerate(groups, 1):
+            while (counts := listing.count_in(group_rows)) is None:
                 yield
             before = counted.get((key,), (0, 0, 0))  # Groups on routes with the same matchers share a key.
-            counted[key,] = tuple(map(sum, zip(before, found, strict=True)))
+            counted[key,] = tuple(map(sum, zip(before, counts, strict=True)))
             if number % STEP_ITEMS == 0:
                 yield
         return counted
@@ -349,25 +369,25 @@ class AlertQueries:
             ("state", "group_key") if self._keys_in_metrics else ("state",),
         )
 
-    def _query(self, wanted: AlertFilter) -> _Query:
+    def _query(self, selection: AlertFilter) -> _Query:
         # Equalities come first: they cost least, and other matchers see only what is left.
-        matchers = sorted(wanted.matchers, key=lambda matcher: matcher.type not in EQUALITIES)
-        return _Query(wanted, list(map(self._condition, matchers)), ListSearches(self.mutes, self._clock))
+        matchers = sorted(selection.matchers, key=lambda matcher: matcher.type not in EQUALITIES)
+        return _Query(selection, list(map(self._condition, matchers)), ListSearches(self.mutes, self._clock))
 
     def _listing(self, query: _Query) -> Listing:
-        wanted = query.wanted
+        selection = query.selection
         return Listing(
             self._store.places,
             self.mutes,
             query.conditions,
             searches=query.searches,
-            active=wanted.active,
-            silenced=wanted.silenced,
-            inhibited=wanted.inhibited,
-            acknowledged=wanted.acknowledged,
-            takes_receivers=wanted.takes_receivers,
+            active=selection.active,
+            silenced=selection.silenced,
+            inhibited=selection.inhibited,
+            acknowledged=selection.acknowledged,
+            takes_receivers=selection.takes_receivers,
             now_ns=self._clock.now_ns(),
-            words=[self._word(word) for word in wanted.words],
+            words=[self._word(word) for word in selection.words],
         )
 
 
@@ -394,10 +414,10 @@ def _without_text(work: Generator[None, None, T]) -> Generator[bytes, None, T]:
 def _portions(query: _Query, listing: Listing, portion: Callable[[], bytes]) -> Iterator[Part]:
     while not listing.is_done:
         try:
-            made: Part = portion()
+            part: Part = portion()
         except UndecidedError as error:
-            made = _search_for(error)
+            part = _search_for(error)
         pending = _pending(query)
-        yield made
+        yield part
         if pending is not None:
             yield pending

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from amfast.model.news import only
+from amfast.notify.log_keys import IntegrationName
 from amfast.notify.outbox import Outbox, Sending
-from amfast.notify.renamed_groups import IntegrationKey
 from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 
 
-async def backlogs(outbox: Outbox, mutes: Mutes, clock: Clock) -> list[IntegrationKey]:
-    """A notification looks at its alerts only at its turn or the next flush, so those muted since are left out here."""
+async def backlogs(outbox: Outbox, mutes: Mutes, clock: Clock) -> list[IntegrationName]:
+    """Return the integrations at which alerts have waited long and are not muted.
+
+    A notification looks at its alerts only at its turn or the next flush, so it may still have alerts that are muted.
+    """
     deadline_us = mutes.search_deadline_us()
 
     async def has_unmuted_news(sending: Sending) -> bool:
@@ -23,10 +26,10 @@ async def backlogs(outbox: Outbox, mutes: Mutes, clock: Clock) -> list[Integrati
             await clock.pause()
         return False
 
-    found: set[IntegrationKey] = set()
+    integrations: set[IntegrationName] = set()
     for key, by_group in list(outbox.sending.items()):
         for sending in list(by_group.values()):
-            if key[1:] not in found and sending.is_backlog and await has_unmuted_news(sending):
-                found.add(key[1:])
+            if key[1:] not in integrations and sending.is_backlog and await has_unmuted_news(sending):
+                integrations.add(key[1:])
         await clock.pause()
-    return sorted(found)
+    return sorted(integrations)

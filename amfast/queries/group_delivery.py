@@ -12,11 +12,10 @@ from amfast.explain.forecast import Forecast
 from amfast.explain.oldest_alerts import OldestAlerts
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
-from amfast.notify.ages import key_of_readings
 from amfast.notify.attempts import UNANSWERED_US
 from amfast.notify.delivery import Delivery
 from amfast.notify.failure_log import outage_changes
-from amfast.notify.pending_resolved import Key
+from amfast.notify.log_keys import Key, key_of_readings
 from amfast.notify.pipeline import Pipeline
 from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
@@ -33,7 +32,7 @@ class ActiveAlerts(NamedTuple):
 
 
 class GroupDeliveries:
-    """Gives the members of a group's summary that concern its notifications.
+    """Gives the fields of a group's summary that concern its notifications.
 
     The time of an escalation is kept until the group flushes, or its active alerts or any silences change.
     """
@@ -48,23 +47,24 @@ class GroupDeliveries:
     def of(
         self, dispatcher: Dispatcher | None, group: Group, active: ActiveAlerts
     ) -> Generator[object, None, dict[str, object]]:
-        """Find the members in steps. A step that is a function has to be called and awaited."""
-        pipeline = dispatcher and dispatcher.pipeline_of(group.route)
+        """Find the fields in steps. A step that is a function has to be called and awaited."""
+        pipeline = dispatcher.pipeline_of(group.route) if dispatcher else None
         if dispatcher is None or not isinstance(pipeline, Pipeline):
             return {}
-        members: dict[str, object] = {}
+        fields: dict[str, object] = {}
         if undelivered := list(_undelivered(pipeline, group)):
-            members["undelivered"] = undelivered
+            fields["undelivered"] = undelivered
         if _has_yet_to_escalate(pipeline, group):
             times_ns = []
             # A quiet route counts no alert as active, but they age while a relief is on duty.
             is_ageing = active.number or (group.rows.muted_by and group.pager.rota.reliefs)
-            for twin in _with_twins(dispatcher, group) if is_ageing else ():
+            twins = _with_twins(dispatcher, group) if is_ageing else []
+            for twin in twins:
                 times_ns.append((yield from self.escalation_ns(pipeline, twin, active)))  # noqa: PERF401 - it yields
             at_ns = min(filter(None, times_ns), default=None)
             at = None if at_ns is None else format_ms(Time(at_ns))
-            members["escalation"] = {"minAge": format_duration(pipeline.min_age_ns), "at": at}
-        return members
+            fields["escalation"] = {"minAge": format_duration(pipeline.min_age_ns), "at": at}
+        return fields
 
     def escalation_ns(
         self, pipeline: Pipeline, group: Group, active: ActiveAlerts, alert_hash: int | None = None
@@ -119,7 +119,7 @@ def _has_yet_to_escalate(pipeline: Pipeline, group: Group) -> bool:
 
 
 def _key(group: Group, delivery: Delivery) -> Key:
-    return group.key.encode(), group.rows.receiver, delivery.integration.kind, delivery.integration.index
+    return delivery.key_of(group.key, group.rows.receiver)
 
 
 def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
@@ -130,8 +130,9 @@ def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
             nflog = pipeline.context.nflog
             failing += sum(delivery.attempts.failing_count for delivery in pipeline.deliveries)
             logged += nflog.changes_of(receiver) + outage_changes(nflog, receiver)
-            for delivery in pipeline.fallback.deliveries if pipeline.fallback else ():
-                logged += nflog.changes_of(delivery.logged_as)
+            if pipeline.fallback:
+                for delivery in pipeline.fallback.deliveries:
+                    logged += nflog.changes_of(delivery.logged_as)
             if pipeline.is_failing(receiver):
                 # In an outage that the log has already, a further group is undelivered as soon as it is flushed.
                 flushing = dispatcher.flushes_under_way()
@@ -154,11 +155,13 @@ def why_late(pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
     if group.flushed_us is None or not (group.is_flushing or group.has_failed):
         return ""
     clock, nflog = pipeline.context.clock, pipeline.context.nflog
-    now_us, key = clock.monotonic_us(), _key(group, delivery)
+    now_us = clock.monotonic_us()
+    key = _key(group, delivery)
     entry = nflog.peek(key)
     if entry is not None and nflog.age_ns(key, entry, clock.now_ns()) <= (now_us - group.flushed_us) * 1000:
         return ""  # This node or a peer has delivered it since the flush began.
-    outgoing, waiting = delivery.outgoing(key), pipeline.context.outbox.waiting.get(key)
+    outgoing = delivery.outgoing(key)
+    waiting = pipeline.context.outbox.waiting.get(key)
     is_in_line = outgoing is not None and outgoing.is_in_line
     is_held = is_in_line and waiting is not None and now_us - waiting.since_us >= UNANSWERED_US
     return _reason(delivery, group, now_us, is_held=is_held)
@@ -168,7 +171,9 @@ def _reason(delivery: Delivery, group: Group, now_us: int, *, is_held: bool) -> 
     """Say why a notification is late. One that ``is_held`` waits in line for its destination."""
     attempt = delivery.attempts.of(group.key)
     if attempt is not None and attempt.began_us is not None:
-        return attempt.trouble(now_us) or ("no answer" if group.has_failed else "")
+        if trouble := attempt.trouble(now_us):
+            return trouble
+        return "no answer" if group.has_failed else ""
     # An integration remembers only a few failing groups, so the error of another one has to do.
     latest = delivery.attempts.overdue(now_us)
     if latest is not None and (group.has_failed or is_held):

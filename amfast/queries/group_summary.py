@@ -26,12 +26,12 @@ from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries
 from amfast.queries.incident_rows import IncidentRow, incident_rows
 from amfast.queries.incident_stories import IncidentStage, Stories
 from amfast.runtime.slices import STEP_ITEMS, emptying
-from amfast.web.ports import STATES, AlertFilter, GroupPlace, SummaryPage
+from amfast.web.ports import STATES, AlertFilter, GroupSortKey, SummaryPage
 
 MUTES_SHOWN: Final = 10
 """A group names at most this many silences and this many inhibiting alerts: those that mute the most."""
 _NOTHING_SHARED: Final = (b"{}",) * 4
-_PLACES: Final = ("pod", "instance", "host", "hostname", "node", "service")
+_LOCATING_LABELS: Final = ("pod", "instance", "host", "hostname", "node", "service")
 """These labels say best where an alert is, in this order."""
 _VALUE_CHARS_MAX: Final = 200
 _ROUTED_VALUES_MAX: Final = 50
@@ -50,7 +50,7 @@ class SummarySources(NamedTuple):
 
 
 class _Row(NamedTuple):
-    """What is known of a group before its alerts are compared. The first four fields are a :class:`GroupPlace`."""
+    """What is known of a group before its alerts are compared. The first four fields are a :class:`GroupSortKey`."""
 
     stage: int
     mildness: int
@@ -68,7 +68,7 @@ class _Row(NamedTuple):
 def summarize(
     listing: Listing,
     states: AlertStates,
-    wanted: AlertFilter,
+    selection: AlertFilter,
     page: SummaryPage,
     passing: Passing | None = None,
     *,
@@ -76,20 +76,20 @@ def summarize(
 ) -> Generator[object, None, bytes]:
     """Compute the summary in steps, and return it as JSON. A step that is a function has to be called and awaited."""
     groups: dict[GroupRows, Group] = {}
-    for looked_at, group in enumerate(sources.dispatcher.groups() if sources.dispatcher else (), 1):
+    all_groups = sources.dispatcher.groups() if sources.dispatcher else ()
+    for looked_at, group in enumerate(all_groups, 1):
         groups[group.rows] = group
         if looked_at % STEP_ITEMS == 0:
             yield None
-    takes = _receivers_taken(wanted)
+    takes = _receivers_taken(selection)
 
-    def is_wanted(members: GroupRows) -> bool:
-        if wanted.group_id and (members not in groups or groups[members].id != wanted.group_id):
+    def is_wanted(group_rows: GroupRows) -> bool:
+        if selection.group_id and (group_rows not in groups or groups[group_rows].id != selection.group_id):
             return False
-        return takes(members.receiver) and (wanted.muted or not members.muted_by)
+        return takes(group_rows.receiver) and (selection.muted or not group_rows.muted_by)
 
-    summary = SummaryWriter(
-        listing, states, is_wanted, passing, b"" if page.with_heartbeats else sources.heartbeats
-    )
+    left_out = b"" if page.with_heartbeats else sources.heartbeats
+    summary = SummaryWriter(listing, states, is_wanted, passing, left_out)
     while not summary.begin():
         yield None
     stories = Stories(summary, sources.dispatcher, sources.deliveries)
@@ -100,7 +100,8 @@ def summarize(
     count = len(heap)
     rows = yield from _first_rows(heap, page, stories)
     shown = yield from _all_shown(summary, rows[: page.limit], sources, stories)
-    for number, row in enumerate(rows[: page.limit] if page.alerts else ()):
+    rows_with_alerts = rows[: page.limit] if page.alerts else []
+    for number, row in enumerate(rows_with_alerts):
         yield None
         alerts = yield from _alerts_of(WorstAlerts(listing, states, row.group.rows, page.alerts))
         shown[number] = b"%b,%b}" % (shown[number][:-1], alerts)
@@ -121,7 +122,7 @@ def _heap_of_rows(
 ) -> Generator[None, None, list[_Row]]:
     """Return the rows of all pages. An incident has the worst stage that it may be in, which is cheap to find."""
     heap: list[_Row] = []
-    asked = [position for position, state in enumerate(STATES) if state in page.states]
+    state_positions = [position for position, state in enumerate(STATES) if state in page.states]
     mildness = [-rank_of(severity) for severity in severities]
     for number, (group, incident) in enumerate(candidates, 1):
         if number % STEP_ITEMS == 0:
@@ -130,12 +131,13 @@ def _heap_of_rows(
             tally = summary.of_part(group.rows, incident.spots)
         else:
             tally = summary.of_group(group.rows)
-        if not tally or (asked and not any(tally[0][position] for position in asked)):
+        if not tally or (state_positions and not any(tally[0][position] for position in state_positions)):
             continue
         counts, severity, starts_ns, offset_s = tally
         active, _, _, _, acknowledged = counts
         if incident is None:
-            stage = 0 if active or acknowledged else 1
+            is_quiet = not (active or acknowledged)
+            stage = 1 if is_quiet else 0
         elif active:
             stage = stories.stage_at_worst(incident)
         else:
@@ -163,7 +165,7 @@ def _first_rows(heap: list[_Row], page: SummaryPage, stories: Stories) -> Genera
 
 
 def _alerts_of(worst: WorstAlerts) -> Generator[None, None, bytes]:
-    """Return the JSON members with the worst alerts of a group, and with what mutes how many of its alerts."""
+    """Return the JSON fields with the worst alerts of a group, and with what mutes how many of its alerts."""
     while not worst.look():
         yield
     portions = []
@@ -178,39 +180,42 @@ def _alerts_of(worst: WorstAlerts) -> Generator[None, None, bytes]:
 
 
 def _most(counts: dict[str, int]) -> bytes:
-    most = sorted(counts.items(), key=lambda item: (-item[1], item[0]))[:MUTES_SHOWN]
+    most = sorted(counts.items(), key=lambda pair: (-pair[1], pair[0]))[:MUTES_SHOWN]
     return _json(dict(most))
 
 
 def _following(rows: list[_Row], limit: int) -> bytes:
     """Return the cursor of the next page, or null on the last page."""
-    return json_text(str(GroupPlace(*rows[limit - 1][:4]))) if len(rows) > limit else b"null"
+    return json_text(str(GroupSortKey(*rows[limit - 1][:4]))) if len(rows) > limit else b"null"
 
 
-def _receivers_taken(wanted: AlertFilter) -> Callable[[str], bool]:
+def _receivers_taken(selection: AlertFilter) -> Callable[[str], bool]:
     """Return a predicate for the wanted receivers, which evaluates the filter once for each."""
-    takes = wanted.takes_receivers
+    takes = selection.takes_receivers
     return lru_cache(None)(lambda name: takes is None or takes((name,)))
 
 
 def _all_shown(
     summary: SummaryWriter, rows: list[_Row], sources: SummarySources, stories: Stories
 ) -> Generator[object, None, list[bytes]]:
-    shown, silences = [], sources.silences
+    shown = []
+    silences = sources.silences
     routes = sources.dispatcher.root.walk() if sources.dispatcher else ()
     asked_labels = {matcher.name for route in routes for matcher in route.matchers}
     summary.begin()
     for row in rows:
-        part = row.incident if row.incident is not None and row.incident.without else None
+        is_part = row.incident is not None and row.incident.without
+        part = row.incident if is_part else None
         parting = sorted({name for route in part.without for name in route.asked_labels}) if part else ()
-        while (shared := summary.compare(row.group.rows, part.spots if part else None, parting)) is None:
+        spots = part.spots if part else None
+        while (shared := summary.compare(row.group.rows, spots, parting)) is None:
             yield None
             summary.begin()
         text = _shown(row, shared or _NOTHING_SHARED)
-        more: dict[str, object] = {}
+        extra_fields: dict[str, object] = {}
         if part is not None:
-            more["without"] = sorted(route.public_id for route in part.without)
-            more["routedBy"] = {
+            extra_fields["without"] = sorted(route.public_id for route in part.without)
+            extra_fields["routedBy"] = {
                 name: sorted(values)
                 for name, values in summary.values_by_name.items()
                 if 0 < len(values) <= _ROUTED_VALUES_MAX
@@ -218,12 +223,12 @@ def _all_shown(
         elif shared and row.incident is not None:
             common = json.loads(shared[0])
             if names := asked_labels.intersection(common):
-                more["routedBy"] = {name: [common[name]] for name in sorted(names)}
+                extra_fields["routedBy"] = {name: [common[name]] for name in sorted(names)}
         if shared and (varying := _varying(summary.examples, json.loads(shared[2]))):
-            more["varying"] = varying
+            extra_fields["varying"] = varying
         if active := silences.active(tuple(summary.acknowledgements)):
-            more["acknowledgement"] = _latest(silences.stored(active))
-        shown.append(_with_members(text, more))
+            extra_fields["acknowledgement"] = _latest(silences.stored(active))
+        shown.append(_with_fields(text, extra_fields))
     for number, row in enumerate(rows):
         if row.incident is None:
             alerts = ActiveAlerts(row.counts[0], -row.age_ns)
@@ -231,12 +236,12 @@ def _all_shown(
         else:
             receivers = yield from stories.receivers(row.incident)
             delivery = {"stage": IncidentStage(row.stage).name.lower(), "receivers": receivers}
-        shown[number] = _with_members(shown[number], delivery)
+        shown[number] = _with_fields(shown[number], delivery)
     return shown
 
 
-def _with_members(json_object: bytes, members: Mapping[str, object]) -> bytes:
-    return b"%b,%b" % (json_object[:-1], _json(members)[1:]) if members else json_object
+def _with_fields(json_object: bytes, fields: Mapping[str, object]) -> bytes:
+    return b"%b,%b" % (json_object[:-1], _json(fields)[1:]) if fields else json_object
 
 
 def _json(value: object) -> bytes:
@@ -252,33 +257,39 @@ def _varying(examples: Sequence[Mapping[str, str]], names: Iterable[str]) -> dic
     """Choose among the names the label that tells the alerts apart best, and give its values in the examples."""
     values = {
         name: sorted(
-            {one[name] for one in examples if 0 < len(one.get(name, "")) <= _VALUE_CHARS_MAX},
+            {labels[name] for labels in examples if 0 < len(labels.get(name, "")) <= _VALUE_CHARS_MAX},
             key=_shortest_first,
         )
         for name in names
         if name not in ("alertname", "severity")
     }
     usable = [
-        name for name in (*_PLACES, *sorted(values, key=lambda it: -len(values[it]))) if values.get(name)
+        name
+        for name in (*_LOCATING_LABELS, *sorted(values, key=lambda name: -len(values[name])))
+        if values.get(name)
     ]
     return {"name": usable[0], "values": values[usable[0]]} if usable else None
 
 
 def _latest(acknowledgements: Iterable[Silence]) -> dict[str, object]:
     """Who has acknowledged last and since when, with all authors and the first deadline of any of them."""
-    found = sorted(acknowledgements, key=lambda silence: (silence.starts_at_ns, silence.id), reverse=True)
-    latest = found[0]
-    commented = next((silence for silence in found if silence.comment not in ("", NO_COMMENT)), None)
-    return {
+    newest_first = sorted(
+        acknowledgements, key=lambda silence: (silence.starts_at_ns, silence.id), reverse=True
+    )
+    latest = newest_first[0]
+    commented = next((silence for silence in newest_first if silence.comment not in ("", NO_COMMENT)), None)
+    fields: dict[str, object] = {
         "silenceID": latest.id,
-        "silenceIDs": [silence.id for silence in found],
+        "silenceIDs": [silence.id for silence in newest_first],
         "createdBy": latest.created_by,
         "comment": latest.comment,
         "since": format_ms(Time(latest.acknowledged_at_ns)),
-        "endsAt": format_ms(Time(min(one.ends_at_ns for one in found))),
-        "authors": sorted({one.created_by for one in found}),
-        **({"lastComment": {"by": commented.created_by, "text": commented.comment}} if commented else {}),
+        "endsAt": format_ms(Time(min(silence.ends_at_ns for silence in newest_first))),
+        "authors": sorted({silence.created_by for silence in newest_first}),
     }
+    if commented:
+        fields["lastComment"] = {"by": commented.created_by, "text": commented.comment}
+    return fields
 
 
 def _shown(row: _Row, shared: tuple[bytes, ...]) -> bytes:
@@ -304,26 +315,26 @@ def _shown(row: _Row, shared: tuple[bytes, ...]) -> bytes:
 def _total(summary: SummaryWriter, severities: list[str], groups: int, unprocessed: int) -> bytes:
     """The numbers for all pages together: alerts by severity, the worst first."""
     by_severity = [(severity, summary.total(number)) for number, severity in enumerate(severities)]
-    by_severity.sort(key=lambda item: (-rank_of(item[0]), item[0]))
+    by_severity.sort(key=lambda pair: (-rank_of(pair[0]), pair[0]))
     counts = tuple(map(sum, zip(*(total for _, total in by_severity), strict=True)))
     shown = b",".join(
         b'{"severity":%b,"alerts":%b}' % (json_text(severity), _counts(total))
         for severity, total in by_severity
         if any(total)
     )
-    more = b',"unprocessed":%d' % unprocessed if unprocessed else b""
+    extra_fields = b',"unprocessed":%d' % unprocessed if unprocessed else b""
     if summary.left_out_count:
-        more += b',"heartbeats":%d' % summary.left_out_count
-    return b'{"groups":%d,"alerts":%b,"severities":[%b]%b}' % (groups, _counts(counts), shown, more)
+        extra_fields += b',"heartbeats":%d' % summary.left_out_count
+    return b'{"groups":%d,"alerts":%b,"severities":[%b]%b}' % (groups, _counts(counts), shown, extra_fields)
 
 
 def _counts(counts: tuple[int, ...]) -> bytes:
-    active, silenced, inhibited, muted, count = counts
-    more = b',"acknowledged":%d' % count if count else b""
+    active, silenced, inhibited, muted, acknowledged = counts
+    extra_fields = b',"acknowledged":%d' % acknowledged if acknowledged else b""
     return b'{"active":%d,"silenced":%d,"inhibited":%d,"muted":%d%b}' % (
         active,
         silenced,
         inhibited,
         muted,
-        more,
+        extra_fields,
     )

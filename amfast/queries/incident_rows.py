@@ -44,8 +44,12 @@ def incident_rows(
 
     @cache
     def drawbacks(route: Route) -> tuple[bool, ...]:
-        """A log of everything may have a group for each alert or one for all, and a lead may serve many teams."""
-        pipeline, options = pipeline_of(route), route.options
+        """What speaks against a route's group as a row, the weightiest first.
+
+        A log of everything may have a group for each alert or one for all, and a lead may serve many teams.
+        """
+        pipeline = pipeline_of(route)
+        options = route.options
         escalates = pipeline is not None and pipeline.min_age_ns > 0
         return pipeline is None, escalates, options.group_by_all, "alertname" not in options.group_by
 
@@ -62,8 +66,9 @@ def incident_rows(
     for looked_at, spot in enumerate(spots, 1):
         if looked_at % STEP_ITEMS == 0:
             yield
-        of_spot = [groups[members] for members in spot if members in groups]
-        if candidates := of_spot if len(of_spot) == 1 else list(filter(size, of_spot)):
+        of_spot = [groups[group_rows] for group_rows in spot if group_rows in groups]
+        candidates = of_spot if len(of_spot) == 1 else list(filter(size, of_spot))
+        if candidates:
             chosen = candidates[0] if len(candidates) == 1 else choose(candidates)
             rows.setdefault(chosen, IncidentRow(chosen, {}, set())).spots[spot] = of_spot
     yield from _merge_into_wider_rows(rows)
@@ -91,12 +96,12 @@ def _mark_parts(rows: Mapping[Group, IncidentRow]) -> Generator[None, None, None
 
 def _wider_row(row: IncidentRow, rows: Mapping[Group, IncidentRow]) -> IncidentRow | None:
     """Find another row that shows all alerts of this one under the same labels, and not as muted if they are not."""
-    for other in next(iter(row.spots.values())):
-        if other is row.group or other not in rows or other.labels != row.group.labels:
+    for candidate in next(iter(row.spots.values())):
+        if candidate is row.group or candidate not in rows or candidate.labels != row.group.labels:
             continue
-        if row.group.route.asked_labels - other.route.asked_labels - {"severity", *other.labels}:
+        if row.group.route.asked_labels - candidate.route.asked_labels - {"severity", *candidate.labels}:
             continue  # The wider group may have the alerts of other teams, which one tap would then acknowledge.
-        would_mute = other.rows.muted_by and not row.group.rows.muted_by
-        if not would_mute and all(other in of_spot for of_spot in row.spots.values()):
-            return rows[other]
+        would_mute = candidate.rows.muted_by and not row.group.rows.muted_by
+        if not would_mute and all(candidate in of_spot for of_spot in row.spots.values()):
+            return rows[candidate]
     return None

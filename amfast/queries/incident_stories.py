@@ -21,6 +21,7 @@ from amfast.model.timestamp import Time, format_ms
 from amfast.notify.delivery import Delivery
 from amfast.notify.failing import failing
 from amfast.notify.failure_log import error_before_end, logged_outage
+from amfast.notify.log_keys import key_of_integration
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.writer import writer_of
 from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered, why_late
@@ -77,14 +78,15 @@ class Stories:
         self._summary = summary
         self._loaded_us = dispatcher.loaded_us if dispatcher else 0
         self._deliveries = deliveries
+        pipelines = dispatcher.pipelines() if dispatcher else {}
         self._pipelines = {
             receiver: pipeline
-            for receiver, pipeline in (dispatcher.pipelines().items() if dispatcher else ())
+            for receiver, pipeline in pipelines.items()
             if isinstance(pipeline, Pipeline) and pipeline.deliveries
         }
         self._errors: dict[Delivery, tuple[str, str]] = {}
         """Each error, with the key of the group that has got it if that is known."""
-        self._told: dict[Group, dict[str, _ReceiverStory]] = {}
+        self._stories_by_row: dict[Group, dict[str, _ReceiverStory]] = {}
 
     def pipeline_of(self, route: Route) -> Pipeline | None:
         """A receiver without integrations has none."""
@@ -97,10 +99,13 @@ class Stories:
             for group in groups:
                 if (pipeline := self._pipelines.get(group.rows.receiver)) is None:
                     continue
-                for delivery in pipeline.deliveries if group.is_flushing or group.has_failed else ():
-                    if self._error(pipeline, group, delivery) or why_late(pipeline, group, delivery):
-                        return IncidentStage.UNDELIVERED
-                for delivery in pipeline.deliveries if pipeline.min_age_ns else ():
+                if group.is_flushing or group.has_failed:
+                    for delivery in pipeline.deliveries:
+                        if self._error(pipeline, group, delivery) or why_late(pipeline, group, delivery):
+                            return IncidentStage.UNDELIVERED
+                if not pipeline.min_age_ns:
+                    continue
+                for delivery in pipeline.deliveries:
                     entry = pipeline.context.nflog.peek(delivery.key_of(group.key, group.rows.receiver))
                     if entry is not None and (entry.firing or entry.resolved):
                         stage = IncidentStage.ESCALATED
@@ -119,11 +124,11 @@ class Stories:
         return IncidentStage.UNACKNOWLEDGED
 
     def receivers(self, row: IncidentRow) -> Generator[object, None, list[dict[str, object]]]:
-        """The member ``receivers`` of a row (docs/api.md, Incidents)."""
+        """The field ``receivers`` of a row (docs/api.md, Incidents)."""
         receivers = []
         for name, story in (yield from self._stories(row)).items():
             pipeline = story.pipeline
-            members: dict[str, object] = {
+            fields: dict[str, object] = {
                 "name": name,
                 "groups": sorted(group.id for group in story.groups)[:_GROUPS_NAMED],
                 "notifiedAt": _written(story.notified_ns),
@@ -134,19 +139,19 @@ class Stories:
             }
             if pipeline.fallback is not None and story.fallback_ns:
                 fallback = pipeline.fallback.settings.receiver
-                members["fallback"] = {"name": fallback, "notifiedAt": _written(story.fallback_ns)}
+                fields["fallback"] = {"name": fallback, "notifiedAt": _written(story.fallback_ns)}
             if pipeline.min_age_ns:
-                members["minAge"] = format_duration(pipeline.min_age_ns)
-                members["escalatesAt"] = _written((yield from self._escalation_ns(story)))
+                fields["minAge"] = format_duration(pipeline.min_age_ns)
+                fields["escalatesAt"] = _written((yield from self._escalation_ns(story)))
             if all(mutes := [group.rows.muted_by for group in story.groups]):
-                members["mutedBy"] = sorted(set[str]().union(*mutes))
-            receivers.append({key: value for key, value in members.items() if value})
+                fields["mutedBy"] = sorted(set[str]().union(*mutes))
+            receivers.append({key: value for key, value in fields.items() if value})
         return receivers
 
     def _stories(self, row: IncidentRow) -> Generator[None, None, dict[str, _ReceiverStory]]:
-        if row.group in self._told:
-            return self._told[row.group]
-        stories = self._told[row.group] = {}
+        if row.group in self._stories_by_row:
+            return self._stories_by_row[row.group]
+        stories = self._stories_by_row[row.group] = {}
         for group, alerts in (yield from self._alerts_by_group(row)).items():
             if (pipeline := self.pipeline_of(group.route)) is not None:
                 self._add(stories.setdefault(group.rows.receiver, _ReceiverStory(pipeline)), group, alerts)
@@ -159,7 +164,7 @@ class Stories:
             yield
         by_group: dict[Group, _RowAlerts] = defaultdict(lambda: _RowAlerts({}, {}))
         # Each node finds the spots in another order, which must not change the order of the receivers.
-        for spot, groups in sorted(row.spots.items(), key=lambda item: (-len(item[1]), item[1][0].route.id)):
+        for spot, groups in sorted(row.spots.items(), key=lambda pair: (-len(pair[1]), pair[1][0].route.id)):
             for group in groups:
                 by_group[group].active.update(by_spot[spot].active)
                 by_group[group].acknowledged.update(by_spot[spot].acknowledged)
@@ -167,29 +172,33 @@ class Stories:
         return by_group
 
     def _add(self, story: _ReceiverStory, group: Group, alerts: _RowAlerts) -> None:
-        pipeline, began_ns = story.pipeline, alerts.active | alerts.acknowledged
+        pipeline = story.pipeline
+        began_ns = alerts.active | alerts.acknowledged
+        may_be_unlisted = began_ns if pipeline.min_age_ns else alerts.acknowledged
         story.groups[group] = alerts
         for delivery in pipeline.deliveries:
             notified, at_ns = _notified(pipeline, group, delivery, began_ns)
             story.notified |= notified
-            if unlisted := (began_ns if pipeline.min_age_ns else alerts.acknowledged).keys() - notified:
+            if unlisted := may_be_unlisted.keys() - notified:
                 self._add_unlisted(story, group, delivery, {hashed: began_ns[hashed] for hashed in unlisted})
             story.notified_ns = max(story.notified_ns, at_ns)
             if alerts.active and (reason := self._why_late(pipeline, group, delivery, alerts, notified)):
                 story.undelivered[delivery] = reason
-        for delivery in pipeline.fallback.deliveries if pipeline.fallback else ():
-            story.fallback_ns = max(story.fallback_ns, _notified(pipeline, group, delivery, began_ns)[1])
+        if pipeline.fallback:
+            for delivery in pipeline.fallback.deliveries:
+                story.fallback_ns = max(story.fallback_ns, _notified(pipeline, group, delivery, began_ns)[1])
 
     def _add_unlisted(
         self, story: _ReceiverStory, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
     ) -> None:
         """Sort the alerts that an integration's entry lacks into those sent earlier and those never sent."""
-        pipeline, integration, receiver = story.pipeline, delivery.integration, group.rows.receiver
+        pipeline = story.pipeline
+        integration = delivery.integration
+        receiver = group.rows.receiver
         entry = pipeline.context.nflog.peek(delivery.key_of(group.key, receiver))
         # An alert that the entry has as firing is only unlisted if that was an earlier incident.
-        earlier = delivery.last_words(group.key, receiver, began_ns).keys() - (
-            () if entry is None else entry.firing
-        )
+        firing = () if entry is None else entry.firing
+        earlier = delivery.last_words(group.key, receiver, began_ns).keys() - firing
         story.earlier |= earlier
         if pipeline.min_age_ns:
             return
@@ -199,7 +208,8 @@ class Stories:
 
     def _unsent_since_ns(self, pipeline: Pipeline, group: Group, delivery: Delivery) -> int:
         """The time since which an integration has certainly got nothing of a group."""
-        context, key = pipeline.context, delivery.key_of(group.key, group.rows.receiver)
+        context = pipeline.context
+        key = delivery.key_of(group.key, group.rows.receiver)
         if (entry := context.nflog.peek(key)) is not None:
             return entry.timestamp_ns
         # An entry may have been written under another key before a reload, or have expired after the repeat interval.
@@ -214,12 +224,15 @@ class Stories:
         """Say why an integration lacks what is due for a row; empty if nothing is late."""
         if group.flushed_us is None or not (group.is_flushing or group.has_failed):
             return ""
-        reason, clock = why_late(pipeline, group, delivery), pipeline.context.clock
+        reason = why_late(pipeline, group, delivery)
+        clock = pipeline.context.clock
         lacking_ns = min(map(alerts.active.__getitem__, alerts.active.keys() - notified), default=None)
         flushed_ns = _flushed_ns(clock, group.flushed_us)
         if lacking_ns is None:
-            nflog, key = pipeline.context.nflog, delivery.key_of(group.key, group.rows.receiver)
-            entry, outage = nflog.peek(key), logged_outage(nflog, key)
+            nflog = pipeline.context.nflog
+            key = delivery.key_of(group.key, group.rows.receiver)
+            entry = nflog.peek(key)
+            outage = logged_outage(nflog, key)
             sent_ns = 0 if entry is None else entry.timestamp_ns
             if not group.rows.muted_by and flushed_ns - sent_ns > group.route.options.repeat_interval_ns:
                 return reason or self._error(pipeline, group, delivery)
@@ -229,13 +242,16 @@ class Stories:
             has_peer_failed = (
                 outage is not None and outage.group_key == group.key and outage.since_ns > sent_ns
             )
-            return reason or (self._error(pipeline, group, delivery) if has_peer_failed else "")
+            if has_peer_failed and not reason:
+                reason = self._error(pipeline, group, delivery)
+            return reason
         due_ns = lacking_ns + pipeline.min_age_ns
         if reason:
             return reason if due_ns <= clock.now_ns() else ""
         # A node that still waits for its turn knows from the log that its peer has failed.
         is_held = group.rows.muted_by or (pipeline.min_age_ns and not group.escalation.has_begun)
-        return "" if is_held or due_ns > flushed_ns else self._error(pipeline, group, delivery)
+        is_due = not is_held and due_ns <= flushed_ns
+        return self._error(pipeline, group, delivery) if is_due else ""
 
     def _is_shared(self, group: Group, alerts: _RowAlerts) -> bool:
         """Whether a group has active alerts besides these."""
@@ -245,10 +261,15 @@ class Stories:
     def _error(self, pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
         """The error of an integration that is failing at any node."""
         if delivery not in self._errors:
-            context, name = pipeline.context, delivery.key_of("", group.rows.receiver)[1:]
+            context = pipeline.context
+            name = delivery.key_of("", group.rows.receiver)[1:]
             failure = failing(context.nflog, name, delivery.attempts, context.clock)
-            error, outage = failure.error if failure else "", logged_outage(context.nflog, (b"", *name))
-            self._errors[delivery] = error, outage.group_key if outage and outage.error == error else ""
+            error = failure.error if failure else ""
+            outage = logged_outage(context.nflog, key_of_integration(name))
+            failed_group = ""
+            if outage and outage.error == error:
+                failed_group = outage.group_key
+            self._errors[delivery] = error, failed_group
         error, group_key = self._errors[delivery]
         if not error:
             return _error_of_peer(pipeline, group, delivery)
@@ -256,8 +277,10 @@ class Stories:
 
     def _escalation_ns(self, story: _ReceiverStory) -> Generator[object, None, int | None]:
         """Forecast when a lead gets the first of the active alerts that it lacks."""
+        if story.undelivered:
+            return None
         oldest: dict[Group, tuple[int, int]] = {}
-        for group, alerts in () if story.undelivered else story.groups.items():
+        for group, alerts in story.groups.items():
             if lacking := alerts.active.keys() - story.notified:
                 alert_hash = min(lacking, key=alerts.active.__getitem__)
                 oldest[group] = alerts.active[alert_hash], alert_hash
@@ -284,7 +307,8 @@ def _error_of_peer(pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
     entry = nflog.peek(key)
     # The peer's flush may have begun up to one interval before this node's.
     earliest_ns = _flushed_ns(clock, group.flushed_us) - group.route.options.group_interval_ns
-    return error_before_end(nflog, key, max(earliest_ns, 0 if entry is None else entry.timestamp_ns))
+    sent_ns = 0 if entry is None else entry.timestamp_ns
+    return error_before_end(nflog, key, max(earliest_ns, sent_ns))
 
 
 def _flushed_ns(clock: Clock, flushed_us: int) -> int:
@@ -295,7 +319,8 @@ def _notified(
     pipeline: Pipeline, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
 ) -> tuple[set[int], int]:
     """Those of the alerts whose present incidents an integration has got, and when it last has; 0 if never."""
-    context, key = pipeline.context, delivery.key_of(group.key, group.rows.receiver)
+    context = pipeline.context
+    key = delivery.key_of(group.key, group.rows.receiver)
     if not began_ns or (entry := context.nflog.peek(key)) is None:
         return set(), 0
     notified = began_ns.keys() & entry.firing
@@ -307,7 +332,8 @@ def _notified(
                 began_ns[alert_hash], 0, entry.timestamp_ns, context.started_ns
             )
         }
-    return notified, writer_of(entry).at_ns if notified else 0
+    at_ns = writer_of(entry).at_ns if notified else 0
+    return notified, at_ns
 
 
 def _written(time_ns: int | None) -> str:

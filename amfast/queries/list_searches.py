@@ -45,7 +45,13 @@ class ListSearches:
     def matching(self, labels: Labels, key: int) -> tuple[str, ...] | None:
         """The silences that match, or None if a search has to be awaited first."""
         if key in self._silenced_so_far:
-            return tuple([one for one in self._silenced_so_far[key] if one in self._mutes.silences.index])
+            return tuple(
+                [
+                    silence_id
+                    for silence_id in self._silenced_so_far[key]
+                    if silence_id in self._mutes.silences.index
+                ]
+            )
         try:
             return self._mutes.silences.matching(labels, key, Budget())
         except OverBudgetError:
@@ -53,9 +59,9 @@ class ListSearches:
             return None
 
     async def _search_silences(self, labels: Labels, key: int) -> None:
-        found, is_known = await self._mutes.silences.search(labels, key, self._deadline())
+        silence_ids, is_known = await self._mutes.silences.search(labels, key, self._deadline())
         if not is_known:
-            self._silenced_so_far[key] = found
+            self._silenced_so_far[key] = silence_ids
             self.unknown.add(key)
 
     def inhibiting(self, labels: Labels, key: int, row: int) -> tuple[str, ...] | None:
@@ -91,8 +97,8 @@ class FilterTest:
 
     def __call__(self, value: str) -> bool | None:
         """Whether a value fulfils the matcher, or None if :meth:`search` has to be awaited first."""
-        if self._results and (found := self._results.pop((hash(value), len(value)), None)) is not None:
-            return found
+        if self._results and (is_match := self._results.pop((hash(value), len(value)), None)) is not None:
+            return is_match
         try:  # One step of a listing tries hundreds of values.
             return self._matcher.matches_filter({self._matcher.name: value}, Budget(QUICK_STEPS // 5))
         except OverBudgetError:

@@ -66,30 +66,39 @@ class Mutes:
 
     @property
     def silences_version(self) -> int:
-        """Changes when a silence came, went or changed."""
+        """Changes when a silence came, went or changed.
+
+        Compiled listings read this before they use the marks, and rely on it to bring those up to date.
+        """
         version = self.silences.version + 1
         if version != self._silences_seen:
-            self._silences_seen = version
-            index, known = self.silences.index, self._silences_everywhere
-            changes = index.changed_since(self._silences_index_seen)
-            if changes is None:
-                self._watch(SILENCE_ANCHOR, index)
-            else:
-                self._watch_more(SILENCE_ANCHOR, *changes)
-            came = [] if changes is None else changes[0]
-            tests: list[tuple[str, Callable[[str], bool]]] = [
-                (name, partial(may_match, one)) for name, one in came if not isinstance(one, str)
-            ]
-            if (
-                index.tries_always
-                or not index.patterns
-                or changes is None
-                or not (isinstance(known, CandidatePairs) and known.add(tests))
-            ):
-                self._silences_everywhere = found = _unmarked(index)
-                self._table.silence_pairs = found if isinstance(found, CandidatePairs) else None
-            self._silences_index_seen = index.changes
+            self._update_silence_marks()
         return version
+
+    def _update_silence_marks(self) -> None:
+        """Have the table mark the pairs that the silences ask for now."""
+        version = self.silences.version + 1
+        if version == self._silences_seen:
+            return
+        self._silences_seen = version
+        index = self.silences.index
+        changes = index.changed_since(self._silences_index_seen)
+        if changes is None:
+            self._watch(SILENCE_ANCHOR, index)
+        else:
+            self._watch_more(SILENCE_ANCHOR, *changes)
+        came = [] if changes is None else changes[0]
+        tests: list[tuple[str, Callable[[str], bool]]] = [
+            (name, partial(may_match, pattern)) for name, pattern in came if not isinstance(pattern, str)
+        ]
+        # New patterns are added to the candidate pairs where that is possible. Otherwise those are made anew.
+        candidates = self._silences_everywhere
+        can_extend = changes is not None and not index.tries_always and bool(index.patterns)
+        is_extended = can_extend and isinstance(candidates, CandidatePairs) and candidates.add(tests)
+        if not is_extended:
+            self._silences_everywhere = unmarked = _unmarked(index)
+            self._table.silence_pairs = unmarked if isinstance(unmarked, CandidatePairs) else None
+        self._silences_index_seen = index.changes
 
     @property
     def silences_everywhere(self) -> bool | CandidatePairs:
@@ -102,7 +111,7 @@ class Mutes:
 
     def silence_marks(self) -> int:
         """The marks of which an alert has one if a silence may mute it now."""
-        _ = self.silences_version  # brings the marks up to date
+        self._update_silence_marks()
         return ALL_MARKS if self._silences_everywhere is True else SILENCE_ANCHOR
 
     def inhibition_marks(self, inhibitor: Inhibitor) -> int:
@@ -118,7 +127,8 @@ class Mutes:
     @property
     def silences_in_force(self) -> dict[str, int]:
         """What summaries have cached about each silence. It is emptied when that may have changed."""
-        version, now_ns = self.silences.version, self._clock.now_ns()
+        version = self.silences.version
+        now_ns = self._clock.now_ns()
         since_ns, until_ns = self._in_force_between_ns
         if version != self._in_force_for or not since_ns <= now_ns < until_ns:
             self._in_force = {}
@@ -136,13 +146,13 @@ class Mutes:
         """Have the table report every alert that could inhibit others by these rules."""
         self._watched_for = inhibitor
         self._watch(SOURCE_ANCHOR, inhibitor.sources)
-        found = _unmarked(inhibitor.sources)
-        self._table.all_are_sources = found is not False
-        self._table.source_pairs = found if isinstance(found, CandidatePairs) else None
+        unmarked = _unmarked(inhibitor.sources)
+        self._table.all_are_sources = unmarked is not False
+        self._table.source_pairs = unmarked if isinstance(unmarked, CandidatePairs) else None
         self._watch(TARGET_ANCHOR, inhibitor.targets)
-        self._table.watch(TARGET_ANCHOR, (), ())  # other rules may ask for the same pairs
-        self._rules_everywhere = found = _unmarked(inhibitor.targets)
-        self._table.target_pairs = found if isinstance(found, CandidatePairs) else None
+        self._table.watch(TARGET_ANCHOR, (), ())  # Other rules may ask for the same pairs.
+        self._rules_everywhere = unmarked = _unmarked(inhibitor.targets)
+        self._table.target_pairs = unmarked if isinstance(unmarked, CandidatePairs) else None
 
     @property
     def rules_version(self) -> int:
@@ -150,9 +160,9 @@ class Mutes:
 
         Changes of single alerts are noted in their rows.
         """
-        is_settled = self.inhibitor.expire()
+        is_up_to_date = self.inhibitor.expire()
         seen = (self.inhibitor, self.inhibitor.forgotten)
-        if seen != self._rules_seen or not is_settled:
+        if seen != self._rules_seen or not is_up_to_date:
             self._rules_seen = seen
             self._rules_version += 1
             self.inhibitor.on_changed = partial(ask_rules_again, self._table)
@@ -183,10 +193,10 @@ class Mutes:
         All alerts that the same one inhibits get the same object, so that a list writes their status once. If there is
         a ``row``, the row is marked when the answer may change.
         """
-        found = self.inhibitor.verdict(labels, key, row=row, budget=budget)
-        if found is None:
+        verdict = self.inhibitor.verdict(labels, key, row=row, budget=budget)
+        if verdict is None:
             return ()
-        source = found[1].fingerprint
+        source = verdict[1].fingerprint
         answer = self._answers.get(source)
         if answer is None:
             if len(self._answers) >= STATUSES_REMEMBERED:
@@ -239,9 +249,12 @@ def _status_json(
     silenced_by: tuple[str, ...], inhibited_by: tuple[str, ...], muted_by: tuple[str, ...], is_known: bool
 ) -> bytes:
     """The status of an alert as JSON. Whatever mutes an alert makes it suppressed."""
-    state = (
-        "suppressed" if silenced_by or inhibited_by or muted_by else "active" if is_known else "unprocessed"
-    )
+    if silenced_by or inhibited_by or muted_by:
+        state = "suppressed"
+    elif is_known:
+        state = "active"
+    else:
+        state = "unprocessed"
     return (
         f'{{"inhibitedBy":{_list_json(inhibited_by)},"mutedBy":{_list_json(muted_by)},'
         f'"silencedBy":{_list_json(silenced_by)},"state":"{state}"}}'

@@ -1,4 +1,4 @@
-"""Shares summaries among the many pages that ask for them. No answer lacks a change from before its request."""
+"""Shares summaries among the many browsers with the web UI. No answer lacks a change from before its request."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class SummaryCache:
     """Keeps the latest answer to each query. ``read_state`` returns a value that changes when a summary may change.
 
     Live requests are answered in rounds. All that have come since the last round share one look at the state, and one
-    answer for each query. So the work in a storm does not grow with the number of open pages.
+    answer for each query. So the work in a storm does not grow with the number of browsers.
     """
 
     def __init__(self, read_state: Callable[[], object], clock: Clock) -> None:
@@ -63,30 +63,35 @@ class SummaryCache:
         needed_look = self._looks + 1
         if is_live:
             await self._join_round()
-        kept = self._kept_for(query)
-        async with kept.lock:
+        summary = self._summary_for(query)
+        async with summary.lock:
             if self._looks < needed_look:
                 self._look()
-            is_recent = self._clock.monotonic_us() - kept.at_us < SUMMARY_KEPT_US
-            if kept.look < needed_look and not (is_recent and kept.state == self._state):
-                await self._compute(kept, summarize, is_live=is_live)
-            return kept.answer
+            is_recent = self._clock.monotonic_us() - summary.at_us < SUMMARY_KEPT_US
+            if summary.look < needed_look and not (is_recent and summary.state == self._state):
+                await self._compute(summary, summarize, is_live=is_live)
+            return summary.answer
 
-    def _kept_for(self, query: str) -> _Summary:
-        kept = self._summaries[query] = self._summaries.pop(query) if query in self._summaries else _Summary()
+    def _summary_for(self, query: str) -> _Summary:
+        summary = self._summaries.pop(query) if query in self._summaries else _Summary()
+        self._summaries[query] = summary
         if len(self._summaries) > SUMMARIES_KEPT:
             del self._summaries[next(iter(self._summaries))]
-        return kept
+        return summary
 
     def _look(self) -> None:
         self._state = self._read_state()
         self._looks += 1
 
-    async def _compute(self, kept: _Summary, summarize: Summarize, *, is_live: bool) -> None:
+    async def _compute(self, summary: _Summary, summarize: Summarize, *, is_live: bool) -> None:
         async with self._computing:
-            look, state, began_us = self._looks, self._state, self._clock.monotonic_us()
-            kept.answer = await summarize(kept.passing, state)
-            kept.look, kept.state, kept.at_us = look, state, began_us
+            look = self._looks
+            state = self._state
+            began_us = self._clock.monotonic_us()
+            summary.answer = await summarize(summary.passing, state)
+            summary.look = look
+            summary.state = state
+            summary.at_us = began_us
             if is_live:
                 self._round_work_us += self._clock.monotonic_us() - began_us
 
@@ -97,7 +102,8 @@ class SummaryCache:
         await begun.wait()
 
     def _begin_when_rested(self, begun: asyncio.Event) -> None:
-        now_us, work_us = self._clock.monotonic_us(), self._round_work_us
+        now_us = self._clock.monotonic_us()
+        work_us = self._round_work_us
         rest_us = min(max(REST_FACTOR * work_us, REST_MIN_US), REST_MAX_US)
         left_us = self._round_began_us + work_us + rest_us - now_us
         if self._computing.locked() and now_us - self._round_began_us < REST_MAX_US:
@@ -105,5 +111,7 @@ class SummaryCache:
         if left_us > 0:
             self._clock.call_later(left_us / 1e6, lambda: self._begin_when_rested(begun))
         else:
-            self._next_round, self._round_began_us, self._round_work_us = None, now_us, 0
+            self._next_round = None
+            self._round_began_us = now_us
+            self._round_work_us = 0
             begun.set()
