@@ -51,22 +51,22 @@ class ClusterAnswers:
     # Explanations
 
     async def explain(self, matchers: Sequence[Matcher], limit: int) -> dict[str, object]:
-        """Return the members ``alerts``, ``total`` and ``cluster`` of the API's answer."""
-        others, unasked = self._members.others()
-        requests = dict.fromkeys(others, (specs_of(matchers), limit))
+        """Return the fields ``alerts``, ``total`` and ``cluster`` of the API's answer."""
+        peers, unasked = self._members.others()
+        requests = dict.fromkeys(peers, (specs_of(matchers), limit))
         (total, alerts), (views, unanswered) = await asyncio.gather(
             self._explain(matchers, limit), self._members.ask_each(_EXPLAIN, requests)
         )
         unasked += unanswered
         name = self._members.name
-        own = explained.View(total, list(alerts))
+        own_view = explained.View(total, list(alerts))
         # Members answer without the history, so this node looks up the ended alerts that only they still have.
-        for labels in explained.ended_elsewhere(own, views)[:_LOOKED_UP_MAX]:
+        for labels in explained.ended_elsewhere(own_view, views)[:_LOOKED_UP_MAX]:
             exact = [Matcher(MatchType.EQUAL, *label) for label in labels.items()]
             count, remembered = await self._explain(exact, 1)
             if not count:
-                own.alerts.extend(remembered)
-        total, merged = explained.merged(name, own, views, matchers, limit)
+                own_view.alerts.extend(remembered)
+        total, merged = explained.merged(name, own_view, views, matchers, limit)
         return {"alerts": merged, "cluster": coverage(name, [name, *views], unasked), "total": total}
 
     async def _serve_explain(self, request: tuple[Any, int]) -> explained.View:
@@ -80,44 +80,52 @@ class ClusterAnswers:
 
     async def integrations(self) -> tuple[Mapping[str, Sequence[IntegrationStatus]], Sequence[Unasked]]:
         """Return each receiver's integrations with the attempt that matters most in the cluster."""
-        theirs, unasked = await self._statuses_of_others()
-        found = {
-            receiver: [self._foremost(receiver, own, theirs) for own in self._status.integrations(receiver)]
+        peer_statuses, unasked = await self._statuses_of_others()
+        by_receiver = {
+            receiver: [
+                self._foremost(receiver, own_status, peer_statuses)
+                for own_status in self._status.integrations(receiver)
+            ]
             for receiver, _ in self._status.receivers()
         }
-        return found, sorted(unasked)
+        return by_receiver, sorted(unasked)
 
     async def _statuses_of_others(self) -> tuple[dict[str, _Statuses], list[Unasked]]:
-        others, unasked = self._members.others()
+        peers, unasked = self._members.others()
         now_us = self._clock.monotonic_us()
-        asking = {node: self._asking[node] for node in others if node in self._asking}
-        for node in others:
+        asking = {node: self._asking[node] for node in peers if node in self._asking}
+        for node in peers:
             if node not in asking or asking[node][1].done():
                 asking[node] = now_us, asyncio.create_task(self._members.ask_each(_DELIVERIES, {node: None}))
         self._asking = asking
-        theirs: dict[str, _Statuses] = {}
+        peer_statuses: dict[str, _Statuses] = {}
         for node, (began_us, task) in asking.items():
             if (left_s := PATIENCE_S - (self._clock.monotonic_us() - began_us) / 1e6) > 0:
                 await asyncio.wait([task], timeout=left_s)
             if task.done():
                 statuses, unanswered = task.result()
-                theirs |= statuses
+                peer_statuses |= statuses
                 unasked += unanswered
             else:
                 unasked.append(Unasked(node, f"it has not answered within {PATIENCE_S} s"))
-        return theirs, unasked
+        return peer_statuses, unasked
 
     def _foremost(
-        self, receiver: str, own: IntegrationStatus, theirs: Mapping[str, Mapping[_Name, IntegrationStatus]]
+        self,
+        receiver: str,
+        own_status: IntegrationStatus,
+        peer_statuses: Mapping[str, Mapping[_Name, IntegrationStatus]],
     ) -> IntegrationStatus:
-        name = receiver, own.name, own.index
-        by_node = {node: its[name] for node, its in theirs.items() if name in its} | {self._members.name: own}
-        node, status = max(by_node.items(), key=lambda item: (_rank(item[1]), item[0]))
+        name = receiver, own_status.name, own_status.index
+        by_node = {node: statuses[name] for node, statuses in peer_statuses.items() if name in statuses} | {
+            self._members.name: own_status
+        }
+        node, status = max(by_node.items(), key=lambda pair: (_rank(pair[1]), pair[0]))
         if status.attempted_at_ns is not None and not status.is_from_log:
             status = replace(status, node=node)
         # An older member does not say since when an integration is failing.
-        since_ns = status.failing_since_ns or own.failing_since_ns
-        return replace(status, send_resolved=own.send_resolved, failing_since_ns=since_ns)
+        since_ns = status.failing_since_ns or own_status.failing_since_ns
+        return replace(status, send_resolved=own_status.send_resolved, failing_since_ns=since_ns)
 
     async def _serve_deliveries(self, _request: None) -> _Statuses:
         return {
@@ -149,15 +157,17 @@ def _rows_of(statuses: _Statuses) -> list[list[object]]:
 
 
 def _statuses_in(rows: Any) -> _Statuses:  # noqa: ANN401 - it is foreign JSON
-    found = {}
+    statuses = {}
     for receiver, *values in rows:
+        # A value that is null stays None.
         fields = {
             name: value and kind(value) for (name, kind), value in zip(_FIELDS.items(), values, strict=False)
         }
         status = IntegrationStatus(send_resolved=False, **fields)
+        # Ranking raises now what would otherwise fail after the statuses of all nodes are mixed.
         _rank(status)
-        found[receiver, status.name, status.index] = status
-    return found
+        statuses[receiver, status.name, status.index] = status
+    return statuses
 
 
 def _rank(status: IntegrationStatus) -> tuple[bool, int]:
@@ -166,7 +176,9 @@ def _rank(status: IntegrationStatus) -> tuple[bool, int]:
     The log has the time at which an attempt ended. The record of the node that made the attempt says more.
     """
     ended_ns = (status.attempted_at_ns or 0) + (status.took_ns or 0)
-    return status.is_failing, ended_ns - (NS if status.is_from_log else 0)
+    if status.is_from_log:
+        ended_ns -= NS
+    return status.is_failing, ended_ns
 
 
 _EXPLAIN: Final = private(

@@ -29,8 +29,9 @@ from amfast.model.labels import format_labels
 from amfast.model.metric import Measured
 from amfast.model.timestamp import NS
 from amfast.notify.delivery import Delivery
-from amfast.notify.failing import IntegrationName, named_integrations, untried_outage
+from amfast.notify.failing import named_integrations, untried_outage
 from amfast.notify.failure_log import SetAside
+from amfast.notify.log_keys import IntegrationName
 from amfast.notify.nflog import NotificationLog
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import RunInThread
@@ -45,6 +46,7 @@ _ERROR_CHARS_MAX: Final = 300
 _LABELS_CHARS_MAX: Final = 150
 _WARNING_CHARS_MAX: Final = 400
 _REPORT_BYTES_MAX: Final = 512 << 10
+_UNREADABLE: Final = "its report cannot be read"
 _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FIRST_FIELDS: Final = 10
@@ -116,7 +118,10 @@ class Health:
         # Reports have ages, which a wait for a silent member must not shift.
         asked_ns = self._clock.now_ns()
         members = await asyncio.gather(
-            *(self._ask(peer, name, address, at) for at, (name, address) in enumerate(peer.members()))
+            *(
+                self._ask(peer, name, address, position)
+                for position, (name, address) in enumerate(peer.members())
+            )
         )
         return with_settings(conclude(peer.name, asked_ns, members), peer.roster)
 
@@ -131,9 +136,12 @@ class Health:
         return MemberHealth(name, address, position, "answered", answer)
 
     async def _report(self) -> Report:
-        backlogs, missing_files = await self._in_force.backlogs(), await self.missing_files.look()
-        peer, now_us = self._peer, self._clock.monotonic_us()
-        absent = [] if peer is None else sorted(peer.absent(), key=lambda one: not one.is_missing)
+        backlogs = await self._in_force.backlogs()
+        missing_files = await self.missing_files.look()
+        peer = self._peer
+        now_us = self._clock.monotonic_us()
+        absent = [] if peer is None else sorted(peer.absent(), key=lambda absentee: not absentee.is_missing)
+        wrong_peer_files = () if peer is None else peer.wrong_files()
         return Report(
             version=__version__,
             config_hash=self._in_force.config.hash_of_both,
@@ -143,9 +151,13 @@ class Health:
             members=("",) if peer is None else tuple(name for name, _ in peer.members()),
             absent=tuple(
                 AbsentPeer(
-                    one.name, one.address, (now_us - one.since_us) // 1000, one.has_left, one.is_missing
+                    absentee.name,
+                    absentee.address,
+                    (now_us - absentee.since_us) // 1000,
+                    absentee.has_left,
+                    absentee.is_missing,
                 )
-                for one in absent[:LISTED_MAX]
+                for absentee in absent[:LISTED_MAX]
             ),
             failing_integrations=_of_each_service(list(self._failing_integrations())),
             failing_files=tuple(
@@ -163,9 +175,7 @@ class Health:
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
             flaws=_shortened(list(self._flaws())),
             templates=(self._in_force.templates_digest or "none",),
-            missing_files=_shortened(
-                [*missing_files, *self._access.wrong_files(), *(() if peer is None else peer.wrong_files())]
-            ),
+            missing_files=_shortened([*missing_files, *self._access.wrong_files(), *wrong_peer_files]),
             locked_out=_shortened(self._access.locked_out()),
             token_checksums=_shortened(self._access.token_checksums()),
         )
@@ -174,7 +184,7 @@ class Health:
         if self._sharing is not None:
             yield from ((name, why[:_ERROR_CHARS_MAX]) for name, why in self._sharing.peers().items() if why)
         elif self._peer is not None:
-            yield from ((one.name, SHARING_IS_OFF) for one in self._peer.roster.others())
+            yield from ((member.name, SHARING_IS_OFF) for member in self._peer.roster.others())
 
     def _dropping(self) -> Iterator[str]:
         if self._clock.now_ns() - self._limited_ns() < _REPEATED_NS:
@@ -189,11 +199,14 @@ class Health:
             )
 
     def _untried(self) -> Iterator[str]:
-        in_force, failing = self._in_force, self._in_force.failing()
+        in_force = self._in_force
+        failing = self._in_force.failing()
         for receiver in filter(in_force.is_used, (receiver.name for receiver in in_force.config.receivers)):
             for delivery in in_force.deliveries(receiver):
                 name = receiver, delivery.integration.kind, delivery.integration.index
-                for words, error in () if name in failing else _undelivered(in_force.nflog, name, delivery):
+                if name in failing:
+                    continue
+                for words, error in _undelivered(in_force.nflog, name, delivery):
                     yield (
                         f"{receiver}/{name[1]}[{name[2]}] {words}; "
                         f"amfast-tool receivers retest {receiver} tries it. The error was: {error}"
@@ -211,10 +224,8 @@ class Health:
     def _failing_integrations(self) -> Iterator[FailingIntegration]:
         for (receiver, kind, index), failure in self._in_force.failing().items():
             for_ms = max(self._clock.now_ns() - failure.since_ns, 0) // 1_000_000
-            error, service = (
-                failure.error[:_ERROR_CHARS_MAX],
-                self._in_force.service_of((receiver, kind, index)),
-            )
+            error = failure.error[:_ERROR_CHARS_MAX]
+            service = self._in_force.service_of((receiver, kind, index))
             yield FailingIntegration(receiver, f"{kind}[{index}]", error, for_ms, service)
 
 
@@ -223,16 +234,15 @@ def _undelivered(
 ) -> Iterator[tuple[str, str]]:
     """The failures of an integration that have ended without proof: the words for each, and its error."""
     if outage := untried_outage(nflog, name, delivery.attempts):
-        is_of_network = outage.set_aside is SetAside.CUT_OFF
-        why = (
-            "a node could reach neither it nor its peers"
-            if is_of_network
-            else "it failed with other settings"
-        )
+        if outage.set_aside is SetAside.CUT_OFF:
+            why = "a node could reach neither it nor its peers"
+        else:
+            why = "it failed with other settings"
         yield f"has delivered nothing since {why}", outage.error
     if doubt := delivery.attempts.doubt:
         yield doubt.words, doubt.outage.error
-    if addresses := delivery.failed_addresses.listed() if delivery.failed_addresses else ():
+    addresses = delivery.failed_addresses.listed() if delivery.failed_addresses else ()
+    if addresses:
         labels = format_labels(addresses[0].labels)[:_LABELS_CHARS_MAX]
         more = f", nor at {len(addresses) - 1} more" if addresses[1:] else ""
         yield f"has had no success at the address for {labels} since that failed{more}", addresses[0].error
@@ -241,8 +251,8 @@ def _undelivered(
 def _of_each_service(failing: Sequence[FailingIntegration]) -> tuple[FailingIntegration, ...]:
     """Cut the list so that the many integrations of one service do not crowd out the only one of another."""
     counters: dict[str, Iterator[int]] = defaultdict(count)
-    turns = [(next(counters[one.service]), place) for place, one in enumerate(failing)]
-    return tuple(failing[place] for place in sorted(place for _, place in sorted(turns)[:LISTED_MAX]))
+    turns = [(next(counters[integration.service]), index) for index, integration in enumerate(failing)]
+    return tuple(failing[index] for index in sorted(index for _, index in sorted(turns)[:LISTED_MAX]))
 
 
 def _shortened(lines: Sequence[str]) -> tuple[str, ...]:
@@ -255,8 +265,10 @@ def decode_report(data: bytes) -> Report:
 
     Raises ValueError.
     """
+    if len(data) > _REPORT_BYTES_MAX:
+        raise ValueError(_UNREADABLE)
     try:
-        values = json.loads(data if len(data) <= _REPORT_BYTES_MAX else b"")
+        values = json.loads(data)
         *simple, members, absent, integrations, files, unshared = _row(
             values, str, int, bool, bool, int, list, list, list, list, list
         )
@@ -268,14 +280,14 @@ def decode_report(data: bytes) -> Report:
             is_settled,
             peer_wait_ms,
             tuple(_row(members, *[str] * len(members))),
-            tuple(AbsentPeer(*_row(one, str, str, int, bool, bool)) for one in absent[:LISTED_MAX]),
+            tuple(AbsentPeer(*_row(row, str, str, int, bool, bool)) for row in absent[:LISTED_MAX]),
             tuple(map(_failing_integration, integrations[:LISTED_MAX])),
             tuple(_row(files, *[str] * len(files))),
-            tuple((name, why) for name, why in (_row(one, str, str) for one in unshared)),
+            tuple((name, why) for name, why in (_row(row, str, str) for row in unshared)),
             *map(_appended_texts, values[_FIRST_FIELDS : _FIRST_FIELDS + _APPENDED_FIELDS]),
         )
     except (ValueError, RecursionError):
-        raise ValueError("its report cannot be read") from None
+        raise ValueError(_UNREADABLE) from None
 
 
 _REPORT: Final = Question(

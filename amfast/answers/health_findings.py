@@ -30,14 +30,18 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
     problems = [
         *(_lost(peer, now_ns) for peer in absent if peer.is_missing),
         *(
-            Finding("noAnswer", (one.name,), f"{one.name} ({one.address}) did not answer: {one.reason}")
-            for one in members
-            if one.answer == "noAnswer"
+            Finding(
+                "noAnswer",
+                (member.name,),
+                f"{member.name} ({member.address}) did not answer: {member.reason}",
+            )
+            for member in members
+            if member.answer == "noAnswer"
         ),
         *_views(name, {member.name for member in members}, reports),
-        *_differing("configuration", {one: f"{report.config_hash}" for one, report in reports.items()}),
-        *_differing("version", {one: report.version for one, report in reports.items()}),
-        *(finding for one, report in reports.items() for finding in _failures(one, report)),
+        *_differing("configuration", {member: f"{report.config_hash}" for member, report in reports.items()}),
+        *_differing("version", {member: report.version for member, report in reports.items()}),
+        *(finding for member, report in reports.items() for finding in _failures(member, report)),
         *_outages(reports, now_ns),
         *_sharing(reports),
         *_backlog(reports),
@@ -47,13 +51,13 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
     ]
     unknown = [
         *(
-            Finding("cannotSay", (one.name,), f"{one.name} cannot say how it is: {one.reason}")
-            for one in members
-            if one.answer == "cannotSay"
+            Finding("cannotSay", (member.name,), f"{member.name} cannot say how it is: {member.reason}")
+            for member in members
+            if member.answer == "cannotSay"
         ),
         *(
-            Finding("settling", (one,), f"{one or 'the node'} has just started and does not notify yet")
-            for one, report in reports.items()
+            Finding("settling", (member,), f"{member or 'the node'} has just started and does not notify yet")
+            for member, report in reports.items()
             if not report.is_settled
         ),
     ]
@@ -72,14 +76,14 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
         now_ns,
         tuple(members),
         tuple(absent),
-        tuple(_placed(problem, len(reports)) for problem in problems),
+        tuple(_with_members_named(problem, len(reports)) for problem in problems),
         tuple(unknown),
-        tuple(_placed(warning, len(reports)) for warning in warnings if warning.text not in said),
+        tuple(_with_members_named(warning, len(reports)) for warning in warnings if warning.text not in said),
     )
 
 
-def _placed(finding: Finding, reports: int) -> Finding:
-    """Name the members if only some have a setting, lack a file or refuse. People would look at the wrong one."""
+def _with_members_named(finding: Finding, reports: int) -> Finding:
+    """Name the members if only some have a setting, lack a file or refuse, or people would look at the wrong one."""
     if finding.kind not in ("setting", "file", "refused") or len(finding.members) == reports:
         return finding
     return finding._replace(text=f"at {_listed(finding.members)}: {finding.text}")
@@ -87,22 +91,23 @@ def _placed(finding: Finding, reports: int) -> Finding:
 
 def _absent(members: Sequence[MemberHealth], reports: Mapping[str, Report]) -> list[AbsentPeer]:
     """Join what all members know of absent peers, because a node that started later has never seen them."""
-    names, addresses = {one.name for one in members}, {one.address for one in members}
-    found: dict[str, AbsentPeer] = {}
+    names = {member.name for member in members}
+    addresses = {member.address for member in members}
+    by_address: dict[str, AbsentPeer] = {}
     for peer in (peer for report in reports.values() for peer in report.absent):
         if peer.name not in names and peer.address not in addresses:
-            other = found.get(peer.address, peer)
-            best = max(peer, other, key=lambda one: (bool(one.name), one.for_ms))
-            found[peer.address] = best._replace(is_missing=peer.is_missing or other.is_missing)
-    return sorted(found.values())
+            earlier = by_address.get(peer.address, peer)
+            best = max(peer, earlier, key=lambda record: (bool(record.name), record.for_ms))
+            by_address[peer.address] = best._replace(is_missing=peer.is_missing or earlier.is_missing)
+    return sorted(by_address.values())
 
 
 def _lost(peer: AbsentPeer, now_ns: int) -> Finding:
     time = peer.since(now_ns)
     if not peer.name:
         return Finding("lost", (), f"the peer {peer.address} cannot be joined since {time}")
-    what = f"left at {time} and has not come back" if peer.has_left else f"has been lost since {time}"
-    return Finding("lost", (peer.name,), f"{peer.name} ({peer.address}) {what}")
+    fate = f"left at {time} and has not come back" if peer.has_left else f"has been lost since {time}"
+    return Finding("lost", (peer.name,), f"{peer.name} ({peer.address}) {fate}")
 
 
 def _views(own_name: str, names: set[str], reports: Mapping[str, Report]) -> Iterator[Finding]:
@@ -168,7 +173,7 @@ def _clauses(outage: Sequence[FailingIntegration], now_ns: int) -> list[str]:
         name = f"{failing.receiver}/{failing.integration}"
         longest[name] = max(longest.get(name, failing), failing, key=attrgetter("for_ms"))
     begun: list[tuple[FailingIntegration, set[str]]] = []
-    for name, failing in sorted(longest.items(), key=lambda item: -item[1].for_ms):
+    for name, failing in sorted(longest.items(), key=lambda pair: -pair[1].for_ms):
         for first, names in begun:
             if first.error == failing.error and first.for_ms - failing.for_ms <= _TOGETHER_MS:
                 names.add(name)
@@ -177,7 +182,9 @@ def _clauses(outage: Sequence[FailingIntegration], now_ns: int) -> list[str]:
             begun.append((failing, {name}))
     clauses = []
     for first, names in reversed(begun):
-        since = f" since {format_ms(Time(max(now_ns - first.for_ms * 1_000_000, 0)))}" if first.for_ms else ""
+        since = ""
+        if first.for_ms:
+            since = f" since {format_ms(Time(max(now_ns - first.for_ms * 1_000_000, 0)))}"
         clauses.append(f"{since} at {_listed([name for name in longest if name in names])}: {first.error}")
     return clauses
 
@@ -186,20 +193,20 @@ def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:
     """Find the members that should have the same alerts, and do not. Other findings cover those without a report."""
     settled = {name: report for name, report in reports.items() if report.is_settled}
     reasons = {
-        (name, other): reason
+        (name, peer): reason
         for name, report in settled.items()
-        for other, reason in report.not_sharing_with
-        if other in settled and settled[other].config_hash == report.config_hash
+        for peer, reason in report.not_sharing_with
+        if peer in settled and settled[peer].config_hash == report.config_hash
     }
     apart = sorted({name for (name, _), reason in reasons.items() if reason == SHARING_IS_OFF})
     if apart and len(apart) < len(settled):
         text = f"sharing alerts is off at {_listed(apart)}, and on at the other members"
         yield Finding("sharing", tuple(apart), text)
-    for (name, other), reason in reasons.items():
-        if name not in apart and other not in apart:
-            yield Finding("sharing", (name, other), f"{name} gets no alerts from {other}: {reason}")
+    for (name, peer), reason in reasons.items():
+        if name not in apart and peer not in apart:
+            yield Finding("sharing", (name, peer), f"{name} gets no alerts from {peer}: {reason}")
     pairs = [
-        (name, other) for name, report in settled.items() for other in report.differs_from if other in settled
+        (name, peer) for name, report in settled.items() for peer in report.differs_from if peer in settled
     ]
     if differing := sorted(set[str]().union(*pairs)):
         text = f"the firing alerts of {_listed(differing)} stay different, although they share them"

@@ -7,9 +7,10 @@ from typing import Protocol
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
-from amfast.notify.attempts import Known
+from amfast.notify.attempts import TrackedIntegration
 from amfast.notify.delivery import Delivery
-from amfast.notify.failing import Failing, IntegrationName
+from amfast.notify.failing import Failing
+from amfast.notify.log_keys import IntegrationName
 from amfast.notify.nflog import NotificationLog
 
 
@@ -33,7 +34,7 @@ class InForce(Protocol):
     @property
     def delay_left_us(self) -> int: ...
 
-    def integrations(self, receiver: str, /) -> Sequence[Known]: ...
+    def integrations(self, receiver: str, /) -> Sequence[TrackedIntegration]: ...
 
     @property
     def nflog(self) -> NotificationLog: ...

@@ -24,10 +24,10 @@ def with_settings(health: ClusterHealth, roster: Roster) -> ClusterHealth:
 
 
 def _other_configurations(health: ClusterHealth, announced: _FieldsByMember) -> Iterator[Finding]:
-    own = configurations_in(announced[health.name])[:1]
+    own_configuration = configurations_in(announced[health.name])[:1]
     for member in health.members:
         in_force = configurations_in(announced.get(member.name, {}))[:1]
-        if member.report is None and in_force and in_force != own:
+        if member.report is None and in_force and in_force != own_configuration:
             text = f"the configuration of {member.name} differs from that of {health.name}"
             yield Finding("configuration", (health.name, member.name), text)
 

@@ -40,7 +40,7 @@ _OTHER_PROGRAM: Final = f"{OTHER_PROGRAM}, of which only notifications are known
 
 
 def private(kind: str, request: Form[Asked], answer: Form[Answered]) -> Question[Asked, Answered]:
-    """A question whose answer is part of one of the API."""
+    """Declare a question whose answer goes into a response of the API, and so needs the same protection."""
     return Question(kind, TIMEOUT_S, request, answer, Topic.RECORDS)
 
 
@@ -76,18 +76,17 @@ class ClusterMembers:
                 unasked.append(Unasked(node, f"the web server of the asking node {_PRIVATE}"))
             else:
                 askable.append(node)
-        known = {self.name, *self._live.values()}
+        listed_nodes = {self.name, *self._live.values()}
         for gone in self._peer.absent():
-            if (node := shown_name(gone.name, gone.address)) not in known:
-                known.add(node)
+            if (node := shown_name(gone.name, gone.address)) not in listed_nodes:
+                listed_nodes.add(node)
                 since_ns = self._clock.now_ns() - (self._clock.monotonic_us() - gone.since_us) * 1000
-                how = (
-                    "left at"
-                    if gone.has_left
-                    else "has been lost since"
-                    if gone.name
-                    else "has not answered since"
-                )
+                if gone.has_left:
+                    how = "left at"
+                elif gone.name:
+                    how = "has been lost since"
+                else:
+                    how = "has not answered since"
                 reason = f"it {how} {format_nano(Time(since_ns // NS * NS))}"
                 unasked.append(Unasked(node, reason, gone.is_missing, gone.has_left and not gone.is_missing))
         return askable, unasked
@@ -139,7 +138,8 @@ class ClusterMembers:
             for node, gone_ns in self._unsigned.items()
             if gone_ns is None or at_ns < gone_ns + _NOTICED_NS
         ]
-        return possible[0] if len(possible) == 1 and at_ns >= self._since_ns else ""
+        is_certain = len(possible) == 1 and at_ns >= self._since_ns
+        return possible[0] if is_certain else ""
 
     def _by_shown_name(self) -> dict[str, LiveMember]:
         """Return the other members. One that had this node's address, or another's, before a restart is left out."""
@@ -148,7 +148,8 @@ class ClusterMembers:
         return members
 
     def _on_change(self, name: str) -> None:
-        member, before = self._peer.roster.get(name), self._live.pop(name, None)
+        member = self._peer.roster.get(name)
+        before = self._live.pop(name, None)
         if before in self._unsigned and before not in self._live.values():
             self._unsigned[before] = self._clock.now_ns()
         if member is None:
@@ -160,9 +161,8 @@ class ClusterMembers:
             self._unsigned[node] = None
             if len(self._unsigned) > UNSIGNED_MAX:
                 del self._unsigned[next(iter(self._unsigned))]
-        if (
-            before is None and self._peer.is_settled
-        ):  # A node that starts meets members that were there all the time.
+        # A node that starts meets members that were there all the time.
+        if before is None and self._peer.is_settled:
             self._keep(NodeChanged("joined", {"member": node}))
 
     def _keep(self, event: NodeChanged) -> None:

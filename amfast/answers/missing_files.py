@@ -80,7 +80,8 @@ class MissingFiles:
     async def _search_shared(self) -> Sequence[str]:
         """Callers share a search, so that a disk that hangs takes only one thread."""
         if self._config is not self._in_force.config:
-            self._config, self._needs = self._in_force.config, dict(reversed(list(self._all_needs())))
+            self._config = self._in_force.config
+            self._needs = dict(reversed(list(self._all_needs())))
         if not self._needs:
             return ()
         if self._search is None or self._search.done():
@@ -115,7 +116,9 @@ def _files_of(config: IntegrationConfig, receiver: Receiver) -> Iterator[str]:
 def _password_file(config: IntegrationConfig) -> str:
     """The file of basic authentication, which is empty for a service that takes its key as the user's name."""
     http = config.http_config if isinstance(config, HttpIntegration) else None
-    return http.basic_auth.password_file if http and http.basic_auth else ""
+    if http and http.basic_auth:
+        return http.basic_auth.password_file
+    return ""
 
 
 def _missing(needs: Mapping[str, _Need]) -> list[str]:
@@ -144,6 +147,7 @@ def _flaw(path: str, *, may_be_empty: bool) -> str:
         if not stat.S_ISREG(status.st_mode):
             return ""  # A pipe gives its content only once.
         with file.open("rb") as opened:
-            return "" if may_be_empty or opened.read(_READ_BYTES).strip() else "is empty"
+            is_usable = may_be_empty or bool(opened.read(_READ_BYTES).strip())
+            return "" if is_usable else "is empty"
     except (OSError, ValueError):
         return "is missing or cannot be read"

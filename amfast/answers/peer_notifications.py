@@ -13,8 +13,8 @@ from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.events import ONLY_CHANGES_DETAILS, Delivered, GroupInfo, Recording, warning_details
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
-from amfast.notify.failing import IntegrationName
 from amfast.notify.fallback import notified_and_owner
+from amfast.notify.log_keys import IntegrationName
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import (
     ALL_LISTED_AT,
@@ -93,7 +93,8 @@ class PeerNotifications:
         integration = _integration(entry)
         if integration not in self._sends_resolved or not (entry.firing or self._sent_resolutions(entry)):
             return None
-        writer, before = self.writer(entry), self._latest.get(integration)
+        writer = self.writer(entry)
+        before = self._latest.get(integration)
         if before is None or before.at_ns < writer.at_ns:
             self._latest[integration] = writer
         return writer
@@ -105,11 +106,15 @@ class PeerNotifications:
         return () if NO_RESOLUTIONS in self._nflog.notes_of(entry) else entry.resolved
 
     def _read(self, config: Config, root: Route) -> None:
-        self._config, self._groups, self._sends_resolved = config, {}, {}
+        self._config = config
+        self._groups = {}
+        self._sends_resolved = {}
         for receiver in config.receivers:
-            for place, one in enumerate(receiver.integrations):
-                index = sum([other.kind == one.kind for other in receiver.integrations[:place]])
-                self._sends_resolved[receiver.name, one.kind, index] = one.send_resolved
+            for position, integration in enumerate(receiver.integrations):
+                index = sum(
+                    [earlier.kind == integration.kind for earlier in receiver.integrations[:position]]
+                )
+                self._sends_resolved[receiver.name, integration.kind, index] = integration.send_resolved
         self._latest = {name: writer for name, writer in self._latest.items() if name in self._sends_resolved}
         self._routes = {(route.options.receiver, route.key): route for route in reversed(list(root.walk()))}
 
@@ -153,8 +158,10 @@ def _integration(entry: EntryFields) -> IntegrationName:
 
 def _labels_in(key: str, start: int) -> dict[str, str]:
     labels = {}
-    while found := _LABEL.match(key, start):
-        name, value, start = found[1], found[2], found.end()
+    while match := _LABEL.match(key, start):
+        name = match[1]
+        value = match[2]
+        start = match.end()
         labels[name] = _unquoted(value) if "\\" in value else value
     return labels
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from typing import Final
 
 from amfast.answers.in_force import InForce
 from amfast.answers.peer_notifications import PeerNotifications
@@ -15,7 +16,8 @@ from amfast.matching.budget import Budget
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
 from amfast.notify.attempts import Attempt, Attempts
-from amfast.notify.failing import IntegrationName, failing, named_integrations
+from amfast.notify.failing import failing, named_integrations
+from amfast.notify.log_keys import IntegrationName
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 from amfast.web.ports import ClusterStatus, IntegrationStatus, RouteStatus
@@ -54,7 +56,7 @@ class StatusQueries:
         return "" if printed is None else printed.text
 
     async def secret_digests(self) -> dict[str, str]:
-        """They are slow to make, so all requests share one result for each configuration."""
+        """The digests are slow to make, so all requests share one result for each configuration."""
         config = self._in_force.config
         if config.hash_of_both not in self._digests:
             self._digests = {config.hash_of_both: asyncio.ensure_future(asyncio.to_thread(digests, config))}
@@ -75,7 +77,8 @@ class StatusQueries:
         self, status: IntegrationStatus, name: IntegrationName, attempts: Attempts
     ) -> IntegrationStatus:
         """Add this node's attempt, unless the notification log has a later delivery by another node."""
-        now_us, logged = self._clock.monotonic_us(), self._logged
+        now_us = self._clock.monotonic_us()
+        logged = self._logged
         since_ns = self._clock.now_ns() - now_us * 1000  # Monotonic time was 0 at this wall time.
 
         def wall_ns(monotonic_us: int | None) -> int | None:
@@ -83,23 +86,27 @@ class StatusQueries:
 
         is_used = self._in_force.is_used(name[0])
         failure = failing(self._in_force.nflog, name, attempts, self._clock) if is_used else None
-        shown = (failure and failure.attempt) or attempts.last or Attempt()
+        failed_attempt = failure.attempt if failure else None
+        shown = failed_attempt or attempts.last or Attempt()
         if failure is not None:
             status = replace(status, is_failing=True, failing_since_ns=failure.since_ns)
             if not shown.trouble(now_us):
                 # The attempt was one of another node, or of an earlier process.
                 logged_as = replace(status, node=failure.node or None, is_from_log=True)
                 return replace(logged_as, attempted_at_ns=failure.since_ns, error=failure.error)
-        latest = None if logged is None or failure else logged.latest(name)
+        latest = None
+        if logged is not None and not failure:
+            latest = logged.latest(name)
         if latest is not None and latest.at_ns > (wall_ns(shown.began_us) or 0):
             return replace(status, attempted_at_ns=latest.at_ns, node=latest.name or None, is_from_log=True)
+        shows_flaw = not failure and shown.took_us is not None
         return replace(
             status,
             attempted_at_ns=wall_ns(shown.began_us),
             took_ns=None if shown.took_us is None else shown.took_us * 1000,
             error=shown.trouble(now_us),
             next_at_ns=None if shown.is_abandoned(now_us) else wall_ns(shown.next_us),
-            warning="" if failure or shown.took_us is None else attempts.flaw,
+            warning=attempts.flaw if shows_flaw else "",
         )
 
     def routes(self, labels: Labels, budget: Budget | None) -> RouteStatus:
@@ -112,10 +119,9 @@ class StatusQueries:
             return ClusterStatus(None, "disabled", ())
         if self._sharing is None:
             return ClusterStatus(self._peer.name, self._peer.status, self._peer.members())
-        is_ready = self._peer.is_settled and self._sharing.settled() is None
-        return ClusterStatus(
-            self._peer.name, "ready" if is_ready else "settling", self._peer.members(), self._sharing.peers()
-        )
+        is_ready = self._peer.is_settled and self._sharing.is_settled
+        state: Final = "ready" if is_ready else "settling"
+        return ClusterStatus(self._peer.name, state, self._peer.members(), self._sharing.peers())
 
 
 def _shown(route: Route, taking: frozenset[int]) -> RouteStatus:
