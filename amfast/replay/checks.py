@@ -73,7 +73,8 @@ class Checks:
         while True:
             await self._clock.sleep(wait_s)
             await check()
-            checked_us, wait_s = self._clock.monotonic_us(), interval_s
+            checked_us = self._clock.monotonic_us()
+            wait_s = interval_s
             if (idle_s := self._idle_ns() / NS) > interval_s:
                 with suppress(TimeoutError):
                     await asyncio.wait_for(self._changed.wait(), idle_s - interval_s)
@@ -84,7 +85,8 @@ class Checks:
         if (until_ns := self._silences.steady_until_ns()) != self._steady_until_ns:
             self._steady_until_ns = until_ns
             self.on_change()
-        now_ns, changes_ns = self._clock.now_ns(), self._changes_ns
+        now_ns = self._clock.now_ns()
+        changes_ns = self._changes_ns
         if now_ns < max(changes_ns[-1], self._busy_until_ns) + _BUSY_NS:
             return 0
         due_ns = [until_ns - self.extra.silences.remind_before, now_ns + FAR_NS]

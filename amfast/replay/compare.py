@@ -68,7 +68,7 @@ class Difference:
     """The notified alerts that are muted, and that the reload would take out of the group that has notified them."""
 
     @property
-    def is_one(self) -> bool:
+    def has_changes(self) -> bool:
         """Whether anything changes."""
         return (
             bool(self.cases or self.caused or self.unresolved or self.moved or self.shifted)
@@ -91,7 +91,8 @@ def compare(
     )
     near_ns = past.end_ns + min(wait_ns, AHEAD_NS) + TOLERANCE_NS
     past = _with_early_heartbeats(past, old)
-    played, runs = replace(past, changes=with_repeats(past.changes)), []
+    played = replace(past, changes=with_repeats(past.changes))
+    runs = []
     for number, (config, reloaded) in enumerate(((old, None), (new, None), (old, new))):
 
         def show(now_ns: int, number: int = number) -> None:
@@ -114,12 +115,15 @@ def compare(
         _difference(whom, *(run.get(whom, nobody) for run in runs), end_ns=past.end_ns, near_ns=near_ns)
         for whom in sorted({whom for run in runs for whom in run})
     ]
-    resolving = {whom for receiver in old.receivers for whom, _, its in named(receiver) if its.send_resolved}
-    root, last_changes = (
-        build_routes(new.route),
-        {alert_hash(dict(change.labels)): change for change in past.changes},
-    )
-    firing = {its_hash for its_hash, change in last_changes.items() if change.ends_ns is None}
+    resolving = {
+        whom
+        for receiver in old.receivers
+        for whom, _, integration in named(receiver)
+        if integration.send_resolved
+    }
+    root = build_routes(new.route)
+    last_changes = {alert_hash(dict(change.labels)): change for change in past.changes}
+    firing = {hashed for hashed, change in last_changes.items() if change.ends_ns is None}
     for difference in differences:
         before, after_reload = (runs[number].get(difference.whom, nobody) for number in (0, 2))
         open_alerts = firing
@@ -157,13 +161,13 @@ def _with_other_group_key(
 ) -> list[Case]:
     """Those of some alerts whose last message had a group key that the new routes do not give them."""
     last_keys = {
-        its_hash: notification.group
+        hashed: notification.group
         for notification in before.between(0, end_ns)
-        for its_hash in alerts.intersection(notification.firing)
+        for hashed in alerts.intersection(notification.firing)
     }
     cases = []
-    for its_hash, key in last_keys.items():
-        firing = before.firing(its_hash, end_ns)
+    for hashed, key in last_keys.items():
+        firing = before.firing(hashed, end_ns)
         case = before.case(firing, before.first_ns(firing), None)
         routes = [
             route for route in root.match(case.labels) if route.options.receiver == whom.rpartition("/")[0]
@@ -182,42 +186,45 @@ class _Notified:
         self.notifications = notifications
         self.first: dict[Firing, RecordedNotification] = {}
         """The first notification of an alert, for each time that the alert fires."""
-        known: dict[str, frozenset[int]] = {}
+        firing_by_group: dict[str, frozenset[int]] = {}
         """The firing alerts of the last notification, by group."""
-        for one in notifications:
-            firing = frozenset(one.firing)
-            if one.reason == FIRST:
-                known.pop(one.group, None)  # Without ``send_resolved``, no message has shown the group's end.
-            for its_hash in firing.difference(known.get(one.group, ())):
-                self.first.setdefault(self.firing(its_hash, one.at_ns), one)
-            known[one.group] = firing
+        for notification in notifications:
+            firing = frozenset(notification.firing)
+            if notification.reason == FIRST:
+                # Without ``send_resolved``, no message has shown the group's end.
+                firing_by_group.pop(notification.group, None)
+            for hashed in firing.difference(firing_by_group.get(notification.group, ())):
+                self.first.setdefault(self.firing(hashed, notification.at_ns), notification)
+            firing_by_group[notification.group] = firing
 
-    def firing(self, its_hash: int, at_ns: int) -> Firing:
-        return its_hash, max(bisect_right(self._record.fired_ns[its_hash], at_ns) - 1, 0)
+    def firing(self, hashed: int, at_ns: int) -> Firing:
+        return hashed, max(bisect_right(self._record.fired_ns[hashed], at_ns) - 1, 0)
 
     def first_ns(self, firing: Firing) -> int | None:
         return self.first[firing].at_ns if firing in self.first else None
 
     def case(self, firing: Firing, before_ns: int | None, after_ns: int | None) -> Case:
-        its_hash, count = firing
-        return Case(
-            self._record.labels[its_hash], self._record.fired_ns[its_hash][count], before_ns, after_ns
-        )
+        hashed, count = firing
+        return Case(self._record.labels[hashed], self._record.fired_ns[hashed][count], before_ns, after_ns)
 
     def count(self, end_ns: int) -> int:
         """The notifications up to a time, and the later ones that are the first of an alert."""
         firsts = set(map(id, self.first.values()))
-        return sum(one.at_ns <= end_ns or id(one) in firsts for one in self.notifications)
+        return sum(
+            notification.at_ns <= end_ns or id(notification) in firsts for notification in self.notifications
+        )
 
     def between(self, begin_ns: int, end_ns: int) -> list[RecordedNotification]:
-        return [one for one in self.notifications if begin_ns < one.at_ns <= end_ns]
+        return [
+            notification for notification in self.notifications if begin_ns < notification.at_ns <= end_ns
+        ]
 
 
 def _by_whom(record: Record) -> Mapping[str, _Notified]:
-    found: dict[str, list[RecordedNotification]] = defaultdict(list)
-    for one in record.notifications:
-        found[one.whom].append(one)
-    return {whom: _Notified(record, notifications) for whom, notifications in found.items()}
+    by_whom: dict[str, list[RecordedNotification]] = defaultdict(list)
+    for notification in record.notifications:
+        by_whom[notification.whom].append(notification)
+    return {whom: _Notified(record, notifications) for whom, notifications in by_whom.items()}
 
 
 def _difference(
@@ -227,47 +234,52 @@ def _difference(
     for firing in {*before.first, *after.first}:
         before_ns, after_ns = before.first_ns(firing), after.first_ns(firing)
         if (kind := _kind(before_ns, after_ns)) is not None:
-            cases[kind].append((after if before_ns is None else before).case(firing, before_ns, after_ns))
+            side = after if before_ns is None else before
+            cases[kind].append(side.case(firing, before_ns, after_ns))
     usual, coming = before.between(end_ns, near_ns), reloaded.between(end_ns, near_ns)
     lost = _resolved(usual) - _resolved(coming)
-    unresolved = [before.firing(its_hash, end_ns) for its_hash in lost]
+    unresolved = [before.firing(hashed, end_ns) for hashed in lost]
     coming = _without_old_resolutions(coming, usual)
     unusual = list(_unusual(coming, usual, end_ns))
-    named = {its_hash for one in unusual for its_hash in one.firing}
+    named = {hashed for notification in unusual for hashed in notification.firing}
     moved = {
-        side.firing(its_hash, end_ns): side
-        for side, own, other in ((reloaded, coming, usual), (before, usual, coming))
-        for one in _without(own, other)
-        for its_hash in one.firing
-        if one.reason == REPEAT and its_hash not in named
+        side.firing(hashed, end_ns): side
+        for side, of_side, of_other_side in ((reloaded, coming, usual), (before, usual, coming))
+        for notification in _without(of_side, of_other_side)
+        for hashed in notification.firing
+        if notification.reason == REPEAT and hashed not in named
     }
     return Difference(
         whom,
         (before.count(end_ns), after.count(end_ns)),
         (len(before.first), len(after.first)),
-        {kind: sorted(found, key=_order) for kind, found in cases.items() if found},
-        [_caused(one, reloaded, end_ns) for one in unusual],
-        sorted((before.case(one, before.first_ns(one), None) for one in unresolved), key=_order),
-        sorted((side.case(one, side.first_ns(one), None) for one, side in moved.items()), key=_order),
+        {kind: sorted(of_kind, key=_order) for kind, of_kind in cases.items() if of_kind},
+        [_caused(notification, reloaded, end_ns) for notification in unusual],
+        sorted((before.case(firing, before.first_ns(firing), None) for firing in unresolved), key=_order),
+        sorted(
+            (side.case(firing, side.first_ns(firing), None) for firing, side in moved.items()), key=_order
+        ),
         max(_shifted(before, after, end_ns, near_ns), _shifted(after, before, end_ns, near_ns)),
     )
 
 
-def _shifted(own: _Notified, other: _Notified, end_ns: int, near_ns: int) -> int:
+def _shifted(side: _Notified, other_side: _Notified, end_ns: int, near_ns: int) -> int:
     """Count the notifications up to the end, and the resolutions that are due then, which the other replay lacks.
 
     The keys of groups are ignored, as a new route with the same effect has other ones.
     """
-    due = [
-        notification._replace(group="")
-        for notification in own.notifications
-        if notification.at_ns <= (near_ns if notification.resolved else end_ns)
-    ]
-    return len(list(_without(due, (notification._replace(group="") for notification in other.notifications))))
+    due = []
+    for notification in side.notifications:
+        until_ns = near_ns if notification.resolved else end_ns
+        if notification.at_ns <= until_ns:
+            due.append(notification._replace(group=""))
+    return len(
+        list(_without(due, (notification._replace(group="") for notification in other_side.notifications)))
+    )
 
 
 def _resolved(notifications: Iterable[RecordedNotification]) -> set[int]:
-    return {its_hash for one in notifications for its_hash in one.resolved}
+    return {hashed for notification in notifications for hashed in notification.resolved}
 
 
 def _without_old_resolutions(
@@ -290,14 +302,15 @@ def _without_old_resolutions(
 
 
 def _without(
-    some: Iterable[RecordedNotification], others: Iterable[RecordedNotification]
+    notifications: Iterable[RecordedNotification], counterparts: Iterable[RecordedNotification]
 ) -> Iterator[RecordedNotification]:
-    """The notifications that the others, which are in order, do not have at the same time."""
+    """The notifications that have no counterpart at the same time. The counterparts are in order."""
     times_ns = defaultdict(list)
-    for other in others:
-        times_ns[_content(other)].append(other.at_ns)
-    for notification in some:
-        alike_ns, at_ns = times_ns[_content(notification)], notification.at_ns
+    for counterpart in counterparts:
+        times_ns[_content(counterpart)].append(counterpart.at_ns)
+    for notification in notifications:
+        alike_ns = times_ns[_content(notification)]
+        at_ns = notification.at_ns
         if bisect_left(alike_ns, at_ns - TOLERANCE_NS) == bisect_right(alike_ns, at_ns + TOLERANCE_NS):
             yield notification
 
@@ -314,21 +327,22 @@ def _unusual(
     A repeat counts only if it comes at once. A later one is the ordinary work of the new configuration.
     """
     firsts: dict[str, RecordedNotification] = {}
-    for one in coming:
-        firsts.setdefault(one.group, one)
-    for one in _without(firsts.values(), usual):
-        if one.reason != REPEAT or one.at_ns - end_ns <= TOLERANCE_NS:
-            yield one
+    for notification in coming:
+        firsts.setdefault(notification.group, notification)
+    for notification in _without(firsts.values(), usual):
+        if notification.reason != REPEAT or notification.at_ns - end_ns <= TOLERANCE_NS:
+            yield notification
 
 
 def _caused(notification: RecordedNotification, reloaded: _Notified, end_ns: int) -> Caused:
     def cases(hashes: Iterable[int]) -> list[Case]:
-        found = []
-        for firing in (reloaded.firing(its_hash, notification.at_ns) for its_hash in hashes):
+        unsorted = []
+        for firing in (reloaded.firing(hashed, notification.at_ns) for hashed in hashes):
             first_ns = reloaded.first_ns(firing)
-            had_ns = first_ns if first_ns is not None and first_ns <= end_ns else None
-            found.append(reloaded.case(firing, had_ns, notification.at_ns))
-        return sorted(found, key=_order)
+            has_had_it = first_ns is not None and first_ns <= end_ns
+            had_ns = first_ns if has_had_it else None
+            unsorted.append(reloaded.case(firing, had_ns, notification.at_ns))
+        return sorted(unsorted, key=_order)
 
     return Caused(notification.at_ns, cases(notification.firing), cases(notification.resolved))
 

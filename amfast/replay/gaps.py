@@ -43,9 +43,8 @@ def with_coverage(past: Past, coverage: Coverage | None, since_ns: int, until_ns
         return with_gaps(past, _NO_COVERAGE)
     # The start of a full history moves on with the clock, and --since may equal its retention.
     has_begun = coverage.since_ns <= since_ns + min(_REQUESTS_NS, (until_ns - since_ns) // _PART)
-    if coverage.is_complete or (
-        has_begun and coverage.since_ns > since_ns and not (coverage.gaps or coverage.unasked)
-    ):
+    lacks_only_start = has_begun and coverage.since_ns > since_ns and not (coverage.gaps or coverage.unasked)
+    if coverage.is_complete or lacks_only_start:
         return past
     missing_ns = sum(gap.until_ns - gap.since_ns for gap in coverage.gaps)
     lacks_only_gaps = coverage.gaps and has_begun and not coverage.unasked

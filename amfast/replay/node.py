@@ -91,15 +91,15 @@ def named(receiver: Receiver) -> Iterator[tuple[str, int, IntegrationConfig]]:
 
 def longest_wait_ns(config: Config) -> int:
     """How long an alert that nothing mutes, or the end of a heartbeat, can wait for its first notification."""
-    extras = {one.name: one.extra for one in config.receivers}
+    extras = {receiver.name: receiver.extra for receiver in config.receivers}
 
     def wait_ns(options: RouteOptions) -> int:
         extra = extras[options.receiver]
         fallback_ns = extra.fallback_after_ns if extra.fallback else 0
         return options.group_wait_ns + options.group_interval_ns + extra.min_age_ns + fallback_ns
 
-    within_ns = max((one.within_ns for one in config.extra.expect), default=0)
-    return within_ns + max(wait_ns(one.options) for one in build_routes(config.route).walk())
+    within_ns = max((heartbeat.within_ns for heartbeat in config.extra.expect), default=0)
+    return within_ns + max(wait_ns(route.options) for route in build_routes(config.route).walk())
 
 
 class _StandIn:
@@ -115,7 +115,8 @@ class _StandIn:
 
     async def notify(self, notification: Notification) -> None:
         """See :class:`amfast.model.notification.Integration`."""
-        node, alerts = self._node, notification.alerts
+        node = self._node
+        alerts = notification.alerts
         message = node.deliver(self._whom, self._config, notification)
         node.record.notifications.append(
             RecordedNotification(
@@ -195,7 +196,7 @@ class DryNode:
 
     def __exit__(self, kind: object, *_: object) -> None:
         """Raises AmfastError if the node has met a defect, because its notifications then prove nothing."""
-        defects = self._defects.found + self._loop.failures()
+        defects = self._defects.lines + self._loop.failures()
         self._stack.close()
         if defects and kind is None:
             raise AmfastError(f"the result is unknown because of a defect of amfast: {defects[0]}")
@@ -206,8 +207,8 @@ class DryNode:
 
     def _end_process(self) -> None:
         self._process.kill()
-        if left := asyncio.all_tasks(self._loop):
-            self._loop.run_until_complete(asyncio.wait(left))
+        if tasks := asyncio.all_tasks(self._loop):
+            self._loop.run_until_complete(asyncio.wait(tasks))
         self.app.store.close()
 
     async def _start(self) -> None:
@@ -227,7 +228,8 @@ class DryNode:
         )
 
     def _stand_ins(self, receiver: Receiver) -> list[DeliveryTarget]:
-        targets, only_changes = [], receiver.extra.only_changes
+        targets = []
+        only_changes = receiver.extra.only_changes
         for whom, index, config in named(receiver):
             stand_in: Integration = _StandIn(self, whom, index, config)
             if self._records_listed and only_changes:
@@ -243,7 +245,8 @@ class DryNode:
 
     def _begin_checks(self) -> None:
         """Run those of the daemon's periodic checks that have something to look at."""
-        extra, has_silences = self._config.extra, bool(self.app.silences.version)
+        extra = self._config.extra
+        has_silences = bool(self.app.silences.version)
         if has_silences:
             self._checks.repeat(CHECK_INTERVAL_S, self.app.on_call.check)
         if extra.expect or (has_silences and extra.silences.remind_before):
@@ -267,13 +270,13 @@ class DryNode:
         else:
             self._checks.on_change()
         for _, alert in posted:
-            its_hash = alert_hash(alert.labels)
+            hashed = alert_hash(alert.labels)
             if alert.resolved_at(now_ns):
-                self._firing.discard(its_hash)
-            elif its_hash not in self._firing:
-                self._firing.add(its_hash)
-                record.labels[its_hash] = alert.labels
-                record.fired_ns.setdefault(its_hash, []).append(now_ns)
+                self._firing.discard(hashed)
+            elif hashed not in self._firing:
+                self._firing.add(hashed)
+                record.labels[hashed] = alert.labels
+                record.fired_ns.setdefault(hashed, []).append(now_ns)
             if self._skipping is not None:
                 self._skipping.on_change(alert.labels)
 
@@ -372,7 +375,7 @@ def replay(config: Config, past: Past) -> list[RecordedNotification]:
 
 def _sending_nothing(config: Config) -> Config:
     """The configuration without its traces, and without the search for typos, whose warnings nobody would see."""
-    return replace(config, tracing=None, placed_templates=())
+    return replace(config, tracing=None, located_templates=())
 
 
 async def _at_once(work: Callable[[], T], /) -> T:

@@ -74,13 +74,15 @@ def _tree_of(node: yaml.Node | None) -> Any:  # noqa: ANN401 - it is whatever th
     if isinstance(node, yaml.MappingNode):
         return {_tree_of(name): _tree_of(value) for name, value in node.value}
     if isinstance(node, yaml.ScalarNode):
-        return node.value if node.style or reads_as_text(node.value) else yaml.safe_load(node.value)
+        is_text = node.style or reads_as_text(node.value)
+        return node.value if is_text else yaml.safe_load(node.value)
     return [] if node is None else [_tree_of(item) for item in node.value]
 
 
 def _rows_below(row: KeyRow) -> Iterator[KeyRow]:
-    for shape in row.kind.shapes() if row.kind else ():
-        yield from shape.rows
+    if row.kind:
+        for shape in row.kind.shapes():
+            yield from shape.rows
 
 
 def _restore_empty(keys: _Keys, rows: Iterable[KeyRow]) -> None:
@@ -126,7 +128,8 @@ def _restore_slack(slack: _Keys, common: _Keys) -> None:
     # An app gets its address and its authorization from the token. Of a file and a token, one is the global one.
     del slack["api_url"], slack["http_config"]["authorization"]
     is_file_own = slack.get("api_url_file") not in (None, common.get("slack_api_url_file"))
-    for name in ("app_token", "app_token_file") if is_file_own else ("api_url_file",):
+    derived = ("app_token", "app_token_file") if is_file_own else ("api_url_file",)
+    for name in derived:
         slack.pop(name, None)
 
 

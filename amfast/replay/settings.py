@@ -108,7 +108,8 @@ def prints_as(config: Config, printed: str) -> bool:
 def file_of(whom: str, key: str) -> str:
     """The file that a key of an integration stands in."""
     kind = whom.rpartition("/")[2].partition("[")[0]
-    return EXTRA_FILE if kind in ROBOTS or key.startswith(_OAUTH2) else FIRST_FILE
+    is_extra = kind in ROBOTS or key.startswith(_OAUTH2)
+    return EXTRA_FILE if is_extra else FIRST_FILE
 
 
 def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> IntegrationSettings:
@@ -122,7 +123,8 @@ def _compared(before: _Keys, after: _Keys, *, is_masked: bool) -> IntegrationSet
             settings.hidden.append(key)
         else:
             # A key that is false is left out, like one that is not set.
-            unset = "false" if old.shown is True or new.shown is True else ""
+            is_boolean = old.shown is True or new.shown is True
+            unset = "false" if is_boolean else ""
             settings.changed.append(Setting(key, old.text or unset, new.text or unset))
     return settings
 
@@ -203,7 +205,8 @@ def _route_labels(routes: Collection[Route]) -> _Keys:
 
 def _extras(receiver: Receiver) -> _Keys:
     """No receiver fails, waits or gets a text in a replay, so a change of these settings shows only in the keys."""
-    extra, texts = receiver.extra, {}
+    extra = receiver.extra
+    texts = {}
     if extra.fallback:
         texts["fallback"] = f"{extra.fallback} after {format_duration(extra.fallback_after_ns)}"
     if extra.pace is not None:

@@ -61,7 +61,7 @@ class Skipping:
         pipeline = cast("Pipeline", self._dispatcher.pipeline_of(group.route))
         if self.has_repeats:
             change_ns = await pipeline.next_change_ns(flush, alerts)
-        elif all(one.notified(flush).issuperset(alerts.firing) for one in pipeline.deliveries):
+        elif all(delivery.notified(flush).issuperset(alerts.firing) for delivery in pipeline.deliveries):
             change_ns = None
         else:
             change_ns = await pipeline.next_change_ns(flush._replace(repeat_interval_ns=FAR_NS), alerts)

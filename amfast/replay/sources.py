@@ -107,7 +107,8 @@ class _Timeline:
             for change in ordered
             if not _is_missed_heartbeat(change.labels) and reminded_of(change.labels) is None
         ]
-        end_ns = max(end_ns, changes[-1].at_ns) if changes else end_ns
+        if changes:
+            end_ns = max(end_ns, changes[-1].at_ns)
         return Past(begin_ns, end_ns, changes, tuple(self.silences.values()), missed_heartbeats=missed)
 
 
@@ -142,7 +143,7 @@ def of_node(
         firing = [(alert["labels"], _ns(alert["startsAt"])) for alert in alerts]
         timeline.end_with(firing, begin_ns, end_ns, has_all_ends=is_whole, last_gap_ns=last_gap_ns)
     for silence in silences:
-        specs = tuple(MatcherSpec(*_spec(one)) for one in silence["matchers"])
+        specs = tuple(MatcherSpec(*_spec(matcher)) for matcher in silence["matchers"])
         _add_silence(timeline, silence, (specs,))
     return replace(timeline.past(begin_ns, end_ns), gaps=tuple(_unnamed(entries)))
 
@@ -163,7 +164,9 @@ def of_snapshot(snapshot: Mapping[str, Any]) -> Past:
 def _of_entries(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: Coverage | None) -> Past:
     begin_ns, end_ns = _ns(snapshot["since"]), _ns(snapshot["at"])
     oldest_ns = _ns(entries[-1]["at"]) if entries else end_ns
-    begin_ns = min(max(begin_ns, coverage.since_ns) if coverage else begin_ns, oldest_ns)
+    if coverage:
+        begin_ns = max(begin_ns, coverage.since_ns)
+    begin_ns = min(begin_ns, oldest_ns)
     is_whole = coverage is not None and not (coverage.gaps or coverage.unasked or any(_unnamed(entries)))
     last_gap_ns = max((gap.until_ns for gap in coverage.gaps), default=0) if coverage else 0
     past = of_node(
@@ -200,7 +203,8 @@ def _add_mentioned(timeline: _Timeline, entries: Sequence[Any], begin_ns: int) -
     }
     seen: set[_Labels] = set()
     for entry in reversed(entries):
-        at_ns, source = _ns(entry["at"]), [entry["by"]] if entry["event"] == "inhibited" else []
+        at_ns = _ns(entry["at"])
+        source = [entry["by"]] if entry["event"] == "inhibited" else []
         for alert in (*entry.get("alerts", ()), *source):
             labels = alert["labels"]
             if not labels or (key := tuple(sorted(labels.items()))) in changed:
@@ -216,14 +220,16 @@ def _add_mentioned(timeline: _Timeline, entries: Sequence[Any], begin_ns: int) -
 def _firing_before(entries: Sequence[Any]) -> list[tuple[Mapping[str, str], int]]:
     """The alerts that ended within the time without having begun in it: they fired before."""
     fired: set[_Labels] = set()
-    found = []
+    earlier = []
     for entry in reversed(entries):
-        for alert in entry["alerts"] if entry["event"] in ("fired", "ended") else ():
+        if entry["event"] not in ("fired", "ended"):
+            continue
+        for alert in entry["alerts"]:
             key = tuple(sorted(alert["labels"].items()))
             if entry["event"] == "ended" and key not in fired:
-                found.append((alert["labels"], _ns(entry["at"])))
+                earlier.append((alert["labels"], _ns(entry["at"])))
             fired.add(key)
-    return found
+    return earlier
 
 
 def _add_entries(timeline: _Timeline, entries: Sequence[Any]) -> None:
@@ -245,17 +251,19 @@ def _add_recorded_silence(timeline: _Timeline, silence: Any) -> None:  # noqa: A
 
 
 def _written_set(text: str) -> tuple[MatcherSpec, ...]:
-    specs = tuple(
-        MatcherSpec(_TYPES[operator], unquote(name) if re.fullmatch(_QUOTED, name) else name, unquote(value))
-        for name, operator, value in _MATCHER.findall(text)
-    )
+    specs = []
+    for written_name, operator, value in _MATCHER.findall(text):
+        name = unquote(written_name) if re.fullmatch(_QUOTED, written_name) else written_name
+        specs.append(MatcherSpec(_TYPES[operator], name, unquote(value)))
     if not specs and text != "{}":
         raise ValueError(f"no matchers in {text[:80]!r}")
-    return specs
+    return tuple(specs)
 
 
 def _spec(matcher: Any) -> tuple[int, str, str]:  # noqa: ANN401 - JSON
-    kind = int(matcher["isRegex"]) + (0 if matcher.get("isEqual", True) else 2)
+    kind = int(matcher["isRegex"])
+    if not matcher.get("isEqual", True):
+        kind += _TYPES["!="]
     return kind, matcher["name"], matcher["value"]
 
 
@@ -328,7 +336,8 @@ def _number(entry: Any) -> int:  # noqa: ANN401 - JSON
 
 def _json_values(text: str, warn: Callable[[str], object]) -> Iterator[Any]:
     """The values of a text, however they are spread over lines. The recorder may still be writing the last line."""
-    decoder, end = json.JSONDecoder(), 0
+    decoder = json.JSONDecoder()
+    end = 0
     while (start := _SPACE.match(text, end).end()) < len(text):  # type: ignore[union-attr] # it always matches
         try:
             value, end = decoder.raw_decode(text, start)
@@ -352,7 +361,8 @@ def _unpacked(values: Iterable[Any]) -> Iterator[Any]:
 def _of_events(events: Sequence[Any]) -> Past:
     timeline = _Timeline()
     for event in events:
-        at_ns, data = _ns(event["@timestamp"]), event["data"]
+        at_ns = _ns(event["@timestamp"])
+        data = event["data"]
         for kind in ("alertCreated", "alertGrouped"):
             if kind in data:
                 alert = data[kind]["alert"]
@@ -373,7 +383,8 @@ def _with_unrecorded(past: Past, events: Sequence[Any]) -> Past:
         )
     for earlier, later in pairwise(events):
         if "alertmanagerStartupEvent" in later["data"]:
-            since, until = earlier["@timestamp"], later["@timestamp"]
+            since = earlier["@timestamp"]
+            until = later["@timestamp"]
             noted = with_gaps if _ns(until) - _ns(since) > _RESEND_NS else with_short_gap
             past = noted(past, f"The file has nothing from {since} to a start at {until}.")
     return past
@@ -381,22 +392,23 @@ def _with_unrecorded(past: Past, events: Sequence[Any]) -> Past:
 
 def _recorded_sets(silence: Any) -> Iterator[tuple[MatcherSpec, ...]]:  # noqa: ANN401 - JSON
     names = ("TYPE_EQUAL", "TYPE_REGEXP", "TYPE_NOT_EQUAL", "TYPE_NOT_REGEXP")
-    for one in silence["matcherSets"]:
+    for matcher_set in silence["matcherSets"]:
         yield tuple(
             MatcherSpec(names.index(matcher["type"]), matcher["name"], matcher.get("pattern", ""))
-            for matcher in one["matchers"]
+            for matcher in matcher_set["matchers"]
         )
 
 
 def _add_alert(timeline: _Timeline, at_ns: int, alert: Any) -> None:  # noqa: ANN401 - JSON
     labels = alert["labels"]
     if isinstance(pairs := labels.get("labels"), list):  # An output without a name writes a list of pairs.
-        labels = {one["key"]: one.get("value", "") for one in pairs}
+        labels = {pair["key"]: pair.get("value", "") for pair in pairs}
     ends_ns = _ns(alert["endsAt"])
     if alert.get("resolved"):
         timeline.ended(at_ns, labels, ends_ns)
     else:
-        timeline.fires(at_ns, labels, _ns(alert["startsAt"]), ends_ns if ends_ns > 0 else None)
+        until_ns = ends_ns if ends_ns > 0 else None
+        timeline.fires(at_ns, labels, _ns(alert["startsAt"]), until_ns)
 
 
 def _ns(text: str) -> int:

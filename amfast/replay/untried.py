@@ -95,9 +95,9 @@ class _Search:
                 "would now go there": regions.without(new, old),
                 "would be grouped, timed, labelled or muted otherwise": self._timed_otherwise(before, after),
             }
-            for what, alerts in differences.items():
+            for effect, alerts in differences.items():
                 if (example := regions.example(alerts)) is not None:
-                    yield f"an alert such as {_shown(example)} {what}"
+                    yield f"an alert such as {_shown(example)} {effect}"
             yield from (self._open_question(alerts) for alerts in differences.values() if alerts != NONE)
             yield from self._parted(after, before, "would now share a group")
             yield from self._parted(before, after, "would no longer share a group")
@@ -112,7 +112,8 @@ class _Search:
 
     def _rekeyed(self, before: Sequence[_End], after: Sequence[_End]) -> Iterator[str]:
         """The notification log goes by the group key, so what a new key costs depends on the moment of the reload."""
-        regions, by_key = self._regions, defaultdict(list)
+        regions = self._regions
+        by_key = defaultdict(list)
         for end in after:
             by_key[end.key].append(end)
         if any(regions.without(end.alerts, self._union(by_key[end.key])) != NONE for end in before):
@@ -129,12 +130,14 @@ class _Search:
 
     def _timed_otherwise(self, before: Sequence[_End], after: Sequence[_End]) -> Region:
         """The alerts that end at another number of routes with some timing."""
-        regions, alerts, left = self._regions, NONE, [*before, *after]
-        while left:
-            its_timing = left[0].timing
-            left = [end for end in left if end.timing != its_timing]
+        regions = self._regions
+        alerts = NONE
+        remaining = [*before, *after]
+        while remaining:
+            shared_timing = remaining[0].timing
+            remaining = [end for end in remaining if end.timing != shared_timing]
             layers = [
-                self._layers([end for end in ends if end.timing == its_timing]) for ends in (before, after)
+                self._layers([end for end in ends if end.timing == shared_timing]) for ends in (before, after)
             ]
             for old, new in zip_longest(*layers, fillvalue=NONE):
                 alerts = regions.either(
@@ -147,50 +150,54 @@ class _Search:
         layers: list[Region] = []
         for end in ends:
             carried = end.alerts
-            for place, layer in enumerate(layers):
-                layers[place], carried = (
-                    self._regions.either(layer, carried),
-                    self._regions.both(layer, carried),
-                )
+            for index, layer in enumerate(layers):
+                layers[index] = self._regions.either(layer, carried)
+                carried = self._regions.both(layer, carried)
             if carried != NONE:
                 layers.append(carried)
         return layers
 
-    def _parted(self, own: Sequence[_End], others: Sequence[_End], what: str) -> Iterator[str]:
-        """Yield pairs of alerts that share a group at one of ``own``, of which one of ``others`` has only one."""
-        regions, changed = self._regions, _without_equal(others, own)
-        for end in _without_equal(own, others):
+    def _parted(self, ends: Sequence[_End], other_ends: Sequence[_End], effect: str) -> Iterator[str]:
+        """Yield pairs of alerts that share a group at one of ``ends``, and that one of ``other_ends`` separates."""
+        regions = self._regions
+        changed = _without_equal(other_ends, ends)
+        for end in _without_equal(ends, other_ends):
+            if end.route.options.group_by_all:
+                continue
             names = end.route.options.group_by
-            for other in () if end.route.options.group_by_all else changed:
-                parts = regions.both(end.alerts, other.alerts), regions.without(end.alerts, other.alerts)
+            for other_end in changed:
+                parts = (
+                    regions.both(end.alerts, other_end.alerts),
+                    regions.without(end.alerts, other_end.alerts),
+                )
                 if (groups := regions.both(*(regions.by_labels(part, names) for part in parts))) != NONE:
-                    yield self._pair(parts, groups, names, what)
+                    yield self._pair(parts, groups, names, effect)
 
-    def _pair(self, parts: tuple[Region, Region], groups: Region, names: Sequence[str], what: str) -> str:
+    def _pair(self, parts: tuple[Region, Region], groups: Region, names: Sequence[str], effect: str) -> str:
         regions = self._regions
         if (first := regions.example(regions.both(parts[0], groups))) is not None:
             same_group = regions.by_labels(regions.only(first), names)
             if (second := regions.example(regions.both(parts[1], same_group))) is not None:
-                return f"alerts such as {_shown(first)} and {_shown(second)} {what}"
-        return f"some alerts {what}"
+                return f"alerts such as {_shown(first)} and {_shown(second)} {effect}"
+        return f"some alerts {effect}"
 
     def _open_question(self, alerts: Region) -> str:
         patterns = " and ".join(map(str, self._regions.open_patterns(alerts)[:2]))
         return f"it depends on the values that match {patterns or 'an expression'}"
 
 
-def _without_equal(ends: Sequence[_End], others: Sequence[_End]) -> list[_End]:
+def _without_equal(ends: Sequence[_End], other_ends: Sequence[_End]) -> list[_End]:
     """Leave out one end for each of the others that treats the same alerts alike."""
     timings: dict[Region, list[object]] = defaultdict(list)
-    for other in others:
-        timings[other.alerts].append(other.timing)
-    left = []
+    for other_end in other_ends:
+        timings[other_end.alerts].append(other_end.timing)
+    remaining = []
     for end in ends:
         if end.timing in timings[end.alerts]:
             timings[end.alerts].remove(end.timing)
         else:
-            left.append(end)
-    return left
+            remaining.append(end)
+    return remaining
 
 
 def _shown(labels: Labels) -> str:

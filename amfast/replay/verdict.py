@@ -98,7 +98,8 @@ def judge(
     for the digests of its secrets. The answer is empty if it gives none. ``flaws`` are mistakes in the new files that a
     node would run with.
     """
-    is_masked, is_alike = digests is not None, routes_alike(old, new)
+    is_masked = digests is not None
+    is_alike = routes_alike(old, new)
     settings = compare_settings(old, new, is_masked=is_masked)
     general = compare_general(old, new, is_masked=is_masked)
     hidden, changes_secret = _secrets(old, new, settings, is_chosen, digests or dict)
@@ -109,17 +110,16 @@ def judge(
     findings = []
     for whom in sorted({*notified, *changed}):
         difference = notified.get(whom, Difference(whom))
-        outcome = (
-            ReplayOutcome.UNKNOWN
-            if doubts or whom in hidden or _receiver(whom) in reasons
-            else ReplayOutcome.UNCHANGED
-        )
+        is_doubted = doubts or whom in hidden or _receiver(whom) in reasons
+        outcome = ReplayOutcome.UNKNOWN if is_doubted else ReplayOutcome.UNCHANGED
         # If nothing differs that decides about notifications, the reload sends only what every reload would.
-        if whom in changed or (difference.is_one and (general or not is_alike)):
+        if whom in changed or (difference.has_changes and (general or not is_alike)):
             outcome = ReplayOutcome.CHANGES
         findings.append(IntegrationVerdict(outcome, difference, changed.get(whom, ())))
-    known = {finding.difference.whom for finding in findings if finding.outcome is ReplayOutcome.CHANGES}
-    doubts += _of_other_alerts([whom for whom in settings if is_chosen(whom) and whom not in known], reasons)
+    changing = {finding.difference.whom for finding in findings if finding.outcome is ReplayOutcome.CHANGES}
+    doubts += _of_other_alerts(
+        [whom for whom in settings if is_chosen(whom) and whom not in changing], reasons
+    )
     doubts += [f"whether the new configuration does its job: {flaw}" for flaw in flaws]
     if hidden and not changes_secret:
         doubts.append(f"whether {keys_of(hidden)} changes for {', '.join(hidden)}")

@@ -242,7 +242,7 @@ def test_a_replay_says_what_a_cluster_sends_when_it_reloads(seed: int, tmp_path:
             at_s = (caused.at_ns - START_NS) / NS
             near = [it for it in real if one.whom.startswith(it.receiver) and abs(it.at_s - at_s) < APART_S]
             assert said in [[it.firing, it.resolved] for it in near]
-    if not any(one.is_one for one in differences):
+    if not any(one.has_changes for one in differences):
         _, usual = lived(seed, old, None, RELOAD_S + 59, tmp_path / "left alone")
         soon = [one for one in real if one.at_s < RELOAD_S + 59]
         # Every reload has a message that is due anyway list old resolutions again, which is no difference.

@@ -779,7 +779,7 @@ def test_a_nightly_job_that_has_reported_is_not_missed_tomorrow() -> None:
     slower = config.replace("HeartbeatMissing]", "HeartbeatMissing], group_wait: 2m")
     past = of_file(exported(change(0, "BackupDone"), change(300, "BackupDone", "ended"), until(3600)))
     differences = compare(*(loads(text, "", extra=extra) for text in (config, slower)), past)
-    assert not any(difference.is_one for difference in differences)
+    assert not any(difference.has_changes for difference in differences)
 
 
 @pytest.mark.parametrize("missed_s", [-7200, 200])

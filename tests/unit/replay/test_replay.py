@@ -170,7 +170,7 @@ def test_receivers_that_are_notified_more_less_or_later_are_named() -> None:
 
 def test_the_same_configuration_changes_nothing() -> None:
     found = differences(CONFIG, CONFIG, fires(60, alertname="Disk"))
-    assert [one.is_one for one in found.values()] == [False]
+    assert [one.has_changes for one in found.values()] == [False]
 
 
 # Where the past comes from
