@@ -54,21 +54,22 @@ _LOOSE_TIME: Final = re.compile(r"^([\d-]{10})[T ]([\d:.]+) ?(?:Z|([+-]\d\d):?(\
 """Libraries for YAML write a blank in place of the T, and ``date`` writes an offset without its colon."""
 
 
-def _as_rfc3339(found: re.Match[str]) -> str:
-    day, time, hours, minutes = found.groups()
-    return f"{day}T{time}" + (f"{hours}:{minutes}" if hours else "Z")
+def _as_rfc3339(match: re.Match[str]) -> str:
+    day, time, hours, minutes = match.groups()
+    zone = f"{hours}:{minutes}" if hours else "Z"
+    return f"{day}T{time}{zone}"
 
 
 class _Start(Text):
     is_text = False
 
-    def read(self, place: YamlCursor) -> str:
-        text = _LOOSE_TIME.sub(_as_rfc3339, super().read(place))
+    def read(self, cursor: YamlCursor) -> str:
+        text = _LOOSE_TIME.sub(_as_rfc3339, super().read(cursor))
         try:
             if parse_rfc3339(text).ns not in _STARTS_NS:
-                place.refuse("must be between the years 2000 and 2200")
+                cursor.refuse("must be between the years 2000 and 2200")
         except ValueError:
-            place.refuse(
+            cursor.refuse(
                 "expected a time with its zone, such as 2027-01-09T03:00:00Z or 2027-01-09T03:00:00+01:00"
             )
         return text
@@ -82,19 +83,19 @@ class _Receiver(Text):
 
     is_text = False
 
-    def read(self, place: YamlCursor) -> str:
-        if name := super().read(place):
-            place.walk.found.setdefault(_TO_CHECK, []).append((place, name))
+    def read(self, cursor: YamlCursor) -> str:
+        if name := super().read(cursor):
+            cursor.walk.notes.setdefault(_TO_CHECK, []).append((cursor, name))
         return name
 
 
 class _Texts(Kind[tuple[str, ...]]):
     """One text, or a list of them."""
 
-    def read(self, place: YamlCursor) -> tuple[str, ...]:
-        texts = (TEXT.read(place),) if isinstance(place.node, Scalar) else TEXTS.read(place)
+    def read(self, cursor: YamlCursor) -> tuple[str, ...]:
+        texts = (TEXT.read(cursor),) if isinstance(cursor.node, Scalar) else TEXTS.read(cursor)
         if not all(texts):
-            place.refuse("an empty text is in every message")
+            cursor.refuse("an empty text is in every message")
         return texts
 
     def json_schema(self) -> JsonSchema:
@@ -102,8 +103,8 @@ class _Texts(Kind[tuple[str, ...]]):
 
 
 class _Count(Kind["int | None"]):
-    def read(self, place: YamlCursor) -> int:
-        return UINT.read(place)
+    def read(self, cursor: YamlCursor) -> int:
+        return UINT.read(cursor)
 
     def json_schema(self) -> JsonSchema:
         return {"type": "integer", "minimum": 0}
@@ -114,21 +115,21 @@ _WHOM: Final = "The name of a receiver, or one of its integrations, such as `tea
 
 
 @dataclass(frozen=True, slots=True)
-class _Placed(Block):
+class _WithLine(Block):
     line: int = 0
 
     def times_ns(self) -> tuple[int | None, ...]:
         """The times that the block names, in the order that they must have."""
         return ()
 
-    def checked(self, place: YamlCursor) -> Self:
+    def checked(self, cursor: YamlCursor) -> Self:
         if max(filter(None, self.times_ns()), default=0) > DURATION_MAX_NS:
-            place.refuse(f"a test lasts at most {format_duration(DURATION_MAX_NS)}")
-        return replace(self, line=place.node.line)
+            cursor.refuse(f"a test lasts at most {format_duration(DURATION_MAX_NS)}")
+        return replace(self, line=cursor.node.line)
 
 
 @dataclass(frozen=True, slots=True)
-class _Span(_Placed):
+class _Span(_WithLine):
     from_ns: int = key(DURATION, 0, "When it begins, after the start of the test.", name="from")
     to_ns: int | None = key(DURATION_OR_UNSET, None, "When it ends; never by default.", name="to")
 
@@ -138,10 +139,10 @@ class _Span(_Placed):
     def holds(self, at_ns: int) -> bool:
         return self.from_ns <= at_ns and (self.to_ns is None or at_ns < self.to_ns)
 
-    def checked(self, place: YamlCursor) -> Self:
+    def checked(self, cursor: YamlCursor) -> Self:
         if self.to_ns is not None and self.to_ns <= self.from_ns:
-            place.refuse("must be later than from, as both count from the start of the test", "to")
-        return _Placed.checked(self, place)
+            cursor.refuse("must be later than from, as both count from the start of the test", "to")
+        return _WithLine.checked(self, cursor)
 
 
 @dataclass(frozen=True, slots=True)
@@ -184,17 +185,17 @@ class AlertBlock(_Span):
         episodes_begun = (after_ns - self.from_ns) // self.every_ns + 1
         return self.from_ns + episodes_begun * self.every_ns + self.fires_ns
 
-    def checked(self, place: YamlCursor) -> AlertBlock:
+    def checked(self, cursor: YamlCursor) -> AlertBlock:
         labels = tuple(sorted(pair for pair in self.labels if pair[1]))
         if not labels:
-            place.refuse("needs a label with a value", "labels")
+            cursor.refuse("needs a label with a value", "labels")
         if (self.fires_ns is None) != (self.every_ns is None):
-            place.refuse("an alert that flaps needs both fires and every, such as fires: 9m, every: 10m")
+            cursor.refuse("an alert that flaps needs both fires and every, such as fires: 9m, every: 10m")
         elif self.fires_ns is not None and not 0 < self.fires_ns < (self.every_ns or 0):
-            place.refuse("must be more than 0s, and less than every", "fires")
+            cursor.refuse("must be more than 0s, and less than every", "fires")
         elif (self.every_ns or 0) > DURATION_MAX_NS:
-            place.refuse(f"a test lasts at most {format_duration(DURATION_MAX_NS)}", "every")
-        return _Span.checked(replace(self, labels=labels), place)
+            cursor.refuse(f"a test lasts at most {format_duration(DURATION_MAX_NS)}", "every")
+        return _Span.checked(replace(self, labels=labels), cursor)
 
 
 @dataclass(frozen=True, slots=True)
@@ -204,19 +205,19 @@ class SilenceBlock(_Span):
     matchers: tuple[Matcher, ...] = key(MATCHERS, (), "What it mutes.", required=True)
     repeat: str = key(TEXT, "", "The windows, such as `tue 02:00-04:00 Europe/Berlin`.", excludes=("to",))
 
-    def checked(self, place: YamlCursor) -> SilenceBlock:
-        if all(one.matches_labels({}) for one in self.matchers):
-            place.refuse("one matcher must not match the empty text, as the API demands", "matchers")
+    def checked(self, cursor: YamlCursor) -> SilenceBlock:
+        if all(matcher.matches_labels({}) for matcher in self.matchers):
+            cursor.refuse("one matcher must not match the empty text, as the API demands", "matchers")
         try:
             if self.repeat:
                 parse_schedule(self.repeat, LAST_DAY)
         except ScheduleError as error:
-            place.refuse(str(error), "repeat")
-        return _Span.checked(self, place)
+            cursor.refuse(str(error), "repeat")
+        return _Span.checked(self, cursor)
 
 
 @dataclass(frozen=True, slots=True)
-class Acknowledgement(_Placed):
+class Acknowledgement(_WithLine):
     """Somebody acknowledges alerts that fire."""
 
     at_ns: int = key(DURATION, 0, "When, after the start of the test.", name="at")
@@ -229,12 +230,12 @@ class Acknowledgement(_Placed):
     def times_ns(self) -> tuple[int | None, ...]:
         return self.at_ns, self.undone_at_ns
 
-    def checked(self, place: YamlCursor) -> Acknowledgement:
+    def checked(self, cursor: YamlCursor) -> Acknowledgement:
         if not 0 < self.at_most_ns <= DURATION_MAX_NS:
-            place.refuse(f"must be more than 0s, and at most {format_duration(DURATION_MAX_NS)}", "at_most")
+            cursor.refuse(f"must be more than 0s, and at most {format_duration(DURATION_MAX_NS)}", "at_most")
         if self.undone_at_ns is not None and self.undone_at_ns <= self.at_ns:
-            place.refuse("must be later than at, as both count from the start of the test", "undone_at")
-        return _Placed.checked(self, place)
+            cursor.refuse("must be later than at, as both count from the start of the test", "undone_at")
+        return _WithLine.checked(self, cursor)
 
 
 @dataclass(frozen=True, slots=True)
@@ -246,7 +247,7 @@ class FailureBlock(_Span):
 
 
 @dataclass(frozen=True, slots=True)
-class ExpectationBlock(_Placed):
+class ExpectationBlock(_WithLine):
     """A notification that must come. None of its kind may come earlier, unless another entry expects that one."""
 
     receiver: str = key(_RECEIVER, "", _WHOM, required=True)
@@ -260,11 +261,11 @@ class ExpectationBlock(_Placed):
     def times_ns(self) -> tuple[int | None, ...]:
         return self.after_ns, self.by_ns
 
-    def checked(self, place: YamlCursor) -> ExpectationBlock:
+    def checked(self, cursor: YamlCursor) -> ExpectationBlock:
         if self.by_ns is not None and self.by_ns < self.after_ns:
-            place.refuse("must not be earlier than after, as both count from the start of the test", "by")
-        place.walk.found.setdefault(ExpectationBlock.__name__, []).append(place)
-        return _Placed.checked(self, place)
+            cursor.refuse("must not be earlier than after, as both count from the start of the test", "by")
+        cursor.walk.notes.setdefault(ExpectationBlock.__name__, []).append(cursor)
+        return _WithLine.checked(self, cursor)
 
 
 class _Expectations(Kind["list[ExpectationBlock] | None"]):
@@ -272,8 +273,8 @@ class _Expectations(Kind["list[ExpectationBlock] | None"]):
 
     _ITEM: Final = BlockOf(lambda: ExpectationBlock)
 
-    def read(self, place: YamlCursor) -> list[ExpectationBlock]:
-        return [one for _, one in items(place, self._ITEM)]
+    def read(self, cursor: YamlCursor) -> list[ExpectationBlock]:
+        return [expectation for _, expectation in items(cursor, self._ITEM)]
 
     def json_schema(self) -> JsonSchema:
         return ListOf(self._ITEM).json_schema()
@@ -283,7 +284,7 @@ class _Expectations(Kind["list[ExpectationBlock] | None"]):
 
 
 @dataclass(frozen=True, slots=True)
-class Test(_Placed):
+class Test(_WithLine):
     """Some alerts, what people do about them, and who must be notified. Each test has a new node."""
 
     name: str = key(TEXT, "", "What the test shows.", required=True)
@@ -330,19 +331,21 @@ class Test(_Placed):
     def times_ns(self) -> tuple[int | None, ...]:
         return self.duration_ns, *self.restarts_ns
 
-    def checked(self, place: YamlCursor) -> Test:
+    def checked(self, cursor: YamlCursor) -> Test:
         if self.duration_ns is not None and self.duration_ns < max(self.last_ns, 1):
-            place.refuse(
+            cursor.refuse(
                 f"must be more than 0s, and not end before {format_duration(self.last_ns)}",
                 "duration",
             )
         last: dict[Pairs, AlertBlock] = {}
-        for one in sorted(self.alerts, key=lambda alert: alert.from_ns):
-            if (other := last.get(one.labels)) is not None and other.holds(one.from_ns):
-                place.refuse(f"the alert of line {one.line} fires already, by line {other.line}", "alerts")
-            last[one.labels] = one
-        place.walk.found.setdefault(Test.__name__, []).append(place)
-        return _Placed.checked(self, place)
+        for alert in sorted(self.alerts, key=lambda alert: alert.from_ns):
+            if (earlier := last.get(alert.labels)) is not None and earlier.holds(alert.from_ns):
+                cursor.refuse(
+                    f"the alert of line {alert.line} fires already, by line {earlier.line}", "alerts"
+                )
+            last[alert.labels] = alert
+        cursor.walk.notes.setdefault(Test.__name__, []).append(cursor)
+        return _WithLine.checked(self, cursor)
 
 
 @dataclass(frozen=True, slots=True)
@@ -387,21 +390,23 @@ def _read_config(file: Tests, mode: MatcherMode) -> Config:
 
 def _check_against(config: Config, file: Tests, walk: ConfigWalk) -> None:
     """Refuse unknown receivers, and tests that no configuration could fail."""
-    known = {one.name: bool(one.integrations) for one in config.receivers}
-    known |= {whom: True for one in config.receivers for whom, _, _ in named(one)}
-    for place, name in walk.found.get(_TO_CHECK, ()):
-        if name not in known:
-            place.refuse(f"the configuration has no {name!r}{unknown_keys.meant_name(place, name, known)}")
-        elif not known[name]:
-            place.refuse(f"{name!r} has no integrations, so it is never notified and never fails")
-    places_of_expectations = iter(walk.found.get(ExpectationBlock.__name__, ()))
-    for place, test in zip(walk.found[Test.__name__], file.tests, strict=True):
+    can_notify = {receiver.name: bool(receiver.integrations) for receiver in config.receivers}
+    can_notify |= {whom: True for receiver in config.receivers for whom, _, _ in named(receiver)}
+    for cursor, name in walk.notes.get(_TO_CHECK, ()):
+        if name not in can_notify:
+            cursor.refuse(
+                f"the configuration has no {name!r}{unknown_keys.meant_name(cursor, name, can_notify)}"
+            )
+        elif not can_notify[name]:
+            cursor.refuse(f"{name!r} has no integrations, so it is never notified and never fails")
+    expectation_cursors = iter(walk.notes.get(ExpectationBlock.__name__, ()))
+    for cursor, test in zip(walk.notes[Test.__name__], file.tests, strict=True):
         for expectation in test.notified or ():
-            entry = next(places_of_expectations)
+            entry = next(expectation_cursors)
             if reason := _why_never_met(expectation, test, config):
                 entry.refuse(f"no alert of the test can meet this, because {reason}")
         if not (test.alerts or test.notified):
-            place.refuse("the test says nothing: it has no alerts, and expects no notification")
+            cursor.refuse("the test says nothing: it has no alerts, and expects no notification")
 
 
 def _why_never_met(expectation: ExpectationBlock, test: Test, config: Config) -> str:
@@ -412,9 +417,11 @@ def _why_never_met(expectation: ExpectationBlock, test: Test, config: Config) ->
     if not alerts:
         return f"none fulfils {format_matchers(expectation.matchers)}" if test.alerts else "it has none"
     if expectation.status == "firing":
-        verb, times_ns = "fires", [alert.from_ns for alert in alerts]
+        verb = "fires"
+        times_ns = [alert.from_ns for alert in alerts]
     else:
-        verb, times_ns = "ends", [alert.first_end_ns for alert in alerts if alert.first_end_ns is not None]
+        verb = "ends"
+        times_ns = [alert.first_end_ns for alert in alerts if alert.first_end_ns is not None]
     such = "none that fulfils the matchers" if expectation.matchers else "none"
     if not times_ns:
         return f"{such} ends"

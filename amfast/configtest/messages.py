@@ -72,12 +72,13 @@ class Messages:
         """
         if any(secret.reveal() == SECRET_TEXT for _, secret in secrets_in(config)):
             raise NotifyError(f"a secret is {SECRET_TEXT}, as in a copy of what a node prints", retry=False)
-        if (
-            whom not in self._integrations or config.kind == "jira"
-        ):  # Jira remembers the issues of the last test.
+        # Jira is built anew, as it would remember the issues of the last test.
+        if whom not in self._integrations or config.kind == "jira":
             receiver = Receiver(notification.receiver, integrations=(_without_secrets(config),))
             (self._integrations[whom],) = build(receiver, self, self, self.templates, _no_pause)
-        self._now_ns, self._texts, self._config = notification.now_ns, [], config
+        self._now_ns = notification.now_ns
+        self._texts = []
+        self._config = config
         self._thread.submit(
             self._loop.run_until_complete, self._integrations[whom].notify(notification)
         ).result()
@@ -100,10 +101,13 @@ class Messages:
     ) -> Answer:
         """Keep the texts of a request, and accept it. Raises HttpError if the real client could not make it."""
         _check_request(url, headers, config)
-        if lacking := self._config and _lacking_addressee(self._config, url, body):
-            raise HttpError(f"{lacking} renders to nothing, which the service refuses", retry=False)
-        if fault := self._config and _refused_field(self._config, url, body):
-            return Answer(400, json.dumps({"message": f"{fault} is not valid"}).encode(), ACCEPTED.headers)
+        if self._config is not None:
+            if lacking := _lacking_addressee(self._config, url, body):
+                raise HttpError(f"{lacking} renders to nothing, which the service refuses", retry=False)
+            if fault := _refused_field(self._config, url, body):
+                return Answer(
+                    400, json.dumps({"message": f"{fault} is not valid"}).encode(), ACCEPTED.headers
+                )
         if method != "GET":
             self._texts += _texts_of((body or b"").decode("utf-8", "replace") or urlsplit(url).query)
         return ACCEPTED
@@ -130,7 +134,9 @@ def _check_tls_of_all(config: Config) -> None:
     used = {route.options.receiver for route in build_routes(config.route).walk()}
     for receiver in config.receivers:
         is_built = receiver.name in used or receiver.name in config.notified_without_route
-        for whom, _, integration in named(receiver) if is_built else ():
+        if not is_built:
+            continue
+        for whom, _, integration in named(receiver):
             if isinstance(integration, HttpIntegration) and integration.http_config is not None:
                 try:
                     _check_tls(integration.http_config.tls_config)
@@ -210,14 +216,16 @@ def _refused_field(config: IntegrationConfig, url: str, body: bytes | None) -> s
         if "priority" in alert and alert["priority"] not in opsgenie.PRIORITIES:
             return "priority"
         return "" if alert["message"].strip() else "message"
-    priority = dict(parse_qsl(urlsplit(url).query)).get("priority", "0") if config.kind == "pushover" else "0"
+    priority = "0"
+    if config.kind == "pushover":
+        priority = dict(parse_qsl(urlsplit(url).query)).get("priority", "0")
     return "" if priority.strip() in pushover.PRIORITIES else "priority"
 
 
 def _without_secrets(config: Any) -> IntegrationConfig:  # noqa: ANN401 - the keys depend on the kind
     """The configuration with a placeholder for each secret, so that none has to exist or gets into a message."""
     changes: dict[str, object] = {}
-    for name in (one.name for one in fields(config)):
+    for name in (field.name for field in fields(config)):
         value = getattr(config, name)
         is_in_file = bool(getattr(config, f"{name}_file", ""))
         if is_in_file or (isinstance(value, Secret) and _is_plain(value.reveal())):
@@ -226,9 +234,8 @@ def _without_secrets(config: Any) -> IntegrationConfig:  # noqa: ANN401 - the ke
                 changes[name] = Secret("<secret>\n<secret>")
         if is_in_file:
             changes[f"{name}_file"] = ""
-    if (
-        config.kind == "sns" and not config.api_url
-    ):  # Without an address, the library of AWS would look for one.
+    # Without an address, the library of AWS would look for one.
+    if config.kind == "sns" and not config.api_url:
         changes["api_url"] = _URL
     return replace(config, **changes)  # type: ignore[no-any-return]
 
@@ -256,7 +263,8 @@ def _texts_of(body: str) -> list[str]:
 
 def _strings(value: object) -> Iterator[str]:
     if isinstance(value, dict | list):
-        for one in value.values() if isinstance(value, dict) else value:
-            yield from _strings(one)
+        children = value.values() if isinstance(value, dict) else value
+        for child in children:
+            yield from _strings(child)
     elif value is not None:
         yield value if isinstance(value, str) else json.dumps(value)

@@ -70,14 +70,17 @@ def run_test(test: file.Test, config: Config, messages: Messages) -> ConfigTestR
     config = _narrowed(config, test)
     end_ns = test.duration_ns or _default_duration_ns(test, config)
     played = partial(_played, test, config, messages)
-    play, unpaced = played(end_ns), list[SentNotification]()
+    play = played(end_ns)
+    unpaced = list[SentNotification]()
     if play.paces.kept() and not play.result.problems:
         unpaced = played(end_ns, pace.without_rates).result.sent
         if not test.duration_ns and (backlog_ns := play.paces.backlog_ns(play.result.sent, unpaced)):
             end_ns = min(end_ns + backlog_ns, 2 * file.DURATION_MAX_NS)
-            play, unpaced = played(end_ns), played(end_ns, pace.without_rates).result.sent
+            play = played(end_ns)
+            unpaced = played(end_ns, pace.without_rates).result.sent
     result = play.result
-    result.problems = result.problems or _verdict(play, unpaced, end_ns)
+    if not result.problems:
+        result.problems = _verdict(play, unpaced, end_ns)
     if result.problems:
         again = _Play(test, config, messages, end_ns, skips=False)
         with again.node:
@@ -100,7 +103,9 @@ def _counts_cut_short(test: file.Test, config: Config, messages: Messages, end_n
     if test.duration_ns or not (open_ended := _open_ended(test)):
         return
     repeat_ns = max(route.options.repeat_interval_ns for route in build_routes(config.route).walk())
-    acknowledged_ns = max((wish.at_most_ns for wish in test.acknowledgements), default=0)
+    acknowledged_ns = max(
+        (acknowledgement.at_most_ns for acknowledgement in test.acknowledgements), default=0
+    )
     later_ns = end_ns + min(repeat_ns + acknowledged_ns + longest_wait_ns(config), file.DURATION_MAX_NS)
     sent = _played(test, config, messages, later_ns).result.sent
     for expectation in open_ended:
@@ -127,9 +132,10 @@ def _waits_cut_short(test: file.Test, config: Config, messages: Messages, end_ns
     for notification in sent:
         if named.isdisjoint((notification.receiver, notification.whom)):
             first_ns.setdefault(notification.receiver, notification.at_ns)
-    for expectation in _open_ended(test) if test.duration_ns else ():
-        if times_ns := counted_times_ns(expectation, sent):
-            first_ns[expectation.receiver] = times_ns[0]
+    if test.duration_ns:
+        for expectation in _open_ended(test):
+            if times_ns := counted_times_ns(expectation, sent):
+                first_ns[expectation.receiver] = times_ns[0]
     for receiver, at_ns in first_ns.items():
         if at_ns > end_ns + SLACK_NS:
             yield (
@@ -143,9 +149,9 @@ def _end_of_waits_ns(test: file.Test, config: Config) -> int:
     # No notification waits for a heartbeat that is not overdue yet.
     config = replace(config, extra=replace(config.extra, expect=()))
     ends_ns = [
-        wish.at_ns + wish.at_most_ns + longest_wait_ns(config)
-        for wish in test.acknowledgements
-        if wish.at_most_ns != AT_MOST_NS and wish.undone_at_ns is None
+        acknowledgement.at_ns + acknowledgement.at_most_ns + longest_wait_ns(config)
+        for acknowledgement in test.acknowledgements
+        if acknowledgement.at_most_ns != AT_MOST_NS and acknowledgement.undone_at_ns is None
     ]
     return min(
         max([_default_duration_ns(replace(test, notified=[]), config), *ends_ns]), 2 * file.DURATION_MAX_NS
@@ -154,7 +160,11 @@ def _end_of_waits_ns(test: file.Test, config: Config) -> int:
 
 def _open_ended(test: file.Test) -> list[file.ExpectationBlock]:
     """The entries whose ``count`` holds until the end of the test."""
-    return [one for one in test.notified or () if one.count is not None and one.by_ns is None]
+    return [
+        expectation
+        for expectation in test.notified or ()
+        if expectation.count is not None and expectation.by_ns is None
+    ]
 
 
 def _ends_before_any_wait(test: file.Test, config: Config) -> bool:
@@ -187,9 +197,9 @@ def _verdict(play: _Play, unpaced: Sequence[SentNotification], end_ns: int) -> l
         for whom, rates in play.paces.kept().items()
         for problem in held_back(test, whom, sent, unpaced, end_ns)
     ]
-    told = {(problem.line, problem.at_ns) for problem in by_pace}
+    reported = {(problem.line, problem.at_ns) for problem in by_pace}
     return by_pace + [
-        problem for problem in problems(test, sent, end_ns) if (problem.line, problem.at_ns) not in told
+        problem for problem in problems(test, sent, end_ns) if (problem.line, problem.at_ns) not in reported
     ]
 
 
@@ -210,16 +220,18 @@ def _narrowed(config: Config, test: file.Test) -> Config:
         children = (
             narrowed(child, taken)
             for child in route.routes
-            if (taken := [one for one in alerts if file.fulfils(one, child.matchers)])
+            if (taken := [labels for labels in alerts if file.fulfils(labels, child.matchers)])
         )
         return replace(route, routes=tuple(children))
 
-    alerts = [dict(one.labels) for one in test.alerts]
+    alerts = [dict(alert.labels) for alert in test.alerts]
     expect = test.heartbeats(config)
     raises_alerts = expect or (test.silences and config.extra.silences.remind_before)
     route = config.route if raises_alerts else narrowed(config.route, alerts)
-    used = {one.options.receiver for one in build_routes(route).walk()} | config.notified_without_route
-    receivers = tuple(one for one in config.receivers if one.name in used)
+    used = {
+        reached.options.receiver for reached in build_routes(route).walk()
+    } | config.notified_without_route
+    receivers = tuple(receiver for receiver in config.receivers if receiver.name in used)
     return replace(config, route=route, receivers=receivers, extra=replace(config.extra, expect=expect))
 
 
@@ -278,10 +290,13 @@ class _Play:
         """What people do, each with its time."""
         for at_ns in dict.fromkeys(self._test.restarts_ns):
             yield at_ns, partial(self._restart, at_ns, end_ns)
-        for wish in self._test.acknowledgements:
-            yield wish.at_ns, partial(self._acknowledge, wish)
-            if wish.undone_at_ns is not None:
-                yield wish.undone_at_ns, partial(self._undo, wish, wish.undone_at_ns)
+        for acknowledgement in self._test.acknowledgements:
+            yield acknowledgement.at_ns, partial(self._acknowledge, acknowledgement)
+            if acknowledgement.undone_at_ns is not None:
+                yield (
+                    acknowledgement.undone_at_ns,
+                    partial(self._undo, acknowledgement, acknowledgement.undone_at_ns),
+                )
 
     def _restart(self, at_ns: int, end_ns: int) -> None:
         self.node.restart()
@@ -327,44 +342,50 @@ class _Play:
         except SilenceRefused as error:
             self.result.problems.append(Problem(step.line, f"the node refuses this: {error}", at_ns))
 
-    async def _silence(self, wish: file.SilenceBlock) -> None:
-        starts_ns = self._begin_ns + wish.from_ns
+    async def _silence(self, block: file.SilenceBlock) -> None:
+        starts_ns = self._begin_ns + block.from_ns
         # A silence without an end outlasts the test, by so much that no reminder of its end comes.
-        ends_ns = self._begin_ns + (wish.to_ns or self._end_ns + self._remind_before_ns + 2 * SLACK_NS)
-        annotations = make_labels({REPEAT: wish.repeat, UNTIL: file.LAST_DAY} if wish.repeat else {})
-        if wish.repeat:
+        ends_ns = self._begin_ns + (block.to_ns or self._end_ns + self._remind_before_ns + 2 * SLACK_NS)
+        annotations = make_labels({REPEAT: block.repeat, UNTIL: file.LAST_DAY} if block.repeat else {})
+        if block.repeat:
             window = next(schedule_of(annotations).windows(starts_ns))
-            starts_ns, ends_ns = max(window.starts_at_ns, starts_ns), window.ends_at_ns
-        specs = tuple(MatcherSpec(one.type.value, one.name, one.value) for one in wish.matchers)
-        comment = f"line {wish.line}"
+            starts_ns = max(window.starts_at_ns, starts_ns)
+            ends_ns = window.ends_at_ns
+        specs = tuple(
+            MatcherSpec(matcher.type.value, matcher.name, matcher.value) for matcher in block.matchers
+        )
+        comment = f"line {block.line}"
         self.node.app.silences.set(
             Silence("", (specs,), starts_ns, ends_ns, 0, file.AUTHOR, comment, annotations)
         )
 
-    def _acknowledge(self, wish: file.Acknowledgement) -> None:
+    def _acknowledge(self, acknowledgement: file.Acknowledgement) -> None:
         async def acknowledge() -> None:
-            on_call, comment = self.node.app.on_call, f"line {wish.line}"
+            on_call = self.node.app.on_call
+            comment = f"line {acknowledgement.line}"
             if not await on_call.acknowledge(
-                AlertFilter(wish.matchers), file.AUTHOR, comment, wish.at_most_ns
+                AlertFilter(acknowledgement.matchers), file.AUTHOR, comment, acknowledgement.at_most_ns
             ):
                 raise SilenceRefused("no such alert fires at that time")
 
-        self._refusing(wish, wish.at_ns, acknowledge())
+        self._refusing(acknowledgement, acknowledgement.at_ns, acknowledge())
 
-    def _undo(self, wish: file.Acknowledgement, at_ns: int) -> None:
+    def _undo(self, acknowledgement: file.Acknowledgement, at_ns: int) -> None:
         async def undo() -> None:
-            if not await self.node.app.on_call.unacknowledge(AlertFilter(wish.matchers)):
+            if not await self.node.app.on_call.unacknowledge(AlertFilter(acknowledgement.matchers)):
                 raise SilenceRefused("no such alert is acknowledged at undone_at")
 
-        self._refusing(wish, at_ns, undo())
+        self._refusing(acknowledgement, at_ns, undo())
 
     def _deliver(self, whom: str, config: IntegrationConfig, notification: Notification) -> str:
         """See :data:`amfast.replay.node.Deliver`."""
-        at_ns, result = self.node.now_ns - self._begin_ns, self.result
-        for one in self._test.failing:
-            if one.receiver in (notification.receiver, whom) and one.holds(at_ns):
-                text = f"unexpected status code {400 if one.refuses else 503}, as line {one.line} says"
-                raise NotifyError(text, retry=not one.refuses)
+        at_ns = self.node.now_ns - self._begin_ns
+        result = self.result
+        for failure in self._test.failing:
+            if failure.receiver in (notification.receiver, whom) and failure.holds(at_ns):
+                status = 400 if failure.refuses else 503
+                text = f"unexpected status code {status}, as line {failure.line} says"
+                raise NotifyError(text, retry=not failure.refuses)
         if len(self.node.record.notifications) >= NOTIFICATIONS_MAX:
             if not result.problems:
                 text = f"the test has more than {NOTIFICATIONS_MAX} notifications: make it shorter"
@@ -393,9 +414,14 @@ class _Play:
 
     def sent(self) -> Iterator[SentNotification]:
         record = self.node.record
-        for one in record.notifications:
-            firing, resolved = ([record.labels[it] for it in hashes] for hashes in (one.firing, one.resolved))
-            yield SentNotification(one.at_ns - self._begin_ns, one.whom, firing, resolved, one.message)
+        for notification in record.notifications:
+            firing, resolved = (
+                [record.labels[hashed] for hashed in hashes]
+                for hashes in (notification.firing, notification.resolved)
+            )
+            yield SentNotification(
+                notification.at_ns - self._begin_ns, notification.whom, firing, resolved, notification.message
+            )
 
     def explain_until(self, problem_ns: int) -> list[Explained]:
         """Play the test, and explain the alerts at the time of a problem.
@@ -425,7 +451,9 @@ class _Play:
             if answer["state"] == "firing":
                 explained.append(Explained(problem_ns, labels, answer["sentences"]))
             elif answer["state"] == "resolved":
-                integrations = [each for group in answer["groups"] for each in group["integrations"]]
+                integrations = [
+                    integration for group in answer["groups"] for integration in group["integrations"]
+                ]
                 sentences = dict.fromkeys(integration["sentence"] for integration in integrations)
                 explained.append(Explained(problem_ns, labels, list(filter(None, sentences))))
         return [explanation for explanation in explained if explanation.sentences]
@@ -438,7 +466,10 @@ class _Play:
 
 def _flaws(whom: str, notification: Notification, message: str) -> Iterator[str]:
     """The warnings about a message that goes out."""
-    if trouble := notification.trouble or (FAILED in message and "a template has failed"):
+    trouble = notification.trouble
+    if not trouble and FAILED in message:
+        trouble = "a template has failed"
+    if trouble:
         yield f"{whom} is notified, but not all of it works: {trouble}"
     if notification.is_cut:
         yield f"a message to {whom} is cut, and only counts some of its alerts"
