@@ -4,6 +4,7 @@ import ast
 import re
 import sys
 import tomllib
+from collections import Counter
 from collections.abc import Iterator
 from graphlib import TopologicalSorter
 from importlib.metadata import packages_distributions
@@ -361,6 +362,31 @@ def test_no_function_is_too_long_to_see():
         and node.end_lineno - node.lineno + 1 > FUNCTION_LINES_MAX
     ]
     assert long == []
+
+
+def test_a_search_for_a_public_class_finds_one():
+    names = Counter(
+        name
+        for path in (*modules(), *PACKAGE.rglob("*.pyx"))
+        for name in re.findall(r"(?m)^(?:cdef )?class ([A-Z]\w*)", path.read_text())
+    )
+    assert [name for name, count in names.items() if count > 1] == []
+
+
+def test_no_variable_has_a_name_that_says_nothing():
+    vague = {"one", "some", "its", "found", "made", "wanted"}
+    wrong = {
+        f"{path.relative_to(ROOT)}:{node.lineno} {node.id}"
+        for path in modules()
+        for node in ast.walk(ast.parse(path.read_text()))
+        if isinstance(node, ast.Name) and node.id in vague
+    }
+    assert wrong == set()
+
+
+def test_no_comment_hangs_on_a_closing_bracket():
+    hanging = re.compile(r"(?m)^ *[)\]}].*  # (?!noqa|type:|fmt:)")
+    assert [name_of(path) for path in modules() if hanging.search(path.read_text())] == []
 
 
 def test_nothing_is_left_lying_about():
