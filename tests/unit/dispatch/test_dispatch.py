@@ -639,3 +639,11 @@ def test_nobody_looks_at_the_alerts_of_a_receiver_without_integrations(
 
     run_virtual(scenario)
     assert caplog.records == []
+
+
+@pytest.mark.parametrize(("goes_on", "hours"), [(True, ["day", "night"]), (False, ["day"])])
+def test_the_hours_of_a_twin_route_count_only_if_alerts_can_reach_it(goes_on: bool, hours: list[str]) -> None:
+    day = route("page", "team=db", goes_on=goes_on, active_time_intervals=("day",))
+    night = route("page", "team=db", active_time_intervals=("night",))
+    root = build_routes(route("page", "", day, night, group_by=("host",)))
+    assert list(root.children[0].shifts) == [((name,), (), ("host",)) for name in hours]

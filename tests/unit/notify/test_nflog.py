@@ -394,3 +394,31 @@ def test_nodes_that_both_replace_the_entry_of_a_fast_clock_agree_on_the_later_no
         assert first.peek(KEY).firing == second.peek(KEY).firing == (3,)
 
     run_virtual(main)
+
+
+def test_an_entry_from_a_clock_that_is_ahead_ages_from_its_first_query_until_it_is_replaced() -> None:
+    async def main(clock: VirtualClock) -> None:
+        log, stamp_ns = build(clock), clock.now_ns() + 10 * HOUR_NS
+        entry = EntryFields(*KEY, stamp_ns, (1,), (), b"", b"", stamp_ns + HOUR_NS)
+        log.merge(encode_entry(entry, entry.expires_at_ns))
+        log.query(KEY)
+        await clock.sleep(3600)
+        assert log.age_ns(KEY, log.query(KEY), clock.now_ns()) == pytest.approx(HOUR_NS)
+        log.record(KEY, {1}, (), HOUR_NS)
+        assert log.age_ns(KEY, log.query(KEY), clock.now_ns()) == 0
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("saved_after_ns", "owed"), [(1, {1, 2}), (-1, {2})])
+def test_a_restart_keeps_an_unannounced_alert_unless_it_was_notified_after_the_save(
+    saved_after_ns: int, owed: set[int]
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        before, restarted = build(clock), build(clock)
+        before.unannounced.keep(KEY, frozenset({1, 2}), None)
+        notified_ns = restarted.record(KEY, (), {1}, HOUR_NS)
+        restarted.restore_pending(list(before.pending_rows()), notified_ns + saved_after_ns)
+        assert restarted.unannounced.of(KEY) == owed
+
+    run_virtual(main)

@@ -29,6 +29,7 @@ from tests.unit.notify.test_pace import (
     TELEGRAM,
     WEBHOOK,
     Chat,
+    Closed,
     StrictSlack,
     alerts,
     config,
@@ -744,5 +745,32 @@ def test_a_short_fault_does_not_discard_what_has_ended_while_it_waited_for_its_t
             hook.outage = None
             await clock.sleep(100)
             assert (hook.texts[4:], never_arrived(cluster)) == (["firing page", "resolved waits"], [])
+
+    run_virtual(main)
+
+
+def test_nodes_that_were_asked_to_come_back_at_the_same_moment_take_turns_again() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook = Closed(lambda: clock.elapsed_s)
+        async with Cluster(clock, config(WEBHOOK), {"chat": hook}, 3) as cluster:
+            cluster.latency_s[hook] = 2
+            cluster.post({"i": "a"})
+            await clock.sleep(200)
+            assert (len(hook.refused), hook.texts) == (3, ["firing a"])
+
+    run_virtual(main)
+
+
+def test_an_alert_that_a_peer_has_delivered_meanwhile_is_not_sent_as_missed_when_it_ends() -> None:
+    async def main(clock: VirtualClock) -> None:
+        hook, closed = Hook(lambda: clock.elapsed_s), Closed(lambda: clock.elapsed_s)
+        text = config(WEBHOOK.replace("}]", ", send_resolved: false}]"), "30s")
+        async with Cluster(clock, text, {"chat": hook}, 2) as cluster:
+            cluster.nodes[0].services["chat"] = closed
+            cluster.post({"i": "a"})
+            await clock.sleep(25)
+            cluster.post({"i": "a"}, is_resolved=True)
+            await clock.sleep(200)
+            assert (hook.texts, closed.texts, never_arrived(cluster)) == (["firing a"], [], [])
 
     run_virtual(main)

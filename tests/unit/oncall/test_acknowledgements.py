@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 from urllib.parse import urlencode
 
@@ -14,6 +15,7 @@ from amfast.matching.matcher_index import fulfils_any
 from amfast.model.silence import Silence
 from amfast.mute.large_silences import compile_sets
 from amfast.oncall.coverage import coverages
+from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
 
 CONFIG = """
@@ -280,3 +282,37 @@ def test_the_matchers_cover_their_alerts_and_none_that_is_avoided_whatever_the_v
     sets = [matchers for silence in silences for matchers in compile_sets(silence)]
     assert all(fulfils_any(sets, one) for one in alerts)
     assert not any(fulfils_any(sets, one) for one in avoided)
+
+
+def test_the_matchers_for_a_warning_and_a_critical_alert_do_not_cover_the_warning_when_it_worsens() -> None:
+    for coverage in coverages([DB1, DB2 | {"severity": "critical"}]):
+        assert not coverage.covers(WORSE)
+
+
+def test_a_request_that_is_refused_halfway_leaves_no_alert_acknowledged(monkeypatch) -> None:
+    usual = ContractNode.options
+    monkeypatch.setattr(ContractNode, "options", lambda node: replace(usual(node), silences_max_silences=2))
+    with Nodes(CONFIG) as nodes:
+        silences = nodes.nodes[0].app.silences
+        store = silences.set
+
+        def store_before_somebody_takes_the_last_room(silence: Silence, *arguments: Any, **more: Any) -> str:
+            silence_id = store(silence, *arguments, **more)
+            store(replace(silence, created_by="bob", annotations={}))
+            return silence_id
+
+        monkeypatch.setattr(silences, "set", store_before_somebody_takes_the_last_room)
+        nodes.post(DB1, WORSE)
+        assert nodes.request("POST", path(), {"createdBy": "ada"})[0] == 400
+        listed = nodes.request("GET", "/silences")[1]
+        by_author = {silence["createdBy"]: silence["status"]["state"] for silence in listed}
+        assert by_author == {"ada": "expired", "bob": "active"}
+
+
+def test_ending_a_replaced_acknowledgement_leaves_that_of_the_colleague_who_took_over(paged: Nodes) -> None:
+    ack(paged)
+    (replaced,) = paged.request("GET", "/silences")[1]
+    ack(paged, createdBy="bob")
+    paged.request("DELETE", f"/silence/{replaced['id']}")
+    listed = paged.request("GET", "/silences")[1]
+    assert [silence["createdBy"] for silence in listed if silence["status"]["state"] == "active"] == ["bob"]

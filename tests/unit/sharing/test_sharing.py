@@ -6,10 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from amfast._ext.sharing.records import pack
+from amfast._ext.sharing.records import pack, unpack
+from amfast.model.alert import LEASE_NS
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.sharing import link, messages
-from amfast.sharing.sharing import HAND_OVER_S
+from amfast.sharing.sharing import CHECK_S, HAND_OVER_S
 from amfast.sim.contract.node import ContractNode
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.world import ContractWorld
@@ -273,3 +274,81 @@ def test_a_step_of_a_clock_does_not_prolong_an_alert_without_an_end(step_s):
                 one.check()
         nodes.until(345)
         assert [nodes.request("GET", "/alerts", node=node)[1] for node in (0, 1)] == [[], []]
+
+
+def withhold_records(peer):
+    async def answer_without_records(member, request):
+        head, _records = unpack(await peer.app.sharing._answer(member, request))
+        return pack(head)
+
+    peer.app.peer.requests.handle(messages.KIND, answer_without_records)
+
+
+def test_an_alert_that_a_node_has_missed_comes_when_the_digests_keep_differing(world):
+    start(world, 0, 1)
+    node, peer = world.nodes[:2]
+    withhold_records(peer)
+    post(peer, "missed")
+    wait(world, 2)
+    assert firing(node) == set()
+    peer.app.peer.requests.handle(messages.KIND, peer.app.sharing._answer)
+    wait(world, 3 * CHECK_S)
+    assert firing(node) == {"missed"}
+    scans = metric(node, "scans_total")
+    wait(world, 5 * CHECK_S)
+    assert (metric(node, "scans_total"), node.app.sharing.differing()) == (scans, [])
+
+
+def test_a_peer_that_answers_again_is_no_longer_reported_as_failing(world):
+    async def nonsense(_member, _request):
+        return b""
+
+    start(world, 0, 1)
+    node, peer = world.nodes[:2]
+    peer.app.peer.requests.handle(messages.KIND, nonsense)
+    wait(world, CHECK_S + 5)
+    assert node.app.sharing.peers()["node1"]
+    peer.app.peer.requests.handle(messages.KIND, peer.app.sharing._answer)
+    wait(world, 2)
+    assert node.app.sharing.peers() == {"node1": ""}
+
+
+def test_a_difference_that_no_scan_mends_is_reported(world):
+    start(world, 0, 1)
+    node, peer = world.nodes[:2]
+    withhold_records(peer)
+    post(peer, "missed")
+    wait(world, 2 * CHECK_S)
+    assert node.app.sharing.differing() == []
+    wait(world, 2 * CHECK_S)
+    assert node.app.sharing.differing() == ["node1"]
+
+
+def test_a_new_node_that_has_the_alerts_of_its_peer_does_not_wait_for_the_settle_timeout(world):
+    start(world, 0, 1)
+    assert world.nodes[0].app.sharing.is_settled
+
+
+def test_a_resolution_just_before_a_crash_is_not_undone_by_the_older_file_of_a_peer():
+    with Nodes("{route: {receiver: a}, receivers: [{name: a}]}", 2) as nodes:
+        nodes.post({"alertname": "a"})
+        nodes.pass_s(10)
+        nodes.crash(1)
+        nodes.post({"alertname": "a"}, ends_in_s=0, began_s=10, only=0)
+        nodes.pass_s(3)
+        nodes.crash(0)
+        for index in (0, 1):
+            nodes.start(index)
+        nodes.pass_s(20)
+        assert [firing(node) for node in nodes.nodes] == [set(), set()]
+
+
+def test_a_restored_alert_ends_if_a_peer_has_run_for_a_whole_lease_without_a_repeat(world):
+    lease_s = LEASE_NS // NS
+    start(world, 0)
+    post(world.nodes[0], "a", ends_in_s=200)
+    world.restart(0, lease_s + 30)
+    wait(world, 10)
+    world.start(1)
+    wait(world, lease_s + 35)
+    assert firing(world.nodes[0]) == set()
