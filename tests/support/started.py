@@ -21,7 +21,8 @@ from tests.support.web import ask
 class Started(NamedTuple):
     port: int
     version: tuple[int, ...]
-    go_version: tuple[int, ...]
+    go_version: tuple[int, ...] = ()
+    """Empty if the program is amfast."""
 
     @property
     def is_old(self) -> bool:
