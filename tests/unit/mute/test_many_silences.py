@@ -207,7 +207,8 @@ def test_many_at_once_come_to_the_same_as_one_after_the_other(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "CHECKED_MAX", 2)
-    monkeypatch.setattr("amfast.mute.silence_size.STEP_ITEMS", 2)
+    monkeypatch.setattr("amfast.mute.stored_silences.STEP_ITEMS", 2)
+    monkeypatch.setattr("amfast.mute.stored_silences.STEP_BYTES", 300)
     monkeypatch.setattr(module, "STEP_BYTES", 300)
     rng = Random(seed)
 
