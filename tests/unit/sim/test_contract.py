@@ -21,6 +21,7 @@ from amfast.sharing.policy import Policy
 from amfast.sim import __main__ as command
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
+from amfast.sim.contract.balancer import Balancer
 from amfast.sim.contract.checkers import RepeatedNotifications
 from amfast.sim.contract.faults import FAULTS, NAMES
 from amfast.sim.contract.promises import Promises
@@ -351,6 +352,18 @@ def test_timers_that_begin_anew_after_a_restart_are_noticed(monkeypatch):
 def test_alerts_that_are_not_shared_behind_a_balancer_are_noticed(monkeypatch):
     monkeypatch.setattr(Policy, "objection", lambda _policy, _fields: "it is broken")
     assert ", which is wrong since" in found("balancer", 101, nodes=2)
+
+
+def test_an_alert_that_a_node_revives_behind_a_balancer_is_noticed(monkeypatch):
+    def revive(balancer, node, **options):
+        compare(balancer, node, **options)
+        for stored in list(node.app.store):
+            if stored.labels["alertname"] == "Week0" and stored.ends_at_ns < node.now_ns():
+                node.post(json.dumps([{"labels": stored.labels}]).encode())
+
+    compare = Balancer._compare
+    monkeypatch.setattr(Balancer, "_compare", revive)
+    assert "has revived Week0" in found("balancer", 101, nodes=2)
 
 
 def test_merging_that_depends_on_the_order_is_noticed(monkeypatch):
