@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from itertools import filterfalse
-from typing import ClassVar
+from typing import ClassVar, Final
 
 from amfast.dispatch.flush import STAGGER, Background, Flush
 from amfast.model.flush_alerts import Alerts
@@ -24,6 +24,13 @@ from amfast.notify.log_keys import IntegrationName
 from amfast.notify.stages import Stage
 
 Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
+
+_WAIT_AFTER_SETTLING: Final = 1 / 3
+"""The part of its peer wait that a flush has left at least, if it has waited for the cluster to settle.
+
+All nodes settle within two seconds of each other, counted from the same last join. With no wait left, they would
+notify together.
+"""
 
 
 class Pipeline:
@@ -63,9 +70,11 @@ class Pipeline:
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """Run one flush."""
         context = self.context
+        least_wait_s = 0.0
         if context.cluster is not None and not context.cluster.is_settled:
             # The position among the peers means nothing before the cluster has settled.
             await context.cluster.wait_settled()
+            least_wait_s = context.cluster_wait_s() * _WAIT_AFTER_SETTLING
             flush, alerts = await flush.group.renew(flush, alerts)
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
         deliveries = self.deliveries
@@ -83,7 +92,7 @@ class Pipeline:
         # The peers that come before this node get their time to notify.
         if wait_s := context.cluster_wait_s():
             waited_s = (context.clock.monotonic_us() - flush.began_us) / 1e6 if flush.began_us else 0.0
-            await context.clock.sleep(max(wait_s - waited_s, 0.0))
+            await context.clock.sleep(max(wait_s - waited_s, least_wait_s))
         if self.fallback is not None:
             return _combined(await self.fallback.deliver(flush, alerts, self._renew, wait_s * STAGGER))
         if len(deliveries) == 1:

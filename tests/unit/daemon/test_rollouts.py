@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -59,6 +60,24 @@ def test_pods_without_volumes_keep_their_alerts_in_an_upgrade_that_changes_the_c
             nodes.pass_s(READY_S)
         nodes.pass_s(400)
         assert len(nodes.notified) == 1
+
+
+@pytest.mark.parametrize("pods_apart_s", [6.4, 9.5, 11.4, 11.7])
+def test_nodes_that_settle_together_after_a_quick_rollout_still_notify_in_turn(pods_apart_s):
+    alerts = [{"alertname": name} for name in "ABCDE"]
+    config = CONFIG.replace("group_wait: 1s", "group_wait: 10s, group_interval: 1m")
+    with Nodes(config, 3, settle_timeout_s=SETTLE_TIMEOUT_S) as nodes:
+        nodes.post(*alerts)
+        nodes.pass_s(15)
+        for index in (2, 1, 0):
+            node = nodes.nodes[index]
+            nodes.loop.at(nodes.loop.now_us, node.stop, partial(node.machine.lose, "everything"))
+            nodes.pass_s(pods_apart_s - READY_S - 1)
+            nodes.start(index)
+            nodes.pass_s(READY_S)
+        nodes.post(*alerts, ends_in_s=0, began_s=15 + 3 * pods_apart_s)
+        nodes.pass_s(100)
+        assert [sent.node for sent in nodes.notified if sent.resolved] == [0] * len(alerts)
 
 
 PACED = "receivers: {page: {pace: 1/5m}}"
