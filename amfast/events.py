@@ -247,14 +247,14 @@ Kept = Delivered | RareEvent
 class Recording:
     """The two callbacks to which the parts of a node hand their events.
 
-    ``record`` goes to the event recorder, which sends events to the outputs of the configuration. ``keep`` goes to the
-    history, which stores them on this node. Each is None while it is off. ``new_id`` makes the UUIDs of groups.
+    The event recorder sends events to the outputs of the configuration, and the history stores them on this node.
+    Each callback is None while it is off. ``new_id`` makes the UUIDs of groups.
     ``annotations_sent`` gives the details by which the history knows the annotations that a message has.
     """
 
     def __init__(self, new_id: Callable[[], str] = lambda: "") -> None:
-        self.record: Callable[[Event], None] | None = None
-        self.keep: Callable[[Kept], None] | None = None
+        self.to_recorder: Callable[[Event], None] | None = None
+        self.to_history: Callable[[Kept], None] | None = None
         self.annotations_sent: Callable[[Alerts], bytes] = lambda _alerts: b""
         self.new_id = new_id
 

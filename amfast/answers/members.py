@@ -166,8 +166,8 @@ class ClusterMembers:
             self._keep(NodeChanged("joined", {"member": node}))
 
     def _keep(self, event: NodeChanged) -> None:
-        if self._recording.keep is not None:
-            self._recording.keep(event)
+        if self._recording.to_history is not None:
+            self._recording.to_history(event)
 
 
 def _shown(member: LiveMember) -> str:

@@ -79,12 +79,14 @@ class PeerNotifications:
     def _take(self, entry: EntryFields) -> None:
         if self._in_force is None:
             self._early.append(entry)
-        elif (writer := self._note(entry)) is not None and (keep := self._recording.keep) is not None:
+        elif (writer := self._note(entry)) is not None and (
+            to_history := self._recording.to_history
+        ) is not None:
             alerts = entry.firing, self._sent_resolutions(entry)
             group = self._group(entry.group_key, entry.receiver)
             delivered = Delivered(group, entry.integration, entry.idx, _UNKNOWN_REASON, *alerts, 1, *writer)
             notes = self._nflog.notes_of(entry)
-            keep(_with_notes(delivered, notes) if notes else delivered)
+            to_history(_with_notes(delivered, notes) if notes else delivered)
 
     def _note(self, entry: EntryFields) -> Writer | None:
         """Note the latest notification, and return its writer. Returns None if the entry stands for none."""

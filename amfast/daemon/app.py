@@ -432,8 +432,8 @@ class App:
             await self._recorder.apply(config)
 
     def _record(self, event: Event) -> None:
-        if self._recording.record is not None:
-            self._recording.record(event)
+        if self._recording.to_recorder is not None:
+            self._recording.to_recorder(event)
 
     def _new_uuid(self) -> str:
         digits = f"{self._random.getrandbits(128):032x}"

@@ -18,11 +18,11 @@ from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
 from amfast.daemon.config_warnings import Findings, examine
-from amfast.dispatch.destination import Destinations
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route, build_routes
+from amfast.dispatch.route_cache import RouteCache
 from amfast.events import NodeChanged
 from amfast.history.reload_errors import IS_SAFE
 from amfast.model.errors import AmfastError
@@ -108,7 +108,7 @@ class PreparedConfig:
     config: Config
     templates: Renderer
     root: Route
-    destinations: Destinations
+    route_cache: RouteCache
     inhibitor: Inhibitor
     pipelines: Mapping[str, Pipeline]
     integrations: int
@@ -284,10 +284,10 @@ class Coordinator:
         self._keep_reload(user, {"changed": False, "error": for_history or attrs["err"], IS_SAFE: True})
 
     def _keep_reload(self, user: str, fields: Mapping[str, object]) -> None:
-        if (keep := self._parts.context.recording.keep) is not None:
+        if (to_history := self._parts.context.recording.to_history) is not None:
             if user:
                 fields = {**fields, "user": user}
-            keep(NodeChanged("reloaded", fields))
+            to_history(NodeChanged("reloaded", fields))
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns of its next flush."""
@@ -336,7 +336,7 @@ class Coordinator:
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
         self.on_applied()
 
-    def _index_matchers(self, config: Config) -> tuple[Route, Destinations, Inhibitor]:
+    def _index_matchers(self, config: Config) -> tuple[Route, RouteCache, Inhibitor]:
         """Build the routes and the indexes of matchers.
 
         This runs in a thread, as there may be mebibytes of matchers.
@@ -345,10 +345,10 @@ class Coordinator:
         inhibitor = Inhibitor(
             config.inhibit_rules, self._parts.clock, StoredAlert.report_again, self._late_inhibitions.add
         )
-        return root, Destinations(root), inhibitor
+        return root, RouteCache(root), inhibitor
 
     def _prepare(
-        self, config: Config, root: Route, destinations: Destinations, inhibitor: Inhibitor
+        self, config: Config, root: Route, route_cache: RouteCache, inhibitor: Inhibitor
     ) -> PreparedConfig:
         templates = self._parts.load_templates(config)
         stages = self._parts.stages(config, inhibitor)
@@ -359,7 +359,7 @@ class Coordinator:
         }
         pipelines, integrations = self._pipelines(config, root, stages, templates, by_receiver)
         return PreparedConfig(
-            config, templates, root, destinations, inhibitor, pipelines, integrations, by_receiver
+            config, templates, root, route_cache, inhibitor, pipelines, integrations, by_receiver
         )
 
     async def _put_in_force(self, new: PreparedConfig, timers: Mapping[GroupName, int] | None = None) -> None:
@@ -379,7 +379,7 @@ class Coordinator:
             recording=parts.context.recording,
             take_collision=parts.context.nflog.take_collision,
             collided_us=parts.context.nflog.collided_us,
-            destinations=new.destinations,
+            route_cache=new.route_cache,
             arrivals=parts.store.arrivals,
             on_flushed=parts.on_flushed,
             muting=intervals.muting,
@@ -393,7 +393,7 @@ class Coordinator:
         parts.queries.intervals = intervals
         parts.queries.expected = [expectation.matchers for expectation in new.config.extra.expect]
         parts.store.place = dispatcher.place
-        parts.store.record(None if parts.context.recording.record is None else dispatcher.record)
+        parts.store.record(None if parts.context.recording.to_recorder is None else dispatcher.record)
         dispatcher.begin()
         previous, self._in_force = self._in_force, new
         for receiver_name, integrations in new.known.items():

@@ -169,12 +169,12 @@ class Retests:
         attempts.flaw = notification.trouble
         if delivery.failed_addresses is not None:
             delivery.failed_addresses.note_delivery(notification)
-        if (keep := self._recording.keep) is not None:
+        if (to_history := self._recording.to_history) is not None:
             group = GroupInfo(_GROUP_KEY, notification.group_labels, receiver, name=(_GROUP_KEY, ()))
             whom = (integration.kind, integration.index)
             alerts = notification.alerts
             details = warning_details(notification.trouble) if notification.trouble else b""
-            keep(Delivered(group, *whom, TEST_REASON, alerts.firing, alerts.resolved, details=details))
+            to_history(Delivered(group, *whom, TEST_REASON, alerts.firing, alerts.resolved, details=details))
         return ""
 
     async def _notification(self, receiver: str, route: Route, body: bytes) -> Notification:

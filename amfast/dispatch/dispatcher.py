@@ -12,7 +12,6 @@ from itertools import islice
 from amfast._ext.alerts.grouping import GroupRows, Places
 from amfast._ext.alerts.table import StoredAlert
 from amfast._ext.containers.large import LargeDict
-from amfast.dispatch.destination import Destinations, RoutedTo
 from amfast.dispatch.flush import Flush, FlushPipeline, PagerTimers, RenderLabels
 from amfast.dispatch.flush_timers import SPACING_US, Entry, FlushTimers
 from amfast.dispatch.group import Group, GroupContext, GroupRoute
@@ -21,6 +20,7 @@ from amfast.dispatch.group_list import GroupList
 from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.pagers import Muting, PagerBook
 from amfast.dispatch.route import Route
+from amfast.dispatch.route_cache import RouteCache, RoutedTo
 from amfast.events import AlertCreated, AlertGrouped, Event, Recording
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.matching.search_thread import SearchThread
@@ -65,14 +65,14 @@ class Dispatcher:
         on_flushed: Callable[[Group, Flush, Alerts], Awaitable[None]] | None = None,
         flush_clock: Clock | None = None,
         spacing_us: int = SPACING_US,
-        destinations: Destinations | None = None,
+        route_cache: RouteCache | None = None,
         arrivals: Arrivals | None = None,
         muting: Muting = lambda _active, _mute, _at_ns: (),
     ) -> None:
         self._root = root
         self.loaded_us = clock.monotonic_us()
         """Before this time the routes may have had other keys in the notification log."""
-        self._destinations = destinations or Destinations(root)
+        self._route_cache = route_cache or RouteCache(root)
         self._pipelines = pipelines
         self._places = places
         self._clock = clock
@@ -80,7 +80,7 @@ class Dispatcher:
         self._cancelled: list[list[Entry]] = []
         """The cancelled timers, kept until there is time to free them."""
         self._group_routes: dict[Route, GroupRoute] = {}
-        self._pagers = PagerBook(self._destinations, pipelines, muting, clock)
+        self._pagers = PagerBook(self._route_cache, pipelines, muting, clock)
         flush_clock = flush_clock or clock
         self._arrivals = arrivals or Arrivals(clock)
         timing = GroupTiming(
@@ -129,7 +129,7 @@ class Dispatcher:
 
     def begin(self) -> None:
         """Take over the places, so that alerts are grouped by this dispatcher's routes from now on."""
-        kinds = self._destinations.kinds
+        kinds = self._route_cache.kinds
         self._places.begin(kinds.names, kinds.tested, kinds.of, kinds.prefilter)
 
     async def run(self) -> None:
@@ -148,7 +148,7 @@ class Dispatcher:
                 continue
             labels = self._places.routed_labels(stored)
             try:
-                routed_to = self._destinations.of(labels, Budget())
+                routed_to = self._route_cache.of(labels, Budget())
             except OverBudgetError:
                 self._arrivals.begin(_LATE_ROUTING, OTHERS_S)
                 self._late.add(partial(self._place_late, stored))
@@ -179,12 +179,12 @@ class Dispatcher:
         if self._places.join(stored):
             return
         labels = self._places.routed_labels(stored)
-        routed_to = await self._thread.within_budget_or_apart(partial(self._destinations.of, labels))
+        routed_to = await self._thread.within_budget_or_apart(partial(self._route_cache.of, labels))
         if not self._places.join(stored):  # An alert like it may have got its groups meanwhile.
             self._put(stored, labels, routed_to)
-        record = self._context.recording.record
-        if record is not None:
-            self._record_groups(record, make_alert(*stored.fields()), routed_to.routes)
+        to_recorder = self._context.recording.to_recorder
+        if to_recorder is not None:
+            self._record_groups(to_recorder, make_alert(*stored.fields()), routed_to.routes)
 
     async def routed(self) -> None:
         """Return when all alerts have their groups, including those that need a long search."""
@@ -206,15 +206,15 @@ class Dispatcher:
 
     def record(self, posted: Sequence[tuple[bool, Alert]]) -> None:
         """Record alerts that were posted: which are new, and which groups they are in."""
-        record = self._context.recording.record
-        if record is None:
+        to_recorder = self._context.recording.to_recorder
+        if to_recorder is None:
             return
         for is_new, alert in posted:
             if is_new:
-                record(AlertCreated(alert))
+                to_recorder(AlertCreated(alert))
         for _, alert in posted:
             with contextlib.suppress(OverBudgetError):  # It is recorded when it has its groups.
-                self._record_groups(record, alert, self._destinations.of(alert.labels, Budget()).routes)
+                self._record_groups(to_recorder, alert, self._route_cache.of(alert.labels, Budget()).routes)
 
     def _record_groups(self, record: Callable[[Event], None], alert: Alert, routes: Iterable[Route]) -> None:
         for route in routes:
@@ -225,12 +225,12 @@ class Dispatcher:
     async def record_all(self) -> None:
         """Record the groups of all stored alerts, after the groups were made anew."""
         for group in self._groups:
-            if not self._context.recording.record:
+            if not self._context.recording.to_recorder:
                 continue
             for stored in group.rows.stored():
                 # A reload may have turned the recorder off during the pause.
-                if (record := self._context.recording.record) is not None:
-                    record(AlertGrouped(make_alert(*stored.fields()), group.info))
+                if (to_recorder := self._context.recording.to_recorder) is not None:
+                    to_recorder(AlertGrouped(make_alert(*stored.fields()), group.info))
                 await self._clock.pause()
 
     def rows_in_order(self) -> Generator[None, None, list[GroupRows]]:

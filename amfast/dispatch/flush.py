@@ -166,13 +166,7 @@ class AwaitedFallback(NamedTuple):
 class Flush(NamedTuple):
     """One run of a group through its receiver's pipeline.
 
-    The group sets the fields up to ``group_info``, and those that come from its route. The others are notes that one
-    step leaves for a later one, in a copy of the flush:
-
-    * the group: ``lingering``, ``only_for`` and ``first_now_ns``;
-    * the pipeline: ``muted``, ``muted_among``, ``muted_resolved``, ``is_quiet_time`` and ``background``;
-    * the stages: ``muted_after_end``, ``has_twin_on_duty``, ``acknowledged`` and ``maybe_inhibited``;
-    * a fallback: ``awaited``, ``fallback_for`` and ``fired_again``.
+    The group sets the first fields. The others are notes that one step leaves for a later one, in a copy of the flush.
     """
 
     group: FlushedGroup
@@ -195,28 +189,47 @@ class Flush(NamedTuple):
     """The flushes of a group are numbered from 1."""
     group_info: GroupInfo | None = None
     """How events name the group; None if nothing is recorded of this flush."""
-    muted: tuple[int, ...] = ()
-    """The hashes of the alerts that the stages have dropped."""
-    muted_among: Alerts | None = None
-    """All alerts of the flush, if the stages have dropped some."""
-    muted_resolved: tuple[int, ...] = ()
-    """The hashes of the dropped alerts that are resolved."""
-    muted_after_end: frozenset[int] = frozenset()
-    """The resolved alerts whose silence or inhibition began after their end, if any may be unannounced."""
-    is_quiet_time: bool = False
-    """Whether a time interval has dropped the muted alerts."""
-    lingering: frozenset[int] = frozenset()
-    """The hashes of resolved alerts that are still in the group because an earlier flush has not reached everybody."""
     interval_us: int = 0
     """The ``group_interval`` of the route."""
+    shifts: tuple[Shift, ...] = ()
+    """See :attr:`amfast.dispatch.route.Route.shifts`."""
+    pager_of: Callable[[Labels], PagerTimers] | None = None
+    """For a receiver with a ``min_age``, the pagers of one alert. Its group may have the alerts of several teams."""
+    lingering: frozenset[int] = frozenset()
+    """The hashes of resolved alerts that are still in the group because an earlier flush has not reached everybody."""
     only_for: frozenset[int] = frozenset()
     """The hashes of the alerts for which the flush is out of turn; empty for a flush that is for all integrations.
 
     An integration that has got all these alerts since the last regular flush is passed over.
     A flush that ``flush_by`` has asked for is out of turn too, but is for all integrations.
     """
+    first_now_ns: int = 0
+    """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
+
+    # The pipeline notes these, for the stages and the deliveries.
+    background: Background | None = None
+    """This is set only for a stage that needs it."""
+    muted: tuple[int, ...] = ()
+    """The hashes of the alerts that the stages have dropped."""
+    muted_among: Alerts | None = None
+    """All alerts of the flush, if the stages have dropped some."""
+    muted_resolved: tuple[int, ...] = ()
+    """The hashes of the dropped alerts that are resolved."""
+    is_quiet_time: bool = False
+    """Whether a time interval has dropped the muted alerts."""
+
+    # The stages note these, for the deliveries.
+    muted_after_end: frozenset[int] = frozenset()
+    """The resolved alerts whose silence or inhibition began after their end, if any may be unannounced."""
+    has_twin_on_duty: bool = False
+    """Whether a twin that no time interval mutes has a group with the same key."""
+    acknowledged: Acknowledged | None = None
     maybe_inhibited: frozenset[int] = frozenset()
     """The hashes of alerts whose inhibiting alert may not have been received since the start."""
+
+    # A fallback notes these, for the stages and its own deliveries.
+    awaited: AwaitedFallback | None = None
+    """This is set only if the route has time intervals."""
     fallback_for: str = ""
     """The receiver that has failed, if this flush goes to its fallback."""
     fired_again: frozenset[int] = frozenset()
@@ -224,19 +237,6 @@ class Flush(NamedTuple):
 
     Since then a new incident has begun, or the failing receiver has got their resolution.
     """
-    acknowledged: Acknowledged | None = None
-    background: Background | None = None
-    """This is set only for a stage that needs it."""
-    shifts: tuple[Shift, ...] = ()
-    """See :attr:`amfast.dispatch.route.Route.shifts`."""
-    has_twin_on_duty: bool = False
-    """Whether a twin that no time interval mutes has a group with the same key."""
-    first_now_ns: int = 0
-    """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
-    awaited: AwaitedFallback | None = None
-    """This is set only if the route has time intervals."""
-    pager_of: Callable[[Labels], PagerTimers] | None = None
-    """For a receiver with a ``min_age``, the pagers of one alert. Its group may have the alerts of several teams."""
 
     @property
     def is_off_duty(self) -> bool:

@@ -387,12 +387,12 @@ class Group(GroupSchedule):
     def mark_muted(self, intervals: tuple[str, ...], alerts: Alerts) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         self.rows.muted_by = intervals
-        if intervals and (keep := self._shared.context.recording.keep) is not None:
+        if intervals and (to_history := self._shared.context.recording.to_history) is not None:
             if alerts.has_texts:
                 starts_ns = alerts.starts_ns(0, len(alerts))
-                keep(GroupMuted(self.info, intervals, alerts.hashes, starts_ns, alerts.resolved))
+                to_history(GroupMuted(self.info, intervals, alerts.hashes, starts_ns, alerts.resolved))
             else:
-                keep(GroupMuted(self.info, intervals, (), ()))
+                to_history(GroupMuted(self.info, intervals, (), ()))
 
     def flush_at(
         self,
@@ -433,11 +433,11 @@ class Group(GroupSchedule):
         has_receivers = self._shared.pipeline.has_receivers
         recording = context.recording
         info = None
-        if recording.record:
+        if recording.to_recorder:
             info = self._info_with_route
-        elif recording.keep:
+        elif recording.to_history:
             info = self.info
-        with_texts = has_receivers or recording.record is not None
+        with_texts = has_receivers or recording.to_recorder is not None
         snapshot = await snapshot_between_requests(
             self.rows, context.arrivals, context.clock, with_texts=with_texts
         )
@@ -454,13 +454,13 @@ class Group(GroupSchedule):
     def _forget_resolved(self, flush: Flush, snapshot: Snapshot, pending: frozenset[int]) -> None:
         """Remove the resolved alerts, unless they were posted again meanwhile or their resolution is pending."""
         is_recorded = flush.group_info and snapshot.has_texts
-        record = self._shared.context.recording.record if is_recorded else None
-        if pending or record is not None:
+        to_recorder = self._shared.context.recording.to_recorder if is_recorded else None
+        if pending or to_recorder is not None:
             resolved = snapshot.alerts().only_resolved()
-            if record is not None:
+            if to_recorder is not None:
                 for alert, resolved_hash in zip(resolved, resolved.hashes, strict=True):
                     if resolved_hash not in self._pending:
-                        record(AlertResolved(alert, self.info))
+                        to_recorder(AlertResolved(alert, self.info))
             pending = pending.intersection(resolved.hashes)
         self._pending = pending or NO_HASHES
         self._undelivered = NO_HASHES

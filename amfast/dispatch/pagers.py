@@ -6,9 +6,9 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from amfast.dispatch.destination import REMEMBERED, Destinations
 from amfast.dispatch.flush import FlushPipeline, PagerTimers
 from amfast.dispatch.route import Route
+from amfast.dispatch.route_cache import REMEMBERED, RouteCache
 from amfast.matching.budget import Budget, OverBudgetError
 from amfast.model.labels import Labels
 from amfast.model.shift import Rota, Shift
@@ -53,9 +53,9 @@ class PagerBook:
     """Finds :attr:`amfast.dispatch.group.Group.pager`. It must not keep its dispatcher alive after a reload."""
 
     def __init__(
-        self, destinations: Destinations, pipelines: Mapping[str, FlushPipeline], muting: Muting, clock: Clock
+        self, route_cache: RouteCache, pipelines: Mapping[str, FlushPipeline], muting: Muting, clock: Clock
     ) -> None:
-        self._destinations = destinations
+        self._route_cache = route_cache
         self._pipelines = pipelines
         self._muting = muting
         self._clock = clock
@@ -64,7 +64,7 @@ class PagerBook:
     def of_alert(self, route: Route, labels: Labels) -> PagerTimers | None:
         """The pagers of one alert on a route; None if routing it takes too long."""
         try:
-            return self.of(route, self._destinations.of(labels, Budget()).routes)
+            return self.of(route, self._route_cache.of(labels, Budget()).routes)
         except OverBudgetError:
             return None
 

@@ -143,7 +143,7 @@ class History:
 
     def begin(self) -> None:
         """Take events from now on. What the node has read from its files before is no news."""
-        self._recording.keep = self.keep
+        self._recording.to_history = self.keep
         self._recording.annotations_sent = self._annotations_sent
         self._stored_ns = self._looked_ns = self._now_ns()
 
@@ -275,7 +275,7 @@ class History:
     async def finish(self) -> None:
         """Write what is left, if that takes only a moment. After this, another process may have the folder."""
         self.keep(NodeChanged("stopped", {}))
-        self._recording.keep = None
+        self._recording.to_history = None
         self._is_stopping = True
         if self._run is None:
             return

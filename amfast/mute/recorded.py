@@ -192,28 +192,28 @@ class RecordingInhibitor:
     def _record(
         self, alerts: Alerts, cohort: Cohort, verdict: Verdict, resolved_hashes: frozenset[int]
     ) -> None:
-        """Tell the event recorder (``record``) each time, and the history (``keep``) only what is new."""
-        record, keep = self._recording.record, self._recording.keep
+        """Tell the event recorder each time, and the history only what is new."""
+        to_recorder, to_history = self._recording.to_recorder, self._recording.to_history
         rule = verdict[0]
         source = verdict[1].fingerprint
-        if record is not None:
+        if to_recorder is not None:
             for position, _, _ in cohort:
                 labels = alerts.labels_at(position)
                 target = label_fingerprint(labels)
-                record(
+                to_recorder(
                     InhibitionMuted(rule.name, rule.source, rule.target, rule.equal, labels, target, source)
                 )
-        if keep is None or not (news := self._last.news(cohort, source)):
+        if to_history is None or not (news := self._last.news(cohort, source)):
             return
         _, asked_key, _ = cohort[0]
         _, _, starts_ns = news[0]
         since_ns = self._inhibited_since_ns(asked_key, starts_ns, alerts.now_ns)
         hashes = _hashes_of(alerts, news)
         if firing := [hashed for hashed in hashes if hashed not in resolved_hashes]:
-            keep(Inhibited(rule.name, source, firing, since_ns, is_over=False))
+            to_history(Inhibited(rule.name, source, firing, since_ns, is_over=False))
         if len(firing) < len(hashes):
             resolved = [hashed for hashed in hashes if hashed in resolved_hashes]
-            keep(Inhibited(rule.name, source, resolved, since_ns, is_over=True))
+            to_history(Inhibited(rule.name, source, resolved, since_ns, is_over=True))
 
     def _inhibited_since_ns(self, key: int, starts_ns: int, now_ns: int) -> int:
         spans = self._inhibitor.spans(key, now_ns)
@@ -367,26 +367,26 @@ class RecordingSilences:
     def _record(
         self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...], resolved_hashes: frozenset[int]
     ) -> None:
-        record, keep = self._recording.record, self._recording.keep
+        to_recorder, to_history = self._recording.to_recorder, self._recording.to_history
         if ids is not self._hashed_ids:
             self._hashed_ids = ids
             self._cause = hash(ids)
         (starts_ns,) = alerts.starts_ns(position, 1)
-        if keep is not None and not self._last.news([(position, key, starts_ns)], self._cause):
-            keep = None
-        if record is None and keep is None:
+        if to_history is not None and not self._last.news([(position, key, starts_ns)], self._cause):
+            to_history = None
+        if to_recorder is None and to_history is None:
             return
         labels = alerts.labels_at(position)
         # The same silences mute many alerts of a group.
         if (ids, self._silences.version) != self._stored_for:
             self._stored = self._silences.stored(ids)
             self._stored_for = (ids, self._silences.version)
-        if record is not None:
+        if to_recorder is not None:
             fingerprint = label_fingerprint(labels)
             for silence in self._stored:
-                record(SilenceMuted(silence, labels, fingerprint))
-        if keep is not None:
-            keep(
+                to_recorder(SilenceMuted(silence, labels, fingerprint))
+        if to_history is not None:
+            to_history(
                 Silenced(
                     self._stored,
                     labels,

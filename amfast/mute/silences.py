@@ -276,8 +276,8 @@ class Silences:
             self.check(updated, old)
             self._check_limits(record, is_new=False)
             self._change(record, user)
-            if self._recording.record is not None:
-                self._recording.record(SilenceUpdated(updated))
+            if self._recording.to_recorder is not None:
+                self._recording.to_recorder(SilenceUpdated(updated))
             return silence.id
         created = Silence(
             new_id or self.new_id(),
@@ -297,8 +297,8 @@ class Silences:
         if old is not None:
             self.expire(old.id, user)
         self._change(record, user)
-        if self._recording.record is not None:
-            self._recording.record(SilenceCreated(created))
+        if self._recording.to_recorder is not None:
+            self._recording.to_recorder(SilenceCreated(created))
         return created.id
 
     def new_id(self) -> str:
@@ -425,7 +425,7 @@ class Silences:
             self._unfiled.update(missing)
             self._ended.difference_update(missing)
             self.persistence.add(join_records(stored))
-            self._run_steps(self._take_in(stored, are_news=self._recording.keep is not None))
+            self._run_steps(self._take_in(stored, are_news=self._recording.to_history is not None))
         return changed, remaining
 
     def _take_in(self, records: Iterable[SilenceRecord], *, are_news: bool) -> Iterator[None]:
@@ -460,8 +460,10 @@ class Silences:
 
     def _keep(self, record: SilenceRecord, user: str | None = None, automatic_ns: int = 0) -> None:
         """Record a silence in the history."""
-        if self._recording.keep is not None:
-            self._recording.keep(SilenceChanged(decoded(record), user or "", user is not None, automatic_ns))
+        if self._recording.to_history is not None:
+            self._recording.to_history(
+                SilenceChanged(decoded(record), user or "", user is not None, automatic_ns)
+            )
 
     def _file(self, records: Iterable[SilenceRecord]) -> None:
         """Have silences mute alerts. Their matchers are made when they are first needed."""

@@ -248,9 +248,9 @@ class AttemptReport:
     def _record(self, due: Due, error: NotifyError, *, is_retried: bool) -> None:
         recording = self._context.recording
         group = self._flush.group_info
-        if recording.keep is not None and group is not None:
+        if recording.to_history is not None and group is not None:
             resolved = due.resolved if self._integration.send_resolved else tuple(sorted(due.missed))
-            recording.keep(
+            recording.to_history(
                 NotNotified(
                     group,
                     self._integration.kind,

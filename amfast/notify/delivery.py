@@ -389,8 +389,8 @@ class Delivery(IntegrationLedger):
         integration = self.integration
         if group is None:
             return
-        if recording.record is not None:
-            recording.record(
+        if recording.to_recorder is not None:
+            recording.to_recorder(
                 Notified(
                     alerts=notification.alerts,
                     firing=due.firing,
@@ -405,7 +405,7 @@ class Delivery(IntegrationLedger):
                     muted_among=flush.muted_among or (),
                 )
             )
-        if recording.keep is not None:
+        if recording.to_history is not None:
             reason = due.reason_for_people
             if self.logged_as:
                 reason += AS_FALLBACK + flush.fallback_for
@@ -433,7 +433,7 @@ class Delivery(IntegrationLedger):
             )
             if notification.listed is not None:
                 delivered = delivered.with_only(notification.listed)
-            recording.keep(delivered)
+            recording.to_history(delivered)
 
 
 def _without_returned(entry: EntryFields | None, returned: frozenset[int]) -> EntryFields | None:

@@ -190,8 +190,8 @@ def _report(
     doubt = " as far as the node knows" if cause.may_have_arrived else ""
     text = f"A notification never arrived{doubt}, and its alerts have resolved"
     context.log.error(text, extra={"attrs": {**attrs, "alerts": len(lost), "err": why}})
-    if (keep := context.recording.keep) is not None and flush.group_info is not None:
+    if (to_history := context.recording.to_history) is not None and flush.group_info is not None:
         outcome = NEVER_CONFIRMED if cause.may_have_arrived else NEVER_ARRIVED
         error = f"{outcome}: {why}"
         attempt = flush.group_info, key[2], key[3], tuple(sorted(lost)), (), error, 0
-        keep(NotNotified(*attempt, goes_on=False, may_have_arrived=cause.may_have_arrived))
+        to_history(NotNotified(*attempt, goes_on=False, may_have_arrived=cause.may_have_arrived))

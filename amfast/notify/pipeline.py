@@ -205,8 +205,8 @@ class Pipeline:
                 flush = flush._replace(background=self._background(flush, alerts))
             elif not count:
                 continue
-            if self.deliveries and (annotating := stage.annotate(flush, passed)) is not None:
-                flush = await annotating
+            if self.deliveries:
+                flush = await stage.annotate(flush, passed)
             passed = await step(flush, passed)
             if dropped := count - len(passed):
                 count -= dropped

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import ClassVar, NamedTuple, Protocol
 
 from amfast.dispatch.flush import Flush
@@ -112,9 +112,9 @@ class Stage(ABC):
         """Whether it is plain that the stage would let all alerts pass and note nothing, so that it need not run."""
         return False
 
-    def annotate(self, _flush: Flush, _alerts: Alerts, /) -> Awaitable[Flush] | None:
-        """Before the stage runs: give the flush with what the deliveries need to know, or None if that is nothing."""
-        return None
+    async def annotate(self, flush: Flush, _alerts: Alerts, /) -> Flush:
+        """Before the stage runs: give the flush with what the deliveries need to know."""
+        return flush
 
     @abstractmethod
     async def __call__(self, flush: Flush, alerts: Alerts, /) -> Alerts:

@@ -7,7 +7,7 @@ Alertmanager's stages are in docs/development/alertmanager/notify.md, Pipeline.
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Awaitable, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 from amfast.dispatch.flush import Acknowledged, Flush
@@ -53,10 +53,10 @@ class Inhibit(_MuteStage):
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
         return not self._muters.inhibitions.may_mute(alerts)
 
-    def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
+    async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
         if not self._may_put_off(flush, alerts):
-            return None
-        return _with_muted_after_end(self._muters.inhibitions, flush, alerts)
+            return flush
+        return await _with_muted_after_end(self._muters.inhibitions, flush, alerts)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         # Explain assumes that alerts stay as they are, so the inhibiting ones are judged at the time of the snapshot.
@@ -125,10 +125,9 @@ class ActiveIntervals(_IntervalStage):
     span_name = "notify.TimeActiveStage.Exec"
     reason = "active_time_interval"
 
-    def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
-        return self._with_twin_on_duty(flush, alerts) if len(flush.shifts) > 1 else None
-
-    async def _with_twin_on_duty(self, flush: Flush, alerts: Alerts) -> Flush:
+    async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
+        if len(flush.shifts) <= 1:
+            return flush
         intervals = self._muters.intervals
         now_ns = flush.now_ns
         on_duty = (twin for twin in flush.shifts[1:] if not intervals.muted_spans([twin], now_ns, now_ns))
@@ -165,12 +164,7 @@ class SilenceStage(_MuteStage):
             await self._muters.silences.muted(alerts, flush.now_ns, is_recorded=is_recorded)
         )
 
-    def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
-        if self._muters.silences.has_acknowledgements or self._may_put_off(flush, alerts):
-            return self._annotated(flush, alerts)
-        return None
-
-    async def _annotated(self, flush: Flush, alerts: Alerts) -> Flush:
+    async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
         silences = self._muters.silences
         if self._may_put_off(flush, alerts):
             flush = await _with_muted_after_end(silences, flush, alerts)
@@ -237,11 +231,14 @@ class AwaitInhibitors(Stage):
     def in_pipeline(self, context: DeliveryContext, _min_age_ns: int) -> Stage | None:
         return None if context.cold_start is None else AwaitInhibitors(self._muters, context.cold_start)
 
-    def annotate(self, flush: Flush, alerts: Alerts) -> Awaitable[Flush] | None:
+    async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
         cold_start = self._cold_start
         if cold_start is None or cold_start.is_over:
-            return None
-        return _with_doubts(cold_start, flush, alerts)
+            return flush
+        if not (held := await cold_start.maybe_inhibited(alerts)):
+            return flush
+        flush.group.flush_by(cold_start.until_us)
+        return flush._replace(maybe_inhibited=held)
 
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
         if self._cold_start is None or not self._cold_start.may_concern(alerts):
@@ -253,13 +250,6 @@ class AwaitInhibitors(Stage):
 
     async def next_change_ns(self, _flush: Flush, _alerts: Alerts) -> None:
         """The stage asks for its own flushes, and those are never skipped."""
-
-
-async def _with_doubts(cold_start: ColdStart, flush: Flush, alerts: Alerts) -> Flush:
-    if not (held := await cold_start.maybe_inhibited(alerts)):
-        return flush
-    flush.group.flush_by(cold_start.until_us)
-    return flush._replace(maybe_inhibited=held)
 
 
 STAGES: Final[list[type[Stage]]] = [

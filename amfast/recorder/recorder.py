@@ -124,7 +124,7 @@ class Recorder:
 
     async def stop(self) -> None:
         """Pass on all waiting events, and have the outputs write them."""
-        self._recording.record = None
+        self._recording.to_recorder = None
         self._is_stopping = True
         self._wakeup.set()
         if self._delivery_task is not None:
@@ -166,7 +166,7 @@ class Recorder:
         )
 
     def _begin(self) -> None:
-        self._recording.record = self.record if self._outputs else None
+        self._recording.to_recorder = self.record if self._outputs else None
         if self._delivery_task is None and self._outputs:
             self._delivery_task = self._tasks.keep(self._deliver_all)
 

@@ -83,7 +83,7 @@ def test_nothing_is_kept_about_the_muting_of_alerts_that_are_gone(tmp_path: Path
         return sum(trace.size for trace in tracemalloc.take_snapshot().filter_traces([files]).traces)
 
     async def main(app: App, clock: VirtualClock, _data: Path) -> None:
-        app._recording.keep = lambda _event: (
+        app._recording.to_history = lambda _event: (
             None
         )  # With a history, a node also remembers what muted an alert.
         matchers = (MatcherSpec(0, "job", "silenced"),)

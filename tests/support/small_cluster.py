@@ -81,7 +81,7 @@ class Member:
             last_peer_wait_s=lambda: (cluster.size - 1) * PEER_TIMEOUT_S,
             external_url="http://am:9093",
         )
-        self.context.recording.keep = cluster.history.append
+        self.context.recording.to_history = cluster.history.append
         self.coordinator = Coordinator(
             LastingParts(
                 clock=clock,

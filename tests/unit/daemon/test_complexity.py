@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from amfast._ext.alerts.table import StoredAlert
-from amfast.dispatch.destination import Destinations
+from amfast.dispatch.route_cache import RouteCache
 from amfast.matching.matcher import MatcherMode, parse_matchers
 from amfast.model.timestamp import NS, format_nano
 from amfast.web.ports import AlertFilter
@@ -78,8 +78,8 @@ def test_the_routes_are_asked_once_for_all_new_alerts_of_one_kind(monkeypatch: p
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock)
         asked: list[object] = []
-        find = Destinations.of
-        monkeypatch.setattr(Destinations, "of", lambda *args: asked.append(args) or find(*args))
+        find = RouteCache.of
+        monkeypatch.setattr(RouteCache, "of", lambda *args: asked.append(args) or find(*args))
         post(side, range(1000), 100)
         assert len(asked) == 1
         assert len(side.dispatcher.sorted_rows()[0]) == 1000
@@ -103,8 +103,8 @@ def test_the_routes_are_asked_once_for_all_values_that_their_matchers_do_not_tel
         route = {"receiver": "a", "routes": [{"receiver": "b", "matchers": [matcher]}]}
         side = AlertSide(clock, json.dumps({"route": route, "receivers": [{"name": "a"}, {"name": "b"}]}))
         asked: list[object] = []
-        find = Destinations.of
-        monkeypatch.setattr(Destinations, "of", lambda *args: asked.append(args) or find(*args))
+        find = RouteCache.of
+        monkeypatch.setattr(RouteCache, "of", lambda *args: asked.append(args) or find(*args))
         post(side, range(1000), 100)
         assert len(asked) == 2
         assert sorted(map(len, side.dispatcher.sorted_rows())) == [1, 999]

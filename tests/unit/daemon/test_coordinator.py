@@ -559,7 +559,7 @@ def test_events_are_recorded_of_whom_the_configuration_says(monkeypatch: pytest.
         events: list[object] = []
 
         async def record(_config: object) -> None:
-            recording.record = events.append if "new" in node.text else None
+            recording.to_recorder = events.append if "new" in node.text else None
 
         monkeypatch.setattr(node.running, "_parts", replace(node.running._parts, record=record))
         for number, text in enumerate(OLD_AND_NEW * 2):

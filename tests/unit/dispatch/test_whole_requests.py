@@ -6,7 +6,7 @@ from functools import partial
 
 import pytest
 
-from amfast.dispatch.destination import Destinations
+from amfast.dispatch.route_cache import RouteCache
 from amfast.dispatch.snapshots import take_snapshot
 from amfast.matching.budget import OverBudgetError
 from amfast.matching.search_thread import SearchThread
@@ -75,7 +75,7 @@ def test_a_body_that_is_routed_in_steps_is_notified_as_one(tmp_path):
 def test_a_flush_waits_up_to_a_second_for_an_alert_whose_route_needs_a_long_search(
     tmp_path, monkeypatch, search_s, expected
 ):
-    route = Destinations.of
+    route = RouteCache.of
 
     def route_quick_ones(destinations, labels, budget):
         if labels.get("late") and budget is not None:
@@ -86,7 +86,7 @@ def test_a_flush_waits_up_to_a_second_for_an_alert_whose_route_needs_a_long_sear
         await asyncio.sleep(search_s)
         return work(None)
 
-    monkeypatch.setattr(Destinations, "of", route_quick_ones)
+    monkeypatch.setattr(RouteCache, "of", route_quick_ones)
     monkeypatch.setattr(SearchThread, "within_budget_or_apart", search)
 
     async def main(life, people):

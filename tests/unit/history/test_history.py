@@ -365,7 +365,7 @@ def test_it_can_be_switched_off(tmp_path: Path) -> None:
         post(node.app.store, alert(ends=HOUR_S, alertname="A"))
         await node.clock.sleep(HOUR_S)
         assert node.app._history is None
-        assert node.app._recording.keep is None
+        assert node.app._recording.to_history is None
         assert not (node.data / "history.db").exists()
 
     run_node(main, tmp_path, "--history.size=0")

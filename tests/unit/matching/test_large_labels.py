@@ -67,7 +67,7 @@ class Flushes:
         self._clock = side.clock
         self.history: list[object] = []
         recording = Recording()
-        recording.keep = self.history.append
+        recording.to_history = self.history.append
         self._muters = muters(side.inhibitor, side.silences, side.clock, recording)
 
     async def mute(self, one: Alert) -> bool:
@@ -132,7 +132,7 @@ def test_the_recorder_gets_the_groups_when_they_are_known(held: HeldSearches) ->
     async def main(clock: VirtualClock) -> None:
         side = AlertSide(clock, CONFIG)
         events: list[object] = []
-        side.dispatcher._context.recording.record = events.append
+        side.dispatcher._context.recording.to_recorder = events.append
         side.store.record(side.dispatcher.record)
         post(side.store, alert(a="full", message=f"{LONG}disk7 is full"))
         assert not [event for event in events if isinstance(event, AlertGrouped)]

@@ -8,8 +8,8 @@ import tracemalloc
 import pytest
 
 from amfast.config.types import RouteConfig
-from amfast.dispatch.destination import LETTERS_REMEMBERED, REMEMBERED, Destinations
 from amfast.dispatch.route import build_routes
+from amfast.dispatch.route_cache import LETTERS_REMEMBERED, REMEMBERED, RouteCache
 from amfast.dispatch.value_kinds import KINDS_MAX
 from amfast.matching.matcher import Matcher, MatcherMode, MatchType, parse_matchers
 from amfast.matching.matcher_index import MatcherIndex, needs_of
@@ -169,43 +169,43 @@ def test_the_tree_takes_every_alert_where_a_scan_of_all_routes_takes_it(seed: in
         )
 
     root = build_routes(RouteConfig(receiver="r", routes=tuple(grow(3) for _ in range(rng.choice((5, 20))))))
-    destinations = Destinations(root)
+    route_cache = RouteCache(root)
     for _ in range(200):
         labels = any_labels(rng)
         taken = [one.id for one in routes_of(root, labels)]
         assert [one.id for one in root.match(labels)] == taken
-        assert [one.id for one in destinations.of(labels).routes] == taken
+        assert [one.id for one in route_cache.of(labels).routes] == taken
 
 
 def test_alerts_between_which_no_matcher_sees_a_difference_share_their_destination() -> None:
     def asking(text: str) -> RouteConfig:
         return RouteConfig(receiver=text, matchers=parse_matchers(text, MatcherMode.FALLBACK))
 
-    destinations = Destinations(
+    route_cache = RouteCache(
         build_routes(
             RouteConfig(receiver="r", routes=(asking('a=~"1|2"'), asking("a=3,b!=1"), asking("c=~x.*")))
         )
     )
-    other = destinations.of({"a": "7"})
+    other = route_cache.of({"a": "7"})
     assert other.receivers == ("r",)
-    assert all(destinations.of({"a": value, "d": value}) is other for value in ("0", "8", "11", "x"))
-    assert destinations.of({"a": "2"}).receivers == ('a=~"1|2"',)
-    assert destinations.of({"a": "3"}).receivers == ("a=3,b!=1",)
-    assert destinations.of({"a": "3", "b": "1"}).receivers == ("r",)
-    assert destinations.of({"c": "xy"}).receivers == ("c=~x.*",)
-    assert destinations.of({"c": "yx"}).receivers == ("r",)
+    assert all(route_cache.of({"a": value, "d": value}) is other for value in ("0", "8", "11", "x"))
+    assert route_cache.of({"a": "2"}).receivers == ('a=~"1|2"',)
+    assert route_cache.of({"a": "3"}).receivers == ("a=3,b!=1",)
+    assert route_cache.of({"a": "3", "b": "1"}).receivers == ("r",)
+    assert route_cache.of({"c": "xy"}).receivers == ("c=~x.*",)
+    assert route_cache.of({"c": "yx"}).receivers == ("r",)
 
 
 def test_destinations_are_remembered_within_bounds() -> None:
     child = RouteConfig(receiver="x", matchers=parse_matchers("a=~x.*", MatcherMode.FALLBACK))
-    destinations = Destinations(build_routes(RouteConfig(receiver="r", routes=(child,))))
-    first, long = destinations.of({"a": "x0"}), {"a": "x" * LETTERS_REMEMBERED}
-    assert destinations.of(long) is first
-    assert [key for key in destinations._by_cache_key if not isinstance(key, int)] == [("a", "x0")]
+    route_cache = RouteCache(build_routes(RouteConfig(receiver="r", routes=(child,))))
+    first, long = route_cache.of({"a": "x0"}), {"a": "x" * LETTERS_REMEMBERED}
+    assert route_cache.of(long) is first
+    assert [key for key in route_cache._by_cache_key if not isinstance(key, int)] == [("a", "x0")]
     for number in range(REMEMBERED + 1):
-        assert destinations.of({"a": f"x{number}"}) is first
+        assert route_cache.of({"a": f"x{number}"}) is first
     assert first.receivers == ("x",)
-    assert ("a", "x0") not in destinations._by_cache_key
+    assert ("a", "x0") not in route_cache._by_cache_key
 
 
 def test_values_of_more_kinds_than_are_known_go_their_ways_also_after_others_have_gone() -> None:
@@ -241,11 +241,11 @@ def test_ways_through_the_tree_are_remembered_within_bounds() -> None:
         RouteConfig(receiver=name, matchers=parse_matchers(f"{name}=1", MatcherMode.FALLBACK), continue_=True)
         for name in names
     ]
-    destinations = Destinations(build_routes(RouteConfig(receiver="r", routes=tuple(children))))
+    route_cache = RouteCache(build_routes(RouteConfig(receiver="r", routes=tuple(children))))
     for bits in range(1, 1 << len(names)):
         some = [name for place, name in enumerate(names) if bits >> place & 1]
-        assert destinations.of(dict.fromkeys(some, "1")).receivers == tuple(some)
-    assert len(destinations._by_routes) <= REMEMBERED
+        assert route_cache.of(dict.fromkeys(some, "1")).receivers == tuple(some)
+    assert len(route_cache._by_routes) <= REMEMBERED
 
 
 @pytest.mark.parametrize("seed", range(40))

@@ -130,7 +130,7 @@ def test_the_history_hears_of_an_alert_once_however_many_silences_mute_it() -> N
     async def main(clock: VirtualClock) -> None:
         silences, recording = build(clock), Recording()
         heard: list[Silenced] = []
-        recording.keep = heard.append  # type: ignore[assignment]
+        recording.to_history = heard.append  # type: ignore[assignment]
         for number in range(ALIKE):
             silences.set(alike(number, clock.now_ns()))
         labels: list[Labels] = [{"pod": "a", "number": str(number)} for number in range(3)]

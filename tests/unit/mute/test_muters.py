@@ -119,7 +119,7 @@ def test_alerts_that_are_decided_together_get_the_verdict_that_each_would_get_al
 
     async def main(clock: VirtualClock) -> None:
         side, now_ns, recording, kept = with_rules(clock, rules), clock.now_ns(), Recording(), []
-        recording.keep = kept.append
+        recording.to_history = kept.append
         for pod in range(STEP_ITEMS + 20):
             labels = {name: rng.choice("xyz") for name in rng.sample("abcde", 3)}
             post(side.store, alert(ends=900, pod=str(pod), **labels))

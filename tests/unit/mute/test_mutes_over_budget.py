@@ -124,7 +124,7 @@ def test_a_portion_of_a_list_tries_few_silences(what: str, begin: Callable[[], N
 def test_a_flush_records_for_each_alert_once_what_mutes_it(seed: int, begin: Callable[[], None]) -> None:
     async def main(clock: VirtualClock) -> None:
         rng, events, recording = random.Random(seed), [], Recording()
-        recording.record = events.append
+        recording.to_recorder = events.append
         side, _ = await two_sides(clock, rng)
         alerts = [any_labels(rng) for _ in range(10)]
         flushed = PlainAlerts(tuple(alert(**labels) for labels in alerts), clock.now_ns())

@@ -200,7 +200,7 @@ def test_a_resolution_is_recorded_once_and_with_its_time() -> None:
     async def main(clock: VirtualClock) -> None:
         whole = Whole(clock)
         recording = Recording()
-        recording.record = events.append
+        recording.to_recorder = events.append
         store = whole.side.store
         dispatcher = route_to(
             store, whole.side.dispatcher.root, {"d": whole.node.pipeline}, clock, recording=recording

@@ -80,7 +80,7 @@ class Node:
         self.events: list[Event] = []
         self.recording = Recording(lambda: "uuid")
         if is_recording:
-            self.recording.record = self.events.append
+            self.recording.to_recorder = self.events.append
         self.store = make_store(clock)
         self.silences = Silences(
             clock=clock, retention_ns=HOUR_NS, new_id=lambda: "s", log=LOG, recording=self.recording

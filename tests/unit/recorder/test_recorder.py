@@ -128,8 +128,8 @@ def test_each_event_is_a_line_of_each_file_with_when_where_and_by_whom(tmp_path)
         await recorder.start(files(tmp_path / "a", tmp_path / "b"))
         recorder.position = lambda: 2
         before_ns = clock.now_ns()
-        recording.record(event("1"))
-        recording.record(event("2"))
+        recording.to_recorder(event("1"))
+        recording.to_recorder(event("2"))
         await recorder.stop()
         assert lines(tmp_path / "a") == lines(tmp_path / "b") == ["1", "2"]
         first = json.loads((tmp_path / "a").read_text().splitlines()[0])
@@ -150,11 +150,11 @@ def test_without_outputs_nothing_is_recorded_and_nothing_is_there_to_ask(tmp_pat
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(Config())
-        assert recording.record is None
+        assert recording.to_recorder is None
         await recorder.apply(files(tmp_path / "a"))
-        recording.record(event("1"))
+        recording.to_recorder(event("1"))
         await recorder.apply(Config())
-        assert recording.record is None
+        assert recording.to_recorder is None
         await recorder.stop()
 
     run(main)
@@ -166,13 +166,13 @@ def test_a_file_that_was_renamed_or_removed_is_made_anew(tmp_path):
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(files(path))
-        recording.record(event("1"))
+        recording.to_recorder(event("1"))
         await until(lambda: path.read_text().endswith("\n"))
         path.rename(tmp_path / "old")
-        recording.record(event("2"))
+        recording.to_recorder(event("2"))
         await until(lambda: path.exists() and path.read_text().endswith("\n"))
         path.unlink()
-        recording.record(event("3"))
+        recording.to_recorder(event("3"))
         await recorder.stop()
 
     run(main)
@@ -184,7 +184,7 @@ def test_a_file_is_appended_to(tmp_path):
         for text in ("1", "2"):
             recorder, recording = make(clock)
             await recorder.start(files(tmp_path / "a"))
-            recording.record(event(text))
+            recording.to_recorder(event(text))
             await recorder.stop()
 
     run(main)
@@ -195,7 +195,7 @@ def test_an_output_that_cannot_be_used_at_the_start_is_left_out_with_a_word_in_t
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(files(tmp_path / "no" / "a", tmp_path / "b"))
-        recording.record(event("1"))
+        recording.to_recorder(event("1"))
         await recorder.stop()
 
     run(main)
@@ -210,7 +210,7 @@ def test_a_named_pipe_that_nobody_reads_does_not_hold_up_the_start(tmp_path):
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(files(tmp_path / "pipe"))
-        assert recording.record is None
+        assert recording.to_recorder is None
         await recorder.stop()
 
     run(main)
@@ -221,12 +221,12 @@ def test_a_reload_moves_to_the_new_outputs_and_keeps_the_old_ones_if_one_of_the_
         recorder, recording = make(clock)
         await recorder.start(files(tmp_path / "a"))
         for number in range(100):
-            recording.record(event(str(number)))
+            recording.to_recorder(event(str(number)))
         await recorder.apply(files(tmp_path / "b"))
-        recording.record(event("2"))
+        recording.to_recorder(event("2"))
         await until(lambda: (tmp_path / "b").read_text() != "")
         await recorder.apply(files(tmp_path / "c", tmp_path / "no" / "d"))
-        recording.record(event("3"))
+        recording.to_recorder(event("3"))
         await recorder.stop()
 
     run(main)
@@ -243,10 +243,10 @@ def test_a_pipe_that_nobody_reads_holds_up_nothing_and_the_overflow_is_counted(m
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(Config(stdout_outputs=(StdoutOutput(),)))
-        recording.record(event("x" * 1_000_000))  # more than a pipe holds
+        recording.to_recorder(event("x" * 1_000_000))  # more than a pipe holds
         await until(lambda: not counted(recorder)["event_recorder_queue_length",])
         for _ in range(recorder_module.QUEUE_MAX + 3):
-            recording.record(event())
+            recording.to_recorder(event())
             await asyncio.sleep(0)
         assert counted(recorder)["event_recorder_queue_length",] == recorder_module.QUEUE_MAX
         assert counted(recorder)["events_dropped_total", "alertmanager_startup_event"] == 3
@@ -263,9 +263,9 @@ def test_what_one_request_makes_is_taken_or_dropped_as_a_whole(tmp_path):
         recorder, recording = make(clock)
         await recorder.start(Config(file_outputs=(FileOutput(path=str(tmp_path / "a")),)))
         for number in range(recorder_module.QUEUE_MAX * 2):
-            recording.record(event(str(number)))
+            recording.to_recorder(event(str(number)))
         await asyncio.sleep(0)
-        recording.record(event("too many"))
+        recording.to_recorder(event("too many"))
         await recorder.stop()
         assert counted(recorder)["events_dropped_total", "alertmanager_startup_event"] == 1
 
@@ -295,9 +295,9 @@ def test_a_pipe_that_nobody_reads_costs_the_other_outputs_a_moment_only(tmp_path
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(replace(files(tmp_path / "a"), stdout_outputs=(StdoutOutput(),)))
-        recording.record(event("x" * 1_000_000))  # more than a pipe holds
+        recording.to_recorder(event("x" * 1_000_000))  # more than a pipe holds
         for number in range(100):
-            recording.record(event(str(number)))
+            recording.to_recorder(event(str(number)))
         await until(lambda: (tmp_path / "a").read_text().count("\n") == 101)
         kind = "alertmanager_startup_event"
         assert counted(recorder)["events_recorded_total", kind, "stdout", "error"] == 101
@@ -315,9 +315,9 @@ def test_what_cannot_be_put_into_words_is_counted_and_the_rest_is_written(tmp_pa
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(files(tmp_path / "a"))
-        recording.record(SilenceCreated(bad))
-        recording.record(AlertGrouped(alert(), worse))
-        recording.record(event("1"))
+        recording.to_recorder(SilenceCreated(bad))
+        recording.to_recorder(AlertGrouped(alert(), worse))
+        recording.to_recorder(event("1"))
         await recorder.stop()
         assert counted(recorder)["event_serialize_errors_total", "silence_created"] == 1
         assert counted(recorder)["event_serialize_errors_total", "alert_grouped"] == 1
@@ -332,7 +332,7 @@ def test_a_disk_that_is_full_is_an_error_that_is_counted():
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(files(Path("/dev/full")))
-        recording.record(event())
+        recording.to_recorder(event())
         await recorder.stop()
         kind = "alertmanager_startup_event"
         assert counted(recorder)["events_recorded_total", kind, "file:/dev/full", "error"] == 1
@@ -438,7 +438,7 @@ def test_a_webhook_whose_client_cannot_be_made_is_left_out():
     async def main(clock):
         recorder, recording = make(clock, check=refuse)
         await recorder.start(Config(webhook_outputs=(webhook(),)))
-        assert recording.record is None
+        assert recording.to_recorder is None
         await recorder.stop()
 
     run(main)
@@ -614,7 +614,7 @@ def test_tls_towards_the_brokers_is_checked_when_the_output_is_built():
     async def main(clock):
         recorder, recording = make(clock)
         await recorder.start(Config(kafka_outputs=(kafka(tls_config=TlsConfig(ca_file="no")),)))
-        assert recording.record is None
+        assert recording.to_recorder is None
         await recorder.stop()
 
     run(main)

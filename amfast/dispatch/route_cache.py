@@ -1,7 +1,4 @@
-"""Caches the routes of alerts that are the same to the routing tree.
-
-The destinations of notifications are in ``model/pace.py``.
-"""
+"""Caches the routes of alerts that are the same to the routing tree."""
 
 from __future__ import annotations
 
@@ -29,7 +26,7 @@ class RoutedTo:
     receivers_json: bytes
 
 
-class Destinations:
+class RouteCache:
     """Answers as :meth:`Route.match` does.
 
     A matcher that asks for given values, such as ``team=~"a|b"``, sees no difference between the values it does not
@@ -73,11 +70,11 @@ class Destinations:
         if routed_to is None:
             if len(self._by_routes) >= REMEMBERED:
                 self._by_routes.clear()
-            routed_to = self._by_routes[routes] = _destination(routes)
+            routed_to = self._by_routes[routes] = _routed_to(routes)
         return routed_to
 
 
-def _destination(routes: tuple[Route, ...]) -> RoutedTo:
+def _routed_to(routes: tuple[Route, ...]) -> RoutedTo:
     names = tuple([route.options.receiver for route in routes])  # A generator takes twice as long.
     return RoutedTo(routes, names, receivers_json(names))
 
