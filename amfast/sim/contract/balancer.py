@@ -41,6 +41,8 @@ class _Alert:
     """Whether all processes that knew the last report have ended."""
     is_resolved: bool = False
     """Whether the last report was a resolution that every node takes for one, however wrong its clock is."""
+    latest_kept_ns: int = 0
+    """The latest end that a node may have kept instead of that resolution's. Only a later one is a revival."""
 
 
 class Balancer:
@@ -89,10 +91,11 @@ class Balancer:
             alert.knowing, alert.is_lost = {(node.index, node.lives)}, False
             # Of two ends in the past a node keeps the later one, which may be that of a copy that has just expired.
             # One node's clock may have set that end, and another's judges it.
-            may_just_have_expired = any(
-                abs(end_ns - now_ns) <= 2 * skew_ns for end_ns in alert.firing_ends_ns
-            )
-            alert.is_resolved = alert.ends_ns < now_ns - skew_ns and not may_just_have_expired
+            just_expired_ns = [
+                end_ns for end_ns in alert.firing_ends_ns if abs(end_ns - now_ns) <= 2 * skew_ns
+            ]
+            alert.latest_kept_ns = max(just_expired_ns) + round(skew_ns) if just_expired_ns else 0
+            alert.is_resolved = alert.ends_ns < now_ns - skew_ns
             if alert.ends_ns >= now_ns - skew_ns:
                 alert.firing_ends_ns.add(alert.ends_ns)
 
@@ -163,7 +166,7 @@ class Balancer:
             if (ends_ns > now_ns) == alert.fires:
                 continue
             state = "resolved" if alert.fires else "firing"
-            if alert.is_resolved and process in alert.knowing:
+            if alert.is_resolved and process in alert.knowing and ends_ns > alert.latest_kept_ns:
                 self._violations.add(now_us, f"node{node.index} has revived {name}")
                 alert.is_resolved = False
             is_steady = (
