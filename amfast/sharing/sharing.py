@@ -401,7 +401,11 @@ class Sharing:
             ("taken", "New alerts and new ends that this node has taken from peers.", copies.taken),
             ("invalid", "Alerts from peers that failed the checks of posted alerts.", copies.invalid),
             ("oversize", "Times that an alert was too large to be sent to a peer.", copies.oversize),
-            ("scans", "Times that this node began to compare all alerts of a peer.", counts.scans),
+            (
+                "scans",
+                "Times that this node began to compare all alerts of a peer, not counting those after falling behind.",
+                counts.scans,
+            ),
             ("failed_requests", "Requests about alerts that got no valid answer.", counts.failures),
             ("sent_bytes", "Bytes of requests and answers about alerts that were sent.", counts.sent_bytes),
             (
