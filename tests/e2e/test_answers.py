@@ -73,7 +73,8 @@ def test_a_node_names_who_notified_also_if_that_is_alertmanager_or_dead(
     assert notified(second) == [("ours", go.gossip_address), ("ours", "a")]
     assert get(second, "receivers")[0]["integrations"][0]["node"] == go.gossip_address
     status, output, error = tool(capsysbinary, second.address, "explain", "case=ours")
-    assert (status, f" by {go.gossip_address};" in output) == (0, True)
+    assert status == 0, output
+    assert f" by {go.gossip_address};" in output
     assert f"{go.gossip_address} could not be asked: it is Alertmanager" in error
     assert "[a, from the notification log]" in tool(capsysbinary, second.address, "history")[1]
 
@@ -90,10 +91,8 @@ def test_explain_for_all_nodes_fails_if_a_member_is_lost(programs: Programs, cap
     second.kill()
     first.wait_members(1)
     status, _, error = tool(capsysbinary, first.address, "explain", "X", "--all-nodes")
-    assert (status, f"{second.gossip_address} could not be asked: it has been lost since" in error) == (
-        1,
-        True,
-    )
+    assert status == 1, error
+    assert f"{second.gossip_address} could not be asked: it has been lost since" in error
     output = tool(capsysbinary, first.address, "history", "--event=failed")[1]
     assert output.startswith(
         "The nodes that could be asked remember nothing of that kind.\nThe history begins"
@@ -176,7 +175,8 @@ def test_the_tool_has_a_node_try_a_failing_receiver_again(
     eventually(lambda: "never arrived" in str(get(node, "history?event=failed")), "the alert is given up")
     assert "there is no receiver 'pgae'" in retest("pgae")[2]
     status, said, _ = tool(capsysbinary, node.address, "receivers", "retest", "--all")
-    assert (status, "still failing: unexpected status code 401" in said) == (1, True)
+    assert status == 1, said
+    assert "still failing: unexpected status code 401" in said
 
     sink.forget_plan()
     assert retest()[:2] == (0, f"{receiver}/webhook[0]: delivered\n")

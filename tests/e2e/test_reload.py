@@ -44,7 +44,8 @@ def test_a_reload_takes_a_changed_file_refuses_a_broken_one_and_repeats_no_notif
     node.hang_up()
     eventually(lambda: node.api.metric(_LAST_RELOAD) == 0, "SIGHUP refuses the broken file")
     status, text = node.api.reload()
-    assert (status, text.startswith("failed to reload config: ")) == (500, True), text
+    assert status == 500, text
+    assert text.startswith("failed to reload config: "), text
     assert "nobody" in text
     node.api.post_alerts(alert("despite it"))
     assert sink.wait_for("despite it").path == "/signalled"

@@ -288,7 +288,8 @@ def test_an_empty_token_file_does_not_keep_a_reload_from_revoking_somebody_else(
         node.write(TWO_TOKENS | {"tokens": {"prometheus": {"file": "prometheus"}}})
         (node.folder / "prometheus").write_text("")
         answer = await node.ask("POST", "/-/reload", None, [bearer("bot")])
-        assert (answer.status, "a token stays valid" in answer.text) == (200, True)
+        assert answer.status == 200
+        assert "a token stays valid" in answer.text
         assert [await node.status("GET /api/v2/user", [bearer(name)]) for name in ("bot", "prometheus")] == [
             401,
             200,

@@ -181,7 +181,8 @@ def test_a_misspelt_name_of_a_token_shows_in_the_reload_and_in_the_refusal(node:
             "warning: no rule names 'nginx', nor does proxy.as" in (await node.ask("POST", "/-/reload")).text
         )
         refusal = (await node.ask("GET", "/", None, [bearer("nginx"), *SAM])).text
-        assert ("fits access.proxy" in refusal, "no groups" in refusal) == (True, False)
+        assert "fits access.proxy" in refusal
+        assert "no groups" not in refusal
 
 
 def test_the_health_is_well_again_once_the_refused_user_gets_through(node: GuardedNode) -> None:

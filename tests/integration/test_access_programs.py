@@ -57,7 +57,9 @@ def test_the_tool_takes_a_token_and_the_history_says_who_has_reloaded(node: Guar
         assert "the same configuration, by bot" in history
         assert "to reload, by prometheus" in history
         status, error = await tool("silence", f"--token-file={'bot':x<20}")
-        assert (status, "botx" in error, "cannot read the file" in error) == (1, False, True)
+        assert status == 1, error
+        assert "botx" not in error
+        assert "cannot read the file" in error
 
 
 def test_the_load_generator_takes_a_token_and_keeps_it_out_of_its_report(node: GuardedNode) -> None:
@@ -116,10 +118,12 @@ def test_check_config_warns_of_a_wrong_token_and_names_one_that_is_not_at_hand(n
     async def _() -> None:
         (node.folder / "bot").unlink()
         status, output = await run_program(*check)
-        assert (status, "A node does not start without them: bot" in output) == (0, True), output
+        assert status == 0, output
+        assert "A node does not start without them: bot" in output, output
         (node.folder / "bot").write_text("short")
         status, output = await run_program(*check)
-        assert (status, "access.tokens.bot: its file must have" in output) == (1, True)
+        assert status == 1, output
+        assert "access.tokens.bot: its file must have" in output
 
 
 def test_the_tool_says_what_the_rules_do_to_an_explanation_an_expiry_and_an_import(node: GuardedNode) -> None:
@@ -142,4 +146,6 @@ def test_the_tool_says_what_the_rules_do_to_an_explanation_an_expiry_and_an_impo
         (export := node.folder / "export.json").write_text(json.dumps(await node.silences()))
         assert "skipped windows" in (await tool("silence", "import", str(export)))[1]
         status, output = await tool("silence", "expire", others, own)
-        assert (status, f"{others}: bot may" in output, f"{own} has ended" in output) == (1, True, True)
+        assert status == 1, output
+        assert f"{others}: bot may" in output
+        assert f"{own} has ended" in output

@@ -53,13 +53,16 @@ def test_the_summary_is_sent_again_only_when_something_has_changed(client: Clien
     client.post(*names)
     ask = {"Accept-Encoding": encoding}
     status, tag, _ = client.get(SUMMARY, **ask)
-    assert (status, tag is None) == (200, False)
+    assert status == 200
+    assert tag is not None
     client.post(*names, ends=FAR_S + 60)  # posted again, as Prometheus does every minute
     assert client.get(SUMMARY, tag, **ask) == (304, tag, b"")
     assert client.get(SUMMARY, f'"other", {tag}', **ask) == (304, tag, b"")
     client.post("b")
     status, other, body = client.get(SUMMARY, tag, **ask)
-    assert (status, other != tag, body != b"") == (200, True, True)
+    assert status == 200
+    assert other != tag
+    assert body != b""
 
 
 @pytest.mark.parametrize("target", ["/api/v2/alerts", "/api/v2/silences", "/api/v2/receivers"])
@@ -76,11 +79,15 @@ def test_a_list_in_parts_is_sent_again_only_when_it_says_something_else(client: 
     client.post(*names)
     assert client.get(target)[:2] == (200, None)
     status, tag, body = client.get(target, '""')
-    assert (status, tag is None, len(body) > 1 << 18) == (200, False, True)
+    assert status == 200
+    assert tag is not None
+    assert len(body) > 1 << 18
     assert client.get(target, tag) == (304, tag, b"")
     client.post(names[-1], ends=FAR_S + 60)  # the list shows its end and when it was last received
     status, other, body = client.get(target, tag)
-    assert (status, other != tag, len(body) > 1 << 18) == (200, True, True)
+    assert status == 200
+    assert other != tag
+    assert len(body) > 1 << 18
 
 
 def test_a_long_list_of_silences_is_sent_again_only_when_one_has_changed() -> None:
@@ -97,12 +104,15 @@ def test_a_long_list_of_silences_is_sent_again_only_when_one_has_changed() -> No
     with thread:
         client = Client(thread.port)
         status, tag, body = client.get("/api/v2/silences", '""')
-        assert (status, tag is None, len(body) > 1 << 18) == (200, False, True)
+        assert status == 200
+        assert tag is not None
+        assert len(body) > 1 << 18
         assert client.get("/api/v2/silences", tag) == (304, tag, b"")
         assert client.get("/api/v2/silences?expired=false", tag, **{"Accept-Encoding": "gzip"})[0] == 304
         thread.call(_later(lambda: behind.silences.expire(known[700])))
         status, other, _ = client.get("/api/v2/silences", tag)
-        assert (status, other != tag) == (200, True)
+        assert status == 200
+        assert other != tag
         client.connection.close()
 
 

@@ -106,7 +106,8 @@ def test_a_replay_keeps_the_nodes_second_file_unless_it_is_given_another(
     replay = ("replay", f"--alertmanager.url={node.url}", f"--config.file={folder / 'alertmanager.yml'}")
     wait_until(lambda: tool(capsysbinary, *replay)[1].startswith("1 alert fired"))
     status, out, _ = tool(capsysbinary, *replay)
-    assert (status, "Nothing changes for ops/dingtalk[0], ops/feishu[0], ops/wecom[0]." in out) == (0, True)
+    assert status == 0, out
+    assert "Nothing changes for ops/dingtalk[0], ops/feishu[0], ops/wecom[0]." in out
     (tmp_path / "empty.yml").touch()
     status, out, _ = tool(capsysbinary, *replay, f"--config.extra={tmp_path / 'empty.yml'}")
     assert (status, out.count("1 alert would no longer be notified")) == (2, 3)
@@ -137,7 +138,8 @@ Alertmanager does not read 'more/amfast.yml'. Going back to it would lose:
 """)
     assert error.startswith("Warning: more/amfast.yml:7:9: receivers.gone: has no effect")
     status, out, _ = tool(capsysbinary, "check-config", "alertmanager.yml", "--config.extra=alertmanager.yml")
-    assert (status, "FAILED: alertmanager.yml:1:1: route: unknown key" in out) == (1, True)
+    assert status == 1, out
+    assert "FAILED: alertmanager.yml:1:1: route: unknown key" in out
 
 
 def test_check_config_says_what_gets_around_access_rules_and_passes_with_strict(

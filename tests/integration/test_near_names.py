@@ -35,7 +35,8 @@ def test_a_misspelt_alert_gets_near_names(tmp_path: Path, capsysbinary: pytest.C
         node.post_alerts([{"labels": {"alertname": "Disk"}}])
         for command, expected in (("ack", 1), ("unack", 1), ("history", 0)):
             status, error = run(command, "Dsk")
-            assert (status, MEANT in error) == (expected, True), error
+            assert status == expected, error
+            assert MEANT in error, error
         assert run("unack", "Disk") == (1, "amfast-tool: error: no such alert fires and is acknowledged\n\n")
         assert run("history", "Unheard") == (0, "")
 

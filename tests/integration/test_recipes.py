@@ -147,7 +147,8 @@ def test_an_outage_keeps_to_the_limits_and_counts_the_alerts_that_are_left_out(s
 def test_an_alert_that_has_ended_is_named_beside_those_that_fire(send: Send) -> None:
     ended = disk(2, "full") | {"startsAt": "2020-01-01T00:00:00Z", "endsAt": "2020-01-01T01:00:00Z"}
     title, *lines = send([disk(1, "full"), ended]).splitlines()[:3]
-    assert ("[FIRING:1]" in title, lines) == (True, ["db0001 full", "resolved: db0002 full"])
+    assert "[FIRING:1]" in title
+    assert lines == ["db0001 full", "resolved: db0002 full"]
 
 
 def test_the_title_marks_a_fallback_an_escalation_and_what_never_arrived(send: Send) -> None:

@@ -65,7 +65,8 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
 
         routed = config.replace("routes: []", "routes: [{matchers: [alertname=Disk]}]")
         status, out = replay(routed)
-        assert (status, "the reload itself would send 1 notification, at once" in out) == (2, True)
+        assert status == 2, out
+        assert "the reload itself would send 1 notification, at once" in out
 
         assert main(["history", f"--alertmanager.url={node.url}", since, "--limit=0", "--output=json"]) == 0
         (tmp_path / "export").write_bytes(capsysbinary.readouterr().out)

@@ -194,7 +194,8 @@ def test_a_test_alert_that_arrives_ends_the_failure_although_its_resolution_is_r
         lose_a_page(nodes)
         monkeypatch.setattr(nodes.receivers["page"], "take", answer)
         (tried,) = retest(nodes, "page")[1]["integrations"]
-        assert (tried["error"], "close its incident by hand" in tried["warning"]) == ("", True)
+        assert tried["error"] == ""
+        assert "close its incident by hand" in tried["warning"]
         assert failing(nodes) == []
 
 

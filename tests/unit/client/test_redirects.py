@@ -113,7 +113,8 @@ def test_a_redirect_that_leaves_doubt_is_a_warning(status: int, then: bytes) -> 
 def test_a_redirect_to_a_page_that_confirms_nothing_is_a_failure(status: int, then: bytes, what: str) -> None:
     result, methods = attempt(status, "/home", then)
     assert f"redirected with {status} to URL/home, which {what}" in result
-    assert (result.startswith("failed: "), methods) == (True, ["POST", "GET"])
+    assert result.startswith("failed: ")
+    assert methods == ["POST", "GET"]
 
 
 def test_doubt_is_a_failure_for_a_service_that_is_known_not_to_redirect() -> None:
@@ -146,4 +147,6 @@ def test_the_key_that_an_integration_sends_does_not_follow_to_another_host() -> 
         )
 
     _, (first, second) = talk(answer, use)
-    assert (b"K3Y" in first, b"K3Y" in second, b"a/b" in second) == (True, False, True)
+    assert b"K3Y" in first
+    assert b"K3Y" not in second
+    assert b"a/b" in second

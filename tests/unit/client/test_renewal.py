@@ -54,7 +54,8 @@ def test_a_renewed_client_certificate_is_shown_with_the_next_request(tmp_path: P
         return shown
 
     old, new = asyncio.run(main())
-    assert ("'old'" in old, "'new'" in new) == (True, True)
+    assert "'old'" in old
+    assert "'new'" in new
     assert [number for number, _ in receiver.requests] == [0, 0, 1, 1]
 
 

@@ -130,7 +130,8 @@ def test_a_failure_has_the_line_the_notifications_and_the_sentences_of_explain(r
 )
 def test_what_does_not_happen_as_written_fails(run: Run, lines: list[str], said: str) -> None:
     status, out = run(*lines)
-    assert (status, said in out) == (1, True), out
+    assert status == 1, out
+    assert said in out, out
 
 
 @pytest.mark.parametrize(
@@ -192,18 +193,22 @@ def test_what_happens_as_written_passes(run: Run, lines: list[str]) -> None:
 )
 def test_a_wrong_file_is_refused_with_its_line(run: Run, lines: list[str], said: str) -> None:
     status, out = run(*lines)
-    assert (status, out.startswith("t.yml: cannot be run\n"), said in out) == (1, True, True), out
+    assert status == 1, out
+    assert out.startswith("t.yml: cannot be run\n"), out
+    assert said in out, out
 
 
 def test_a_wrong_configuration_is_reported_with_its_own_line(run: Run) -> None:
     status, out = run(PAGE, "notified: []", config=CONFIG.replace("group_wait: 30s", "group_wait: soon"))
-    assert (status, "am.yml:5:15: route.group_wait" in out) == (1, True)
+    assert status == 1, out
+    assert "am.yml:5:15: route.group_wait" in out
 
 
 def test_the_rules_for_silences_hold(run: Run) -> None:
     lines = WARNING, "silences: [{matchers: [instance=db1], to: 2d}]", "notified: []"
     status, out = run(*lines, extra="silences: {max_duration: 1d}")
-    assert (status, "t.yml:6: the node refuses this: a silence may last at most 1d" in out) == (1, True)
+    assert status == 1, out
+    assert "t.yml:6: the node refuses this: a silence may last at most 1d" in out
 
 
 _SECRETS = {
@@ -243,7 +248,10 @@ def test_a_failure_shows_no_secret_and_forges_no_line(run: Run) -> None:
     config = "route: {receiver: a}\nreceivers: [{name: a, pagerduty_configs: [{routing_key: hunter2}]}]"
     alerts = 'alerts: [{labels: {alertname: "A\\e[2J\\nt.yml: 1 passed"}}]'
     status, out = run(alerts, "notified: [{receiver: a, contains: nothing}]", config=config)
-    assert (status, "trigger" in out, "hunter2" in out, "\x1b" in out) == (1, True, False, False)
+    assert status == 1, out
+    assert "trigger" in out
+    assert "hunter2" not in out
+    assert "\x1b" not in out
     assert "\nt.yml: 1 passed" not in out
 
 
@@ -254,7 +262,8 @@ def test_a_test_that_ends_before_any_group_wait_gets_a_warning(
     status, out = run(
         WARNING, f"duration: {duration}", "silences: [{matchers: [alertname=Disk]}]", "notified: []"
     )
-    assert (status, "ends before the group_wait or min_age of its alerts" in out) == (0, is_warned)
+    assert status == 0
+    assert ("ends before the group_wait or min_age of its alerts" in out) == is_warned
 
 
 @pytest.mark.parametrize(
@@ -270,12 +279,14 @@ def test_a_lead_who_is_spared_only_by_the_end_of_the_test_gets_a_warning(
     run: Run, more: str, forbidden: str, is_warned: bool
 ) -> None:
     status, out = run(PAGE, "duration: 10m", more, f"notified: [{{receiver: pager}}, {forbidden}]")
-    assert (status, "because lead would be notified later, at 15m" in out) == (0, is_warned), out
+    assert status == 0, out
+    assert ("because lead would be notified later, at 15m" in out) == is_warned, out
 
 
 def test_a_lead_who_is_called_when_a_short_acknowledgement_runs_out_gets_a_warning(run: Run) -> None:
     status, out = run(PAGE, "acknowledgements: [{at: 5m, at_most: 30m}]", "notified: [{receiver: pager}]")
-    assert (status, "because lead would be notified later, at 35m" in out) == (0, True), out
+    assert status == 0, out
+    assert "because lead would be notified later, at 35m" in out, out
 
 
 @pytest.mark.parametrize(
@@ -293,16 +304,19 @@ def test_a_message_for_one_alert_does_not_hide_that_another_came_too_early(
         "- {receiver: a, matchers: [instance=b], after: 30m, by: 40m}",
         config="route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://a/'}]}]",
     )
-    assert (ended, "came at 30s" in out) == (status, is_early), out
+    assert ended == status, out
+    assert ("came at 30s" in out) == is_early, out
 
 
 def test_a_text_that_cannot_be_rendered_is_a_warning(run: Run) -> None:
     config = CONFIG.replace("{{ .CommonLabels.alertname }}", "{{ .Labels.alertname }}")
     status, out = run(WARNING, "notified: [{receiver: chat}]", config=config)
-    assert (status, "Warning: am.yml:26:12: receivers[0].slack_configs[0].title" in out) == (0, True)
+    assert status == 0, out
+    assert "Warning: am.yml:26:12: receivers[0].slack_configs[0].title" in out
     config = CONFIG.replace(".CommonLabels.alertname", "(index .Alerts 7).Status")
     status, out = run(WARNING, "notified: [{receiver: chat}]", config=config)
-    assert (status, "Warning: chat/slack[0] is notified, but not all of it works" in out) == (0, True)
+    assert status == 0, out
+    assert "Warning: chat/slack[0] is notified, but not all of it works" in out
 
 
 def test_a_message_that_only_counts_some_alerts_is_a_warning(run: Run) -> None:
@@ -311,14 +325,16 @@ def test_a_message_that_only_counts_some_alerts_is_a_warning(run: Run) -> None:
     )
     alerts = "alerts: [{labels: {alertname: A}}, {labels: {alertname: B}}]"
     status, out = run(alerts, "notified: [{receiver: a}]", config=config)
-    assert (status, "Warning: a message to a/webhook[0] is cut" in out) == (0, True), out
+    assert status == 0, out
+    assert "Warning: a message to a/webhook[0] is cut" in out, out
 
 
 def test_endless_notifications_end_the_test(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("amfast.configtest.run.NOTIFICATIONS_MAX", 20)
     config = CONFIG.replace("group_interval: 5m", "group_interval: 1s").replace("4h", "1s")
     status, out = run(WARNING, "duration: 30d", "notified: [{receiver: chat}]", config=config)
-    assert (status, "more than 20 notifications" in out) == (1, True)
+    assert status == 1, out
+    assert "more than 20 notifications" in out
 
 
 def test_junit_has_each_test_with_its_failure_and_each_wrong_file(run: Run) -> None:
@@ -334,7 +350,8 @@ def test_junit_has_each_test_with_its_failure_and_each_wrong_file(run: Run) -> N
 def test_run_chooses_tests_and_is_refused_if_it_chooses_none(run: Run) -> None:
     assert run(WARNING, "notified: [{receiver: chat}]", flags=("--run=t$",))[0] == 0
     status, out = run(WARNING, "notified: [{receiver: chat}]", flags=("--run=other",))
-    assert (status, "found in the name of no test" in out) == (1, True)
+    assert status == 1, out
+    assert "found in the name of no test" in out
 
 
 def test_a_receiver_with_only_changes_is_seen_to_get_what_its_messages_list(run: Run) -> None:
@@ -389,7 +406,7 @@ def test_a_test_without_a_duration_sees_an_episode_that_begins_after_the_last_ti
         "silences: [{matchers: [alertname=Disk], to: 7h}]",
         "notified: []",
     )
-    assert status == 1
+    assert status == 1, out
     assert "8h" in out
 
 
@@ -408,7 +425,7 @@ def test_a_test_without_a_duration_sees_an_episode_that_begins_after_the_last_ti
 )
 def test_flapping_restarts_and_undoing_that_make_no_sense_fail(run: Run, line: str, said: str) -> None:
     status, out = run(line, "notified: []")
-    assert status == 1
+    assert status == 1, out
     assert said in out
 
 
@@ -441,7 +458,7 @@ def test_a_restart_makes_a_new_process_which_tries_a_refused_notification_again(
 
 def test_a_failure_after_a_restart_is_explained(run: Run) -> None:
     status, out = run(WARNING, "restarts: [2m]", "notified: [{receiver: chat, count: 2}]")
-    assert status == 1
+    assert status == 1, out
     assert "chat/slack[0] was notified at 12:00:30 (30s)" in out
 
 
@@ -523,7 +540,7 @@ def test_a_receiver_that_cannot_be_notified_does_not_pass_for_one_that_is_left_a
 def test_a_configuration_with_which_no_node_starts_cannot_be_run(run: Run) -> None:
     keys = "webhook_configs: [{url_file: gone, http_config: {authorization: {credentials_ref: vault}}}]"
     status, out = run(WARNING, "notified: [{receiver: team}]", config=receiver_with(keys))
-    assert status == 1
+    assert status == 1, out
     assert "secret manager" in out
 
 
@@ -542,7 +559,8 @@ def test_settings_of_tls_are_checked_as_far_as_no_file_or_variable_is_needed(
 ) -> None:
     config = receiver_with(f"webhook_configs: [{{url_file: gone, http_config: {{tls_config: {{{tls}}}}}}}]")
     ended, out = run(WARNING, "notified: [{receiver: team}]", config=config)
-    assert (ended, "no node starts with team/webhook[0]" in out) == (status, bool(status)), out
+    assert ended == status, out
+    assert ("no node starts with team/webhook[0]" in out) == bool(status), out
 
 
 def storm(count: int, severity: str = "warning") -> str:
@@ -571,7 +589,7 @@ def test_the_pace_of_a_receiver_is_kept_and_can_be_turned_off(run: Run) -> None:
     lines = storm(30), "notified: [{receiver: team, by: 10s, count: 30}]"
     assert run(*lines, config=receiver_with(TEAMS), extra="receivers: {team: {pace: off}}") == PASSED
     status, out = run(*lines, config=receiver_with(SLACK), extra="receivers: {team: {pace: 10/1m}}")
-    assert status == 1
+    assert status == 1, out
     assert "a pace of 10 in 1m for team/slack[0]" in out
 
 
@@ -637,7 +655,7 @@ def test_an_expectation_that_no_alert_can_meet_is_an_error(
 ) -> None:
     extra = (EXAMPLES / "amfast.yml").read_text()
     status, out = run(alerts, f"notified: [{{receiver: chat, {keys}{count}}}]", extra=extra)
-    assert status == 1
+    assert status == 1, out
     assert f"t.yml:6:14: tests[0].notified[0]: no alert of the test can meet this, because {reason}" in out
 
 
@@ -718,7 +736,7 @@ def test_an_alert_that_is_over_is_explained_as_it_was_just_before_its_end(run: R
         "silences: [{matchers: [alertname=HostDown], to: 1h}]",
         "notified: [{receiver: pager}]",
     )
-    assert status == 1
+    assert status == 1, out
     assert "(59m59s), just before the alert ends, explain says:" in out
     assert "Silenced until" in out
     assert "not recorded" not in out
@@ -747,7 +765,8 @@ OWN_TOKEN = (
 def test_an_addressee_that_renders_to_nothing_fails_the_test(run: Run, kind: str, keys: str) -> None:
     config = f"route: {{receiver: a}}\nreceivers: [{{name: a, {kind}_configs: [{{{keys}}}]}}]"
     status, out = run(PAGE, "notified: [{receiver: a}]", config=config)
-    assert (status, "renders to nothing" in out) == (1, True), out
+    assert status == 1, out
+    assert "renders to nothing" in out, out
     assert (
         run(PAGE.replace("severity: page", "team: web"), "notified: [{receiver: a}]", config=config)[0] == 0
     )
@@ -767,7 +786,9 @@ def test_a_page_that_its_service_would_refuse_at_first_is_a_warning(
 ) -> None:
     config = f"route: {{receiver: a}}\nreceivers: [{{name: a, {integration}}}]"
     status, out = run(WARNING, "notified: [{receiver: a}]", config=config)
-    assert (status, "refused at first" in out, f"{key} is not valid" in out) == (0, True, True), out
+    assert status == 0, out
+    assert "refused at first" in out, out
+    assert f"{key} is not valid" in out, out
 
 
 def test_the_repeated_resolution_of_a_blip_reaches_the_group_that_a_later_alert_begins(run: Run) -> None:

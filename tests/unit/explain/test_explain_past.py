@@ -84,7 +84,8 @@ def test_a_mute_is_blamed_only_if_a_flush_has_found_it_before_the_end(
         nodes.post({"alertname": "RackDown"}, ends_in_s=100)
     nodes.pass_s(200)
     (reason,) = [sentence for sentence in said(nodes) if sentence.startswith("Nobody was notified")]
-    assert (mute in reason, WAIT in reason) == (is_blamed, not is_blamed)
+    assert (mute in reason) == is_blamed
+    assert (WAIT in reason) == (not is_blamed)
 
 
 def test_an_inhibitor_that_was_posted_with_only_an_end_is_blamed_from_its_arrival(nodes: Nodes) -> None:

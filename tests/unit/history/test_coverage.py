@@ -118,7 +118,8 @@ def test_a_time_in_which_the_node_ran_without_a_history_is_not_called_a_stop(
     single.restart(0)
     single.pass_s(30)
     off, stopped = coverage(single).gaps
-    assert ("switched off" in off.reason, stopped.reason) == (True, NOT_RUNNING)
+    assert "switched off" in off.reason
+    assert stopped.reason == NOT_RUNNING
 
 
 def test_events_that_were_dropped_leave_a_gap(single: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -107,7 +107,8 @@ def test_hosts_that_recover_one_by_one_leave_the_acknowledgement_and_its_end_onc
         nodes.pass_s(700)
         for node in range(count):
             made, ended = found = entries(nodes, "event=silence", node)
-            assert ("automatic" in made, ended["automatic"]) == (False, True)
+            assert "automatic" not in made
+            assert ended["automatic"] is True
             assert [one["silence"]["state"] for one in found] == ["active", "expired"]
         latest = nodes.get("history?event=silence&limit=1")
         assert [one["at"] for one in entries(nodes, f"event=silence&after={latest['next']}")] == [made["at"]]
@@ -143,7 +144,9 @@ def test_a_window_that_nodes_make_is_shown_once_at_its_time_and_as_theirs(nodes:
     nodes.pass_s(300)
     for node in (0, 1):
         first, second = entries(nodes, "event=silence", node)
-        assert ("automatic" in first, second["automatic"], second["at"][11:19]) == (False, True, "08:05:00")
+        assert "automatic" not in first
+        assert second["automatic"] is True
+        assert second["at"][11:19] == "08:05:00"
     assert lines([second]) == [
         'silence    of {alertname="Down"} from T until T, which the node made for the series of ada (Backup)'
     ]

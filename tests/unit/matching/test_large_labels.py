@@ -295,7 +295,8 @@ def test_a_filter_is_waited_for_however_long_its_searches_take(
         matchers = [Matcher(MatchType.REGEXP, "message", f".*disk[0-9]+ is full|{n}") for n in range(count)]
         clock.call_later(20, held.release)
         text = await QUERIES[query](side, AlertFilter(matchers))
-        assert (b"taken" in text, b"left out" in text) == (True, False)
+        assert b"taken" in text
+        assert b"left out" not in text
         assert held.begun == count + 1
 
     run_virtual(main)

@@ -106,7 +106,8 @@ def test_a_message_that_is_too_large_for_rocketchat_follows_with_fewer_alerts() 
     service = SERVICES["rocketchat"]()
     assert "413" in send("rocketchat", service, *pods(100, "x" * 11_000), text=LIST).trouble
     text = service.arrived[0].text
-    assert (pods_omitted(text), LINK in text) == (99, True)
+    assert pods_omitted(text) == 99
+    assert LINK in text
 
 
 @pytest.mark.parametrize("count", [1200, 3000], ids=["too large", "too large for toJson"])
@@ -120,7 +121,8 @@ def test_pagerduty_gets_the_true_number_of_alerts_beside_those_that_fit(count: i
 def test_the_details_of_opsgenie_share_their_limit() -> None:
     details = {"firing": LIST, "again": LIST, "count": "{{ len .Alerts }}"}
     text = arrived("opsgenie", *pods(100), details=details, description="none")
-    assert (text.count("of 100 alerts not shown"), "count100" in text) == (2, True)
+    assert text.count("of 100 alerts not shown") == 2
+    assert "count100" in text
 
 
 def test_the_attachments_of_mattermost_share_the_limit_of_the_request() -> None:
@@ -152,7 +154,8 @@ def test_telegram_counts_only_what_is_visible(mode: str, line: str) -> None:
 
     assert pods_shown(arrived("telegram", *pods(25), **keys("x" * 200))) == 25
     text = arrived("telegram", *pods(200), **keys("x"))
-    assert (pods_shown(text) + pods_omitted(text), len(text) > 4000) == (200, True)
+    assert pods_shown(text) + pods_omitted(text) == 200
+    assert len(text) > 4000
 
     service = SERVICES["telegram"]()
     assert "ENTITIES_TOO_LONG" in send("telegram", service, *pods(60), **keys("x" * 200)).trouble
@@ -214,7 +217,9 @@ def test_a_refusal_of_a_teams_connector_is_a_failure(kind: str, reply: Any, retr
     service = ConnectorService()
     service.outage = reply
     error = failure(kind, service)
-    assert (error.retry, error.reason, "delivery failed" in str(error)) == (retry, reason, True)
+    assert error.retry == retry
+    assert error.reason == reason
+    assert "delivery failed" in str(error)
 
 
 def test_a_card_that_a_connector_finds_too_large_follows_with_fewer_alerts() -> None:

@@ -42,7 +42,8 @@ def _nothing_of_aws(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
 @FOR_PEOPLE
 def test_the_default_text_names_the_new_alert_and_counts_the_others(kind: str) -> None:
     text = seen_by_people(kind, change(pods(7), pods(8)), only_changes=True)
-    assert (pods_shown(text), "7d9c6b-00007" in text) == (1, True), text
+    assert pods_shown(text) == 1, text
+    assert "7d9c6b-00007" in text, text
     assert "Other alerts still firing: 7" in text
     assert "FIRING:1]" not in text
 
@@ -50,7 +51,8 @@ def test_the_default_text_names_the_new_alert_and_counts_the_others(kind: str) -
 @FOR_PEOPLE
 def test_one_resolution_does_not_read_as_the_end_of_the_group(kind: str) -> None:
     text = seen_by_people(kind, change(pods(8), [*pods(7), ENDED]), only_changes=True)
-    assert (pods_shown(text), "7d9c6b-00007" in text) == (1, True), text
+    assert pods_shown(text) == 1, text
+    assert "7d9c6b-00007" in text, text
     assert "Other alerts still firing: 7" in text
     assert "[RESOLVED]" not in text
     assert "FIRING:0]" not in text

@@ -247,7 +247,9 @@ def test_a_message_beyond_the_rate_is_retried_after_a_wait(kind, accepted):
     for _ in range(accepted):
         group.shown(DISK)
     error = group.refusal()
-    assert (error.retry, error.reason, error.after_s > 0) == (True, "rateLimited", kind != "feishu")
+    assert error.retry is True
+    assert error.reason == "rateLimited"
+    assert (error.after_s > 0) == (kind != "feishu")
 
 
 @EVERY

@@ -160,7 +160,9 @@ def test_a_message_that_cannot_be_changed_is_posted_anew(why: str, caplog: pytes
     http = GivenHttp([api(ok=False, error=why), api(ok=True, channel="C2", ts="2.5")])
     made = notify(updating(http), alert(alertname="X"), kept=dict(KEPT))
     (_, _), (url, body) = posted(http)
-    assert (url, body["channel"], "ts" in body) == (API.reveal(), "#ops", False)
+    assert url == API.reveal()
+    assert body["channel"] == "#ops"
+    assert "ts" not in body
     assert made.kept == {"threadTs": "2.5", "channelId": "C2"}
     assert why in caplog.records[0].attrs["err"]
 
@@ -195,7 +197,8 @@ def test_a_page_that_must_be_noticed_is_no_reply_in_the_thread() -> None:
     sender = slack(http, api_url=API, channel="#ops", post_updates_to_thread=True)
     made = notify(sender, alert(alertname="X"), kept=dict(KEPT), must_be_noticed=True)
     ((url, body),) = posted(http)
-    assert (url, "thread_ts" in body) == ("https://slack.com/api/chat.postMessage", False)
+    assert url == "https://slack.com/api/chat.postMessage"
+    assert "thread_ts" not in body
     assert made.kept == {"threadTs": "2.5", "channelId": "C1"}
 
 

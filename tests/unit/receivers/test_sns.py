@@ -347,7 +347,8 @@ def test_an_ordered_topic_takes_all_news_of_a_group() -> None:
     again = numbers(alert(alertname="X"))
     more = numbers(alert(alertname="X"), alert(alertname="X", i="2"))
     assert first == again
-    assert (more[0] == first[0], more[1] == first[1]) == (True, False)
+    assert more[0] == first[0]
+    assert more[1] != first[1]
 
 
 @pytest.mark.parametrize(

@@ -52,7 +52,8 @@ def test_a_message_with_markup_that_telegram_does_not_know_arrives_as_plain_text
     wrong = refused(400, 'Bad Request: can\'t parse entities: Unsupported start tag "h1" at byte offset 0')
     first, second = send(wrong, SENT, message=MARKED)
     assert (first["parse_mode"], first["text"]) == ("HTML", "<h1>&lt;b&gt; &amp; more</h1>")
-    assert ("parse_mode" in second, second["text"]) == (False, "<h1><b> & more</h1>")
+    assert "parse_mode" not in second
+    assert second["text"] == "<h1><b> & more</h1>"
 
 
 def test_a_message_follows_its_group_when_that_becomes_a_supergroup() -> None:
@@ -172,7 +173,8 @@ def test_a_message_whose_template_fails_arrives_as_far_as_it_goes(parse_mode: st
 
 def test_html_that_is_left_open_arrives_as_plain_text() -> None:
     (content,) = send(SENT, message='<a href="{{ .Status }}>')
-    assert ("parse_mode" in content, content["text"]) == (False, '<a href="firing>')
+    assert "parse_mode" not in content
+    assert content["text"] == '<a href="firing>'
 
 
 def test_token_and_chat_may_stand_in_files(tmp_path: Path) -> None:

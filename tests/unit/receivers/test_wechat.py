@@ -97,10 +97,8 @@ def test_a_template_that_fails_keeps_no_message_back() -> None:
         wechat(http, message="{{ .Status }} {{ .No }}", to_user="{{ .No }}"), alert(alertname="X")
     )
     content = json.loads(http.asked[1]["body"])
-    assert ("touser" in content, content["text"]["content"]) == (
-        False,
-        "firing (the template failed, see the log)",
-    )
+    assert "touser" not in content
+    assert content["text"]["content"] == "firing (the template failed, see the log)"
     assert "can't evaluate field No" in attempted.trouble
 
 

@@ -19,7 +19,8 @@ def test_a_new_group_key_for_an_alert_that_was_muted_all_the_time_is_not_known_t
     entries = silence('{alertname="Disk"}', 0, 90_000), until(600)
     new = config.replace("alertname=Disk", "alertname=~Disk")
     status, out = tool(new, *entries, old=config, snapshot=of_node_now)
-    assert (status, "its alerts get other group keys" in out) == (3, True), out
+    assert status == 3, out
+    assert "its alerts get other group keys" in out, out
 
 
 def test_an_alert_whose_end_a_gap_has_lost_inhibits_nothing_long_after_it(tool: Replay) -> None:

@@ -135,7 +135,8 @@ team/webhook[0]: 2 notifications, then 2
 )
 def test_other_changes_that_page_at_the_reload_are_named(tool: Replay, old: str, new: str, said: str) -> None:
     status, out = tool(CONFIG.replace(old, new), change(0, "Disk", instance="a"), until(600))
-    assert (status, said in out) == (2, True), out
+    assert status == 2, out
+    assert said in out, out
 
 
 def test_what_a_reload_sends_is_qualified_if_the_configuration_has_changed_in_the_period(
@@ -158,19 +159,22 @@ def test_a_notification_that_is_due_anyway_is_no_change_because_it_lists_an_old_
         (f"{CONFIG}inhibit_rules: [{{source_matchers: [a=b]}}]", 3),
     ):
         status, out = tool(new, *entries)
-        assert (status, "the reload itself" in out) == (expected, False), out
+        assert status == expected, out
+        assert "the reload itself" not in out, out
 
 
 def test_a_resolution_that_the_reload_drops_is_named(tool: Replay) -> None:
     new = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Disk]}]")
     status, out = tool(new, change(0, "Disk"), change(400, "Disk", "ended"), until(410))
-    assert (status, "the reload would drop the resolution of 1 alert\n    1 Disk" in out) == (2, True)
+    assert status == 2, out
+    assert "the reload would drop the resolution of 1 alert\n    1 Disk" in out
 
 
 @pytest.mark.parametrize(("new", "more_s"), [("repeat_interval: 5h", 60), ("group_interval: 7m", -60)])
 def test_a_repeat_that_is_due_and_that_the_reload_moves_is_named(tool: Replay, new: str, more_s: int) -> None:
     status, out = tool(CONFIG.replace("routes: []", new), change(0, "Disk"), until(4 * 3600 + more_s))
-    assert (status, "the reload would move the next repeat of 1 alert\n    1 Disk" in out) == (2, True), out
+    assert status == 2, out
+    assert "the reload would move the next repeat of 1 alert\n    1 Disk" in out, out
 
 
 def test_another_pace_is_a_change_although_nothing_waits_in_a_replay(tool: Replay) -> None:
@@ -190,14 +194,16 @@ def test_only_changes_shows_as_a_key_and_loses_no_alert(tool: Replay) -> None:
 def test_another_fallback_is_a_change_although_no_receiver_fails_in_a_replay(tool: Replay) -> None:
     Path("amfast.yml").write_text("receivers: {team: {fallback: mail, fallback_after: 1m}}")
     status, out = tool(CONFIG, change(0, "Disk"), until(9), flags=("--config.extra=amfast.yml",))
-    assert (status, "  fallback changes from nothing to mail after 1m\n" in out) == (2, True), out
+    assert status == 2, out
+    assert "  fallback changes from nothing to mail after 1m\n" in out, out
 
 
 def test_a_route_that_takes_no_alert_changes_nothing(tool: Replay) -> None:
     status, out = tool(
         IDLE_ROUTE, change(0, "Disk"), change(10, "Down"), change(200, "Down", "ended"), until(410)
     )
-    assert (status, out.endswith("\n\nNothing changes for team/webhook[0].\n")) == (0, True)
+    assert status == 0
+    assert out.endswith("\n\nNothing changes for team/webhook[0].\n")
 
 
 @pytest.mark.parametrize(
@@ -209,7 +215,9 @@ def test_a_route_that_takes_no_alert_changes_nothing(tool: Replay) -> None:
 )
 def test_an_alert_that_still_waits_is_only_later(tool: Replay, new: str, by: str) -> None:
     status, out = tool(new, change(0, "Disk"), until(3))
-    assert (status, "no longer" in out, "1 notification, then 1" in out) == (2, False, True)
+    assert status == 2, out
+    assert "no longer" not in out
+    assert "1 notification, then 1" in out
     assert f"1 alert would be notified later, by {by} (taking 1 to go on firing)" in out
 
 
@@ -217,7 +225,9 @@ def test_a_changed_address_is_a_change_and_a_secret_one_is_not_shown(tool: Repla
     status, out = tool(
         CONFIG.replace("hunter2", "hunter3").replace("to: a@", "to: c@"), change(0, "A"), until(9)
     )
-    assert (status, "hunter" in out, "Nothing changes" in out) == (2, False, False)
+    assert status == 2, out
+    assert "hunter" not in out
+    assert "Nothing changes" not in out
     assert "team/webhook[0]: 1 notification, then 1\n  url changes\n" in out
     assert "mail/email[0]: 0 notifications, then 0\n  to changes from a@x.example to c@x.example\n" in out
 
@@ -251,23 +261,23 @@ def test_the_second_file_that_a_node_prints_can_be_read_again() -> None:
 
 def test_receivers_that_match_nothing_are_refused(tool: Replay) -> None:
     status, out = tool(CONFIG, change(0, "A"), flags=("--receivers=tea",))
-    assert (status, "matches the whole name of no receiver; there are, for example, 'team'" in out) == (
-        1,
-        True,
-    )
+    assert status == 1, out
+    assert "matches the whole name of no receiver; there are, for example, 'team'" in out
 
 
 def test_a_replay_says_that_it_has_not_tried_another_second_file(tool: Replay) -> None:
     Path("amfast.yml").write_text("receivers: {team: {fallback: mail}}")
     for flags, is_said in ((), True), (("--config.extra=amfast.yml",), False):
         status, out = tool(CONFIG, change(0, "A"), until(9), flags=("--present.extra=amfast.yml", *flags))
-        assert (status, "The present amfast.yml is taken to stay as it is" in out) == (0, is_said), out
+        assert status == 0, out
+        assert ("The present amfast.yml is taken to stay as it is" in out) == is_said, out
 
 
 def test_an_alert_that_fires_again_is_notified_again_also_without_resolutions(tool: Replay) -> None:
     new = CONFIG.replace("hunter2'", "hunter2', send_resolved: false")
     status, out = tool(new, change(0, "A"), change(100, "A", "ended"), change(2000, "A"), until(2100))
-    assert (status, "no longer be notified" in out) == (2, False), out
+    assert status == 2, out
+    assert "no longer be notified" not in out, out
 
 
 def test_a_chosen_receiver_includes_its_fallback(tool: Replay) -> None:
@@ -502,10 +512,12 @@ def test_a_template_that_the_new_file_calls_and_that_is_gone_leaves_no_verdict(t
     for name, expected in ("ours", 0), ("ourz", 3):
         Path("a.tmpl").write_text(f'{{{{ define "{name}" }}}}text{{{{ end }}}}')
         status, out = tool(config, *STORY, old=config)
-        assert (status, 'no template is named "ours"' in out) == (expected, bool(expected)), out
+        assert status == expected, out
+        assert ('no template is named "ours"' in out) == bool(expected), out
     elsewhere = config.replace("[a.tmpl]", "[/of/the/node/a.tmpl]")
     status, out = tool(elsewhere, *STORY, old=elsewhere)
-    assert (status, "templates are not checked" in out) == (0, True)
+    assert status == 0, out
+    assert "templates are not checked" in out
 
 
 def test_an_edit_of_a_template_file_alone_is_a_change(tool: Replay) -> None:
@@ -516,7 +528,8 @@ def test_an_edit_of_a_template_file_alone_is_a_change(tool: Replay) -> None:
     for address, expected in ("a@x.example", 0), ("b@x.example", 2):
         Path("a.tmpl").write_text(f'{{{{ define "to" }}}}{address}{{{{ end }}}}')
         status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
-        assert (status, "the content of the template files changes" in out) == (expected, bool(expected)), out
+        assert status == expected, out
+        assert ("the content of the template files changes" in out) == bool(expected), out
 
 
 def test_templates_that_both_sides_name_are_compared_with_those_of_the_export(tool: Replay) -> None:
@@ -525,16 +538,19 @@ def test_templates_that_both_sides_name_are_compared_with_those_of_the_export(to
     digest = load_templates([str(Path("a.tmpl").resolve())], lambda: gotime.GoTime(0)).digest
     snapshot = json.loads(exported(*STORY))["snapshot"] | {"templates": digest}
     status, out = tool(config, *STORY, old=config, snapshot=snapshot)
-    assert (status, "are those that the node had at the export" in out) == (0, True), out
+    assert status == 0, out
+    assert "are those that the node had at the export" in out, out
     Path("lone").mkdir()
     Path("lone/am.yml").write_text(config)
     assert tool(config, *STORY, flags=("--present=lone/am.yml",), old=None, snapshot=snapshot)[0] == 0
     Path("a.tmpl").write_text('{{ define "to" }}b@x.example{{ end }}')
     status, out = tool(config, *STORY, old=config, snapshot=snapshot)
-    assert (status, "not those that the node had at the export" in out) == (3, True), out
+    assert status == 3, out
+    assert "not those that the node had at the export" in out, out
     Path("a.tmpl").unlink()
     status, out = tool(config, *STORY, old=config, snapshot=snapshot)
-    assert (status, "not those that the node had at the export" in out) == (3, True), out
+    assert status == 3, out
+    assert "not those that the node had at the export" in out, out
 
 
 def test_template_files_that_only_one_side_has_are_not_taken_for_other_ones(tool: Replay) -> None:
@@ -543,18 +559,22 @@ def test_template_files_that_only_one_side_has_are_not_taken_for_other_ones(tool
     Path("before/am.yml").write_text(config)
     Path("a.tmpl").write_text('{{ define "to" }}a@x.example{{ end }}')
     status, out = tool(config, *STORY, flags=("--present=new.yml",), old=None)
-    assert (status, "\nThe template files are not compared" in out) == (0, True), out
+    assert status == 0, out
+    assert "\nThe template files are not compared" in out, out
     status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
-    assert (status, "no template file of before/am.yml is found" in out) == (3, True), out
+    assert status == 3, out
+    assert "no template file of before/am.yml is found" in out, out
     Path("a.tmpl").rename("before/a.tmpl")
     status, out = tool(config, *STORY, flags=("--present=before/am.yml",), old=None)
-    assert (status, "no template file is found" in out) == (3, True), out
+    assert status == 3, out
+    assert "no template file is found" in out, out
 
 
 def test_a_misspelt_receiver_in_the_second_file_leaves_no_verdict(tool: Replay) -> None:
     Path("amfast.yml").write_text("receivers: {taem: {min_age: 15m}}")
     status, out = tool(CONFIG, *STORY, flags=("--config.extra=amfast.yml",))
-    assert (status, "amfast.yml names the receiver 'taem', which does not exist" in out) == (3, True), out
+    assert status == 3, out
+    assert "amfast.yml names the receiver 'taem', which does not exist" in out, out
     assert tool(CONFIG, *STORY, flags=("--present.extra=amfast.yml",))[0] == 0
 
 
@@ -689,7 +709,8 @@ def test_the_history_of_a_node_has_the_annotations_of_silences(tmp_path: Path) -
         nodes.pass_s(10)
         entries = nodes.get("history")["entries"]
     (made,) = of_node(entries, None, (), START_NS, START_NS + 60 * NS).silences
-    assert (made.is_acknowledgement, (0, "service name", "b") in made.matcher_sets[0]) == (True, True)
+    assert made.is_acknowledgement is True
+    assert (0, "service name", "b") in made.matcher_sets[0]
 
 
 def test_a_replay_raises_the_alerts_of_the_node_by_its_own_configuration() -> None:
@@ -747,10 +768,8 @@ def test_a_new_group_key_for_a_paged_alert_that_is_silenced_is_a_change_while_an
     entries = [change(0, "Disk", instance="a"), silence('{alertname="Disk"}', 200, 90_000)]
     entries += [change(400, "Disk", "ended", instance="a")] if has_ended else []
     status, out = tool(new, *entries, until(900), old=old)
-    assert (status, "would give 1 muted alert another group key" in out) == (
-        2 if is_change else 3,
-        is_change,
-    ), out
+    assert status == (2 if is_change else 3), out
+    assert ("would give 1 muted alert another group key" in out) == is_change, out
 
 
 @pytest.mark.parametrize(("hosts", "until_s"), [(1000, 900), (1, 1000 * 365 * 86400)])
@@ -762,7 +781,8 @@ def test_a_silence_that_is_very_large_or_lasts_for_ever_mutes_in_a_replay(
     status, out = tool(
         CONFIG + "# A comment\n", *entries, change(300, "Disk", "ended", instance=names[:25]), until(600)
     )
-    assert (status, "team/webhook[0]" in out) == (0, False), out
+    assert status == 0, out
+    assert "team/webhook[0]" not in out, out
 
 
 def test_an_alert_that_only_another_node_has_is_paged_again_by_a_new_route(tool: Replay) -> None:
@@ -770,7 +790,8 @@ def test_an_alert_that_only_another_node_has_is_paged_again_by_a_new_route(tool:
     new = config.replace("routes: []", "routes: [{matchers: [alertname=Disk]}]")
     of_asked_node = {"since": at(0), "at": at(600), "alerts": [], "silences": []}
     status, out = tool(new, change(0, "Disk"), until(600), old=config, snapshot=of_asked_node)
-    assert (status, "notified again" in out) == (2, True), out
+    assert status == 2, out
+    assert "notified again" in out, out
 
 
 def test_a_nightly_job_that_has_reported_is_not_missed_tomorrow() -> None:

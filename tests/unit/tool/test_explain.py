@@ -136,7 +136,9 @@ def test_no_alert_fires_since_a_time_in_the_future(nodes, capsysbinary):
 def test_a_typed_time_is_sent_and_a_node_that_ignores_it_is_noticed(nodes, capsysbinary):
     status, output, error = explain(nodes, capsysbinary, "X", "--at=2036-12-21 03:00")
     assert parse_rfc3339(dict(nodes.asked[0][2])["at"]).ns == parse_rfc3339("2036-12-21T02:00:00Z").ns
-    assert (status, output, "too old for --at" in error) == (1, "", True)
+    assert status == 1
+    assert output == ""
+    assert "too old for --at" in error
     nodes.answer = ANSWER | {"at": "2036-12-21T02:00:00.000Z"}
     output = explain(nodes, capsysbinary, "X", "--at=sunday 03:00")[1]
     assert output.startswith('alertname="HostDown" instance="a"\n')
@@ -153,7 +155,7 @@ def test_more_is_said_of_the_way_to_the_receiver_if_asked(nodes, capsysbinary):
 
 def test_every_node_of_the_cluster_is_asked_and_strangers_get_no_password(nodes, capsysbinary):
     status, output, _error = explain(nodes, capsysbinary, "HostDown", "--all-nodes", user="me:secret@")
-    assert status == 0
+    assert status == 0, output
     assert f"http://127.0.0.2:{nodes.port}/am (am-1)\n\n" in output
     assert "secret" not in output
     assert output.count("slack[0] was notified") == 2
@@ -179,12 +181,15 @@ def test_of_several_nodes_json_has_the_answers_by_their_names(nodes, capsysbinar
 def test_another_alertmanager_is_said_to_be_one(nodes, capsysbinary):
     nodes.code = 404
     status, _output, error = explain(nodes, capsysbinary, "HostDown")
-    assert (status, "this node is another Alertmanager" in error) == (1, True)
+    assert status == 1, error
+    assert "this node is another Alertmanager" in error
 
 
 def test_a_call_that_names_no_alert_explains_how_to(nodes, capsysbinary):
     status, _output, error = explain(nodes, capsysbinary)
-    assert (status, "which alert? Give its labels" in error, nodes.asked) == (1, True, [])
+    assert status == 1, error
+    assert "which alert? Give its labels" in error
+    assert nodes.asked == []
 
 
 def test_a_peer_is_asked_at_the_port_of_the_node_that_named_it():

@@ -146,7 +146,8 @@ def test_nothing_fails_a_command_that_has_made_its_silence(
 
 def test_a_later_silence_says_when_it_lasts_and_need_not_cover_anything_yet(run: Run, node: Node) -> None:
     error = run("silence", "add", "-cwhy", "Unheard", "--start=sunday 03:00 UTC", "--end=05:00 UTC")[2]
-    assert (error.startswith("It lasts from "), "Warning" in error) == (True, False)
+    assert error.startswith("It lasts from ")
+    assert "Warning" not in error
     assert posted(node)["startsAt"] == "2026-03-15T03:00:00.000Z"
     assert posted(node)["endsAt"] == "2026-03-15T05:00:00.000Z"
 
@@ -177,7 +178,8 @@ def test_a_history_without_entries_names_the_day_that_it_was_asked_for(
 def test_history_until_a_date_ends_where_that_day_begins_and_says_so(run: Run, says: dict[str, Any]) -> None:
     says["history"] = {"entries": [], "next": None}
     status, _, warned = run("history", "--until=2026-03-01")
-    assert (status, "--until=2026-03-01 leaves that day out" in warned) == (0, True)
+    assert status == 0
+    assert "--until=2026-03-01 leaves that day out" in warned
 
 
 @pytest.mark.parametrize(

@@ -70,7 +70,7 @@ def test_wrong_configurations_are_counted(capsysbinary, tmp_path: Path):
     template.write_text("{{ if }}")
     file.write_text(f"route: {{receiver: a}}\nreceivers: [{{name: a}}]\ntemplates: ['{template}']\n")
     status, out, error = run(capsysbinary, "check-config", str(file), str(tmp_path / "missing.yml"))
-    assert status == 1
+    assert status == 1, out
     assert "missing.yml'  FAILED: " in out
     assert "1 templates\n  FAILED: " in out
     assert "failed to validate 2 file(s)" in error
@@ -88,7 +88,7 @@ def test_what_a_node_would_refuse_is_refused(capsysbinary, tmp_path: Path, text,
     file = tmp_path / "alertmanager.yml"
     file.write_text(f"route: {{receiver: a}}\nreceivers: [{{name: a, {text}}}]\n")
     status, out, _ = run(capsysbinary, "check-config", str(file))
-    assert status == 1
+    assert status == 1, out
     assert f"'{file}'  FAILED: {file}:2:" in out
     assert error in out
 
@@ -107,7 +107,8 @@ def test_what_works_and_should_be_looked_at_is_warned_of(capsysbinary, tmp_path:
     file = tmp_path / "alertmanager.yml"
     file.write_text("route: {receiver: a, routes: [{matchers: ['a=b c']}]}\nreceivers: [{name: a}]\n")
     status, out, error = run(capsysbinary, "check-config", str(file))
-    assert (status, "SUCCESS" in out) == (0, True)
+    assert status == 0, out
+    assert "SUCCESS" in out
     assert error.startswith(f"Warning: {file}:1:")
 
 
@@ -117,7 +118,8 @@ def test_a_misspelt_template_is_warned_of(capsysbinary, tmp_path: Path):
     receiver = "{name: a, slack_configs: [{api_url: 'http://h', text: '{{ template \"slack.txt\" . }}'}]}"
     file.write_text(f"route: {{receiver: a}}\nreceivers: [{receiver}]\n")
     status, out, error = run(capsysbinary, "check-config", str(file))
-    assert (status, "SUCCESS" in out) == (0, True)
+    assert status == 0, out
+    assert "SUCCESS" in out
     assert (
         error
         == f'Warning: {file}:2:67: receivers[0].slack_configs[0].text: no template is named "slack.txt"\n'
@@ -144,7 +146,8 @@ event_recorder: {kafka_outputs: [{brokers: ["127.0.0.1:9092"], topic: a}]}
     assert run(capsysbinary, "check-config", str(file))[2] == ""
     monkeypatch.setattr(config_check, "find_spec", lambda _: None)
     status, out, error = run(capsysbinary, "check-config", str(file))
-    assert (status, "SUCCESS" in out) == (0, True)
+    assert status == 0, out
+    assert "SUCCESS" in out
     assert [line.partition(", which")[0] for line in error.splitlines()] == [
         "Warning: a node with this configuration needs botocore",
         "Warning: a node with this configuration needs cryptography",
@@ -194,7 +197,7 @@ def test_route_labels_of_the_data_are_templates(capsysbinary, tmp_path: Path):
     )
     assert render(capsysbinary, '{{ routeLabels "a" }}', f"--template.data={file}")[1] == "r"
     status, _, error = render(capsysbinary, '{{ routeLabels "b" }}', f"--template.data={file}")
-    assert status == 1
+    assert status == 1, error
     assert "route label cycle detected: b -> b" in error
 
 
