@@ -501,7 +501,8 @@ cdef int _group_of_chars(Source* source) noexcept nogil:
         source.at += 2
         is_negative = start[1] == c"P"
         if source.at == source.end:
-            return 0
+            _fail(source, b"invalid character class range", start, source.end)
+            return -1
         name = source.at
         if next_char(&source.at) == c"{":
             end = <const uint8_t*>memchr(name, c"}", source.end - name)

@@ -116,3 +116,9 @@ print(len(wrong))
 def test_many_threads_may_search_for_one_expression() -> None:
     done = subprocess.run([sys.executable, "-c", CROWD], capture_output=True, text=True, check=False)
     assert (done.returncode, done.stdout) == (0, "0\n"), done.stderr
+
+
+@pytest.mark.parametrize("text", [r"\p", r"a\P", r"[\p"])
+def test_a_class_whose_name_is_cut_off_by_the_end_is_refused_as_in_go(text: str) -> None:
+    with pytest.raises(ValueError, match=rf"invalid character class range: `\\{text[-1]}`$"):
+        Regex(text.encode())
