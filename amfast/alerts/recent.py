@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 from typing import Final
 
-from amfast._ext.alerts.alert_rows import dump_some
+from amfast._ext.alerts.alert_rows import dump_alerts
 from amfast._ext.alerts.table import Table
 from amfast.model.alert import LEASE_NS
 from amfast.model.timestamp import NS
@@ -34,7 +34,7 @@ class RecentAlerts:
         self._table.repeated_within_s = LEASE_NS // NS
 
     def dump(self) -> bytes:
-        return dump_some(self._table, list({stored.row: stored for stored in self._table.recent}.values()))
+        return dump_alerts(self._table, list({stored.row: stored for stored in self._table.recent}.values()))
 
     def forget(self, count: int) -> None:
         del self._table.recent[:count]

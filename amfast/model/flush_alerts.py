@@ -17,8 +17,8 @@ class AlertsJson(Protocol):
     See docs/development/alertmanager/notify.md, Webhook.
     """
 
-    def go_on(self, most: int, /) -> bool:
-        """Write about ``most`` more bytes; True when all is written."""
+    def advance(self, step_bytes: int, /) -> bool:
+        """Write about ``step_bytes`` more bytes; True when all is written."""
         ...
 
     @property
@@ -46,8 +46,8 @@ fingerprint.
 class AlertObjects(Protocol[T]):
     """Makes an object of each alert, some at a time."""
 
-    def go_on(self, most: int, /) -> bool:
-        """Make the objects of alerts with about ``most`` labels and annotations in all; True when all are made."""
+    def advance(self, step_items: int, /) -> bool:
+        """Make the objects of alerts with about ``step_items`` labels and annotations in all; True when done."""
         ...
 
     @property

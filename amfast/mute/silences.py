@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Generator, Iterable, Iterator,
 from dataclasses import dataclass, replace
 from operator import attrgetter
 
-from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences, in_portions
+from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, decode_silences, record_batches
 from amfast._ext.codec.silence_records import (
     SilenceRecord,
     active_of,
@@ -553,7 +553,7 @@ class Silences:
     def merging(self, data: bytes | memoryview) -> Iterator[None]:
         """Do as :meth:`merge` does, in steps."""
         changes = []
-        for portion in in_portions(data, STEP_BYTES):
+        for portion in record_batches(data, STEP_BYTES):
             changes += scan_news(portion, self._by_id)
             yield
         for batch in sized_batches(changes):

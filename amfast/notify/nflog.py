@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Generator, Iterable, Iterator,
 from typing import Final
 
 from amfast._ext.codec.log_records import LogRecord, without_known
-from amfast._ext.codec.pb import EntryFields, decode_entries, in_portions
+from amfast._ext.codec.pb import EntryFields, decode_entries, record_batches
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
 from amfast.model.metric import Family, Histogram, single
@@ -358,7 +358,7 @@ class NotificationLog:
     def merging(self, data: bytes | memoryview) -> Iterator[None]:
         """Merge gossiped entries in steps, with the result of :meth:`merge`."""
         entries: list[EntryFields] = large_list(())
-        for portion in in_portions(data, STEP_BYTES, of_entries=True):
+        for portion in record_batches(data, STEP_BYTES, of_entries=True):
             entries += decode_entries(without_known(portion, self._logged))
             yield
         for batch in batches(entries):

@@ -22,7 +22,7 @@ def count_labels(
     part = request.part.lower()
     name_counts = [
         counted
-        for counted in tally.names_found()
+        for counted in tally.counts_by_name()
         if part in counted[0].lower() and request.name in ("", counted[0])
     ]
     name_counts.sort(key=lambda counted: (not counted[0].lower().startswith(part), -counted[1], counted[0]))

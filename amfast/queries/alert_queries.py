@@ -179,7 +179,7 @@ class AlertQueries:
         """
         mutes = self.mutes
         before = (
-            mutes.silences_version,
+            mutes.refresh_silences(),
             mutes.silences_steady_until_ns(),
             mutes.inhibitions,
             self._store.places.epoch,
@@ -217,7 +217,7 @@ class AlertQueries:
 
     def _state(self) -> object:
         """Return a value that changes when a summary may change, except by annotations and time intervals."""
-        return self.alerts_state(), self.mutes.silences_version, self.mutes.silences_steady_until_ns()
+        return self.alerts_state(), self.mutes.refresh_silences(), self.mutes.silences_steady_until_ns()
 
     def _summary_steps(
         self, page: SummaryPage, passing: Passing | None, state: object, query: _Query
@@ -230,7 +230,7 @@ class AlertQueries:
         if state is None or self._states_of != states_of or now_us - self._states_at_us >= SUMMARY_KEPT_US:
             self._states_of = None
             listing = self._listing(_Query(AlertFilter(), [], query.searches))
-            while not self._alert_states.look(listing):
+            while not self._alert_states.scan(listing):
                 yield None
             self._heartbeats = yield from heartbeat_rows(self._store.table, self.expected)
             self._states_of = states_of

@@ -70,7 +70,7 @@ class GroupDeliveries:
         self, pipeline: Pipeline, group: Group, active: ActiveAlerts, alert_hash: int | None = None
     ) -> Generator[object, None, int | None]:
         """Forecast when one alert of a group escalates, or else the first of them."""
-        state = group.flushed_us, group.due_us, group.is_flushing, self._mutes.silences_version
+        state = group.flushed_us, group.due_us, group.is_flushing, self._mutes.refresh_silences()
         known_state, times_ns = self._escalations.get(group, (None, {}))
         if known_state != state or len(times_ns) > _FORECASTS_KEPT:
             times_ns = {}

@@ -166,7 +166,7 @@ def _first_rows(heap: list[_Row], page: SummaryPage, stories: Stories) -> Genera
 
 def _alerts_of(worst: WorstAlerts) -> Generator[None, None, bytes]:
     """Return the JSON fields with the worst alerts of a group, and with what mutes how many of its alerts."""
-    while not worst.look():
+    while not worst.scan():
         yield
     portions = []
     while (portion := worst.portion()) is not None:

@@ -64,16 +64,10 @@ class Mutes:
         inhibition, _ = await self.inhibitor.search(labels, key, deadline_us)
         return inhibition is not None
 
-    @property
-    def silences_version(self) -> int:
-        """Changes when a silence came, went or changed.
-
-        Compiled listings read this before they use the marks, and rely on it to bring those up to date.
-        """
-        version = self.silences.version + 1
-        if version != self._silences_seen:
-            self._update_silence_marks()
-        return version
+    def refresh_silences(self) -> int:
+        """Bring the table's marks up to date, and return a version that changes with any silence."""
+        self._update_silence_marks()
+        return self._silences_seen
 
     def _update_silence_marks(self) -> None:
         """Have the table mark the pairs that the silences ask for now."""
@@ -154,9 +148,8 @@ class Mutes:
         self._rules_everywhere = unmarked = _unmarked(inhibitor.targets)
         self._table.target_pairs = unmarked if isinstance(unmarked, CandidatePairs) else None
 
-    @property
-    def rules_version(self) -> int:
-        """Changes when inhibition has to be asked about all alerts again.
+    def refresh_rules(self) -> int:
+        """Expire inhibitions, and return a version that changes when all alerts have to be asked about again.
 
         Changes of single alerts are noted in their rows.
         """
@@ -171,7 +164,7 @@ class Mutes:
     @property
     def inhibitions(self) -> tuple[int, int]:
         """Changes when an alert may be inhibited that was not, or the other way round."""
-        return self.rules_version, self.inhibitor.version
+        return self.refresh_rules(), self.inhibitor.version
 
     @property
     def rules_everywhere(self) -> bool | CandidatePairs:

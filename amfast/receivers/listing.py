@@ -46,7 +46,7 @@ async def listing_of(notification: Notification, most: int, pause: Pause) -> Mes
 
 async def _urgencies(alerts: Alerts, pause: Pause) -> list[int]:
     urgencies = alerts.convert(_urgency)
-    while not urgencies.go_on(STEP_ITEMS):
+    while not urgencies.advance(STEP_ITEMS):
         await pause()
     return urgencies.objects
 

@@ -47,6 +47,6 @@ async def _in_order_of_need(alerts: Alerts, notification: Notification, pause: P
 
 async def _json_of(alerts: Alerts, pause: Pause) -> AlertsJson:
     writer = alerts.json()
-    while not writer.go_on(STEP_BYTES):
+    while not writer.advance(STEP_BYTES):
         await pause()
     return writer

@@ -156,15 +156,15 @@ class Fields(dict[type, Getter]):
         if call_error:
             return self._failing(call_error)
 
-        def look() -> None:
-            chain.meter.look(chain.tree, chain.called_at)
+        def check_limits() -> None:
+            chain.meter.check_limits(chain.tree, chain.called_at)
 
         def failure(error: Exception) -> Exception:
             if not isinstance(error, FunctionError):
                 return error
             return at(chain.tree, chain.called_at, f"error calling {name}: {error}")
 
-        return FunctionCallSite(chain.meter, method.call, look, failure, method.cost, 1, shows=False)
+        return FunctionCallSite(chain.meter, method.call, check_limits, failure, method.cost, 1, shows=False)
 
     def _failing(self, message: str) -> Getter:
         def getter(_: Value) -> Value:

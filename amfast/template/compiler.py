@@ -106,7 +106,7 @@ class _Body(Expressions):
         yield
         prologue = [f"{name} = UNSET" for name in self.unset]
         if self.steps >= charge_from:
-            prologue.append(f"meter.left -= {self.steps}")
+            prologue.append(f"meter.until_check -= {self.steps}")
         if prologue:
             self._lines[start] = " " * self._indent + "; ".join(prologue)
         self.steps, self.unset = outer
@@ -243,7 +243,7 @@ class _Body(Expressions):
                 self.steps += 1
                 for line in bindings:
                     self._emit(line)
-                self._emit(f"if meter.left < 0: {self.name('k', site.look)}()")
+                self._emit(f"if meter.until_check < 0: {self.name('k', site.check_limits)}()")
                 self._listing(node.body)
             self._indent -= 1
             del self.variables[outer_count:]

@@ -242,7 +242,7 @@ def data_in_steps(
     hashes = listed.hashes
     are_news = map(news_in(notification).__contains__, hashes)
     conversion = listed.convert(partial(_alert, are_news, map(notification.need_of, hashes)))
-    while not conversion.go_on(STEP_ITEMS):
+    while not conversion.advance(STEP_ITEMS):
         yield
     labels: Labels = conversion.common_labels
     annotations: Labels = conversion.common_annotations
@@ -269,7 +269,7 @@ def data_in_steps(
 
 def _worst_firing(group: FlushAlerts) -> Generator[None, None, TemplateAlert]:
     firing = group.still_firing().convert(partial(_alert, repeat(False), repeat(Need.UNANSWERED)))
-    while not firing.go_on(STEP_ITEMS):
+    while not firing.advance(STEP_ITEMS):
         yield
     return min(firing.objects, key=lambda alert: alert.urgency)
 

@@ -1,7 +1,7 @@
 """Limits what one rendering may cost, so that no template can stop the node.
 
 A step is what the cheapest action costs, about a tenth of a microsecond. Generated code takes the steps of a block from
-``left`` at its start; loops, templates and functions check whether there are any. Functions take theirs as
+``until_check`` at its start; loops, templates and functions check whether there are any. Functions take theirs as
 ``_ext/template/render_budget.pyx`` says.
 """
 
@@ -27,7 +27,8 @@ _CHECK_INTERVAL: Final = 20_000
 class Meter(RenderBudget):
     """Counts what the current rendering has used.
 
-    Steps are handed out in batches, from ``rest`` to ``left``. Code that finds ``left`` used up calls :meth:`look`.
+    Steps are handed out in batches, from ``in_reserve`` to ``until_check``. Code that finds ``until_check`` used up
+    calls :meth:`check_limits`.
     """
 
     __slots__ = ()
@@ -35,15 +36,15 @@ class Meter(RenderBudget):
     def __init__(self) -> None:
         super().__init__(STEPS_MAX, _CHECK_INTERVAL)
 
-    def look(self, tree: Tree, node: Node) -> None:
-        """Refill ``left``. Raises TemplateError at ``node`` if no steps remain or the output is too long."""
+    def check_limits(self, tree: Tree, node: Node) -> None:
+        """Refill ``until_check``. Raises TemplateError at ``node`` if no steps remain or the output is too long."""
         output = self.output or []
-        self.size += sum(map(len, output[self.counted :]))
-        self.counted = len(output)
+        self.size += sum(map(len, output[self.parts_counted :]))
+        self.parts_counted = len(output)
         if self.size > OUTPUT_MAX:
             raise at(tree, node, f"the text is longer than {OUTPUT_MAX} characters")
-        if self.rest + self.left < 0:
+        if self.in_reserve + self.until_check < 0:
             raise at(tree, node, f"the template takes too long (more than {STEPS_MAX} steps)")
-        taken = min(self.rest, _CHECK_INTERVAL - self.left)
-        self.rest -= taken
-        self.left += taken
+        taken = min(self.in_reserve, _CHECK_INTERVAL - self.until_check)
+        self.in_reserve -= taken
+        self.until_check += taken

@@ -53,9 +53,9 @@ class ExecutedNode:
         """Return an error that is located at this node."""
         return at(self.tree, self.node, message)
 
-    def look(self) -> None:
+    def check_limits(self) -> None:
         """Raise TemplateError if the rendering has exceeded its limits."""
-        self.meter.look(self.tree, self.node)
+        self.meter.check_limits(self.tree, self.node)
 
 
 def failing(error: TemplateError) -> Callable[[], NoReturn]:
@@ -77,7 +77,9 @@ def calling(
     def failure(error: Exception) -> Exception:
         return site.error(f"error calling {name}: {error}") if isinstance(error, FunctionError) else error
 
-    return FunctionCallSite(site.meter, call, site.look, failure, function.cost, rate or function.rate, shows)
+    return FunctionCallSite(
+        site.meter, call, site.check_limits, failure, function.cost, rate or function.rate, shows
+    )
 
 
 def _has_parts(value: Value) -> bool:
@@ -89,7 +91,7 @@ def _working(call: Callable[..., Value], work: Callable[[], int], meter: Meter) 
         try:
             return call(*arguments)
         finally:
-            meter.left -= work()
+            meter.until_check -= work()
 
     return invoke
 
@@ -106,7 +108,7 @@ def printing(site: ExecutedNode, action: ActionNode) -> Callable[[Value], str]:
         except FunctionError as error:
             raise site.error(str(error)) from None
         steps_per_char = _STEPS_PER_PART if _has_parts(value) else 1
-        meter.left -= 50 + len(shown) * steps_per_char
+        meter.until_check -= 50 + len(shown) * steps_per_char
         return shown
 
     return show
@@ -116,7 +118,7 @@ def entering(site: ExecutedNode, name: str, depth_max: int) -> TemplateCallSite:
     """Return a call of a template, which is looked up in the set that is being rendered."""
     missing = failing(site.error(f"template {quote(name)} not defined"))
     too_deep = failing(site.error(f"exceeded maximum template depth ({depth_max})"))
-    return TemplateCallSite(site.meter, name, missing, site.look, too_deep, depth_max)
+    return TemplateCallSite(site.meter, name, missing, site.check_limits, too_deep, depth_max)
 
 
 def looping(site: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[Any] | None]:
@@ -141,7 +143,7 @@ def looping(site: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[An
             entries = enumerate(elements) if pairs else elements
             return entries if value else None
         if isinstance(value, dict):
-            site.meter.left -= 30 + 8 * len(value)
+            site.meter.until_check -= 30 + 8 * len(value)
             keys = sorted_keys(value)
             values = _items([value[key] for key in keys], go_type)
             entries = zip(_keys(keys, go_type), values, strict=True) if pairs else values

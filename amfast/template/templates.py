@@ -39,9 +39,9 @@ class _Definition(dict[type, Callable[..., None]]):
         self.mark: object = None
         """This is the mark of the data with which another template last called this one.
 
-        ``said`` is that call's output.
+        ``cached_output`` is that call's output.
         """
-        self.said = ""
+        self.cached_output = ""
 
     def __missing__(self, dot: type) -> Callable[..., None]:
         dot_type = None if dot is type(None) else type_of_all(dot)
@@ -107,7 +107,7 @@ class Templates:
 
     def vary(self) -> None:
         """Record that the output of the current rendering may differ next time, so that it is not reused."""
-        self._meter.varied += 1
+        self._meter.varying_uses += 1
 
     def missing(self, text: str) -> Iterator[str]:
         """Yield the names of undefined templates that the text calls, directly or through others."""
@@ -179,9 +179,9 @@ class Templates:
         try:
             main[type(data)](run, data)
             text = "".join(run.output)
-            if meter.left < 0 or len(text) > OUTPUT_MAX:
+            if meter.until_check < 0 or len(text) > OUTPUT_MAX:
                 first_node = main.tree.root.nodes[0] if main.tree.root.nodes else _NOWHERE
-                meter.look(main.tree, first_node)
+                meter.check_limits(main.tree, first_node)
         except TemplateError as error:
             error.written = whole("".join(run.output))
             raise

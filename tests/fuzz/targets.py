@@ -247,7 +247,7 @@ KNOWN = (
 class Unmuted:
     """Nothing is silenced or inhibited."""
 
-    silences_version = rules_version = 1
+    refresh_silences = refresh_rules = lambda _self: 1
     silences_everywhere = rules_everywhere = False
 
     def matching(self, _labels: dict[str, str], _fingerprint: int) -> tuple[str, ...]:
@@ -316,7 +316,7 @@ def _flushed(group: GroupRows, table: Table, now_ns: int) -> None:
 
 def _written(flushed: SnapshotAlerts) -> list[object]:
     written = flushed.json()
-    while not written.go_on(100):
+    while not written.advance(100):
         pass
     alerts = json.loads(b"[" + written.alerts + b"]")
     assert len(alerts) == len(flushed)

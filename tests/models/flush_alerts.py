@@ -108,7 +108,7 @@ class PlainJson:
 
     source: PlainAlerts
 
-    def go_on(self, _most: int) -> bool:
+    def advance(self, _step_bytes: int) -> bool:
         return True
 
     @property
@@ -131,7 +131,7 @@ class PlainMade(Generic[T]):
     source: PlainAlerts
     make: Make[T]
 
-    def go_on(self, _most: int) -> bool:
+    def advance(self, _step_items: int) -> bool:
         return True
 
     @property

@@ -7,7 +7,7 @@ def dump(table: Table, now_ns: int, start: int, count: int) -> tuple[int, bytes]
     slice has at most 4 MiB, unless it is a single alert.
     """
 
-def dump_some(table: Table, alerts: list[StoredAlert]) -> bytes:
+def dump_alerts(table: Table, alerts: list[StoredAlert]) -> bytes:
     """Serialize these alerts as one slice, also resolved ones. Those after the first MiB are left out."""
 
 def restore(table: Table, data: bytes, saved_at_ns: int, now_ns: int, lease_ns: int) -> tuple[int, int]:

@@ -72,7 +72,7 @@ def dump(Table table not None, now_ns, uint32_t start, uint32_t count):
     return next_row, writer.up_to(writer.extent())
 
 
-def dump_some(Table table not None, list alerts not None):
+def dump_alerts(Table table not None, list alerts not None):
     cdef _Writer writer = _Writer(table, len(alerts))
     cdef StoredAlert stored
     for stored in alerts:

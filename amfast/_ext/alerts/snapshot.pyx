@@ -457,11 +457,11 @@ cdef class SnapshotObjects(SnapshotWalk):
         self.make = make
         self.objects = []
 
-    def go_on(self, int64_t most):
+    def advance(self, int64_t step_items):
         cdef Table table = self.chosen.snapshot.table
         cdef Seen* seen
         cdef const uint32_t* labels
-        while self.next < self.chosen.size and most > 0:
+        while self.next < self.chosen.size and step_items > 0:
             seen = self.step()
             labels = self.chosen.snapshot.pairs + seen.first
             self.objects.append(self.make(
@@ -472,7 +472,7 @@ cdef class SnapshotObjects(SnapshotWalk):
                 "" if seen.url == NOTHING else table.pool.value_text(seen.url),
                 seen.fingerprint,
             ))
-            most -= 1 + seen.labels_size + seen.notes_size
+            step_items -= 1 + seen.labels_size + seen.notes_size
         return self.next == self.chosen.size
 
     @property
@@ -494,9 +494,9 @@ cdef class SnapshotJson(SnapshotWalk):
     def __dealloc__(self):
         free(self.text.bytes)
 
-    def go_on(self, size_t most):
+    def advance(self, size_t step_bytes):
         cdef Snapshot snapshot = self.chosen.snapshot
-        cdef size_t end = self.text.size + most
+        cdef size_t end = self.text.size + step_bytes
         cdef bint follows
         while self.next < self.chosen.size and self.text.size < end:
             follows = self.next > 0

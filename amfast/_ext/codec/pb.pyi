@@ -81,7 +81,7 @@ def encode_entry(entry: EntryFields, expires_at_ns: int) -> bytes:
     The result is empty if the entry's fields other than its hashes would take more than half of a record.
     """
 
-def in_portions(data: bytes | memoryview, size: int, of_entries: bool = False) -> Iterator[bytes]:
+def record_batches(data: bytes | memoryview, size: int, of_entries: bool = False) -> Iterator[bytes]:
     """Split delimited records into portions of at least the given size, except for the last.
 
     A log entry that spans several records is never split.

@@ -151,7 +151,7 @@ cdef bytes _portion(data, Py_ssize_t at, Py_ssize_t size, bint of_entries):
         PyBuffer_Release(&buffer)
 
 
-def in_portions(data not None, Py_ssize_t size, bint of_entries=False):
+def record_batches(data not None, Py_ssize_t size, bint of_entries=False):
     cdef Py_ssize_t at = 0
     while at < len(data):
         portion = _portion(data, at, size, of_entries)

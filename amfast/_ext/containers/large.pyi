@@ -28,7 +28,7 @@ class LargeDict(Generic[_K, _V]):
     def parts(self) -> tuple[dict[_K, _V], ...]:
         """Return the parts, so that the caller can scan or free them one at a time."""
 
-def large_list(things: Iterable[_T]) -> list[_T]:
+def large_list(items: Iterable[_T]) -> list[_T]:
     """Return a list that the garbage collector ignores, as scanning a hundred thousand items takes it 50 ms.
 
     The list must therefore never become part of a reference cycle.

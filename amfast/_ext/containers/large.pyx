@@ -69,5 +69,5 @@ cdef class LargeDict:
         return tuple(self._parts)
 
 
-def large_list(things):
-    return untracked(list(things))
+def large_list(items):
+    return untracked(list(items))

@@ -14,7 +14,7 @@ class AlertStates:
     def __new__(cls, places: Places, rank_of: Callable[[str], int]) -> Self:
         """``rank_of`` ranks a severity, where higher is worse."""
 
-    def look(self, listing: Listing) -> bool:
+    def scan(self, listing: Listing) -> bool:
         """Scan the alerts with a listing that has no filter. Returns False if it must be called again.
 
         A different listing restarts the scan.

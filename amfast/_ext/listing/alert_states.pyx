@@ -38,7 +38,7 @@ cdef class AlertStates:
         free(self.rows)
         free(self.by_place)
 
-    def look(self, Listing listing not None):
+    def scan(self, Listing listing not None):
         cdef uint32_t end
         if self.listing is not listing:
             if len(self.spots) > PORTION_EFFORT // SPOT_EFFORT:

@@ -17,17 +17,17 @@ class LabelCounts:
     def count_labels(self) -> bool:
         """Count alerts by their labels, and return whether all are counted."""
 
-    def names_found(self) -> list[tuple[str, int, int]]:
+    def counts_by_name(self) -> list[tuple[str, int, int]]:
         """Return each label name with its numbers of alerts and of values."""
 
-    def labels_with(self, part: TextSearch, name: str, most: int) -> list[tuple[str, str, int]] | None:
+    def labels_with(self, part: TextSearch, name: str, count_max: int) -> list[tuple[str, str, int]] | None:
         """Return name, value and number of alerts for labels whose value contains a word, or None if not done yet.
 
         Values that begin with the word come first, then the most frequent ones. A ``name`` limits the search to that
         label.
         """
 
-    def label_sets(self, most: int) -> list[dict[str, str]] | None:
+    def label_sets(self, count_max: int) -> list[dict[str, str]] | None:
         """Return the labels of at most so many alerts, or None if not done yet."""
 
     def count_alerts(self) -> int | None:

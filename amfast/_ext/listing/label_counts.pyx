@@ -15,7 +15,7 @@ from amfast._ext.listing.text_search cimport TextSearch
 
 cdef enum:
     ROW_EFFORT = 2
-    MOST = 100  # at most so many values are returned
+    VALUES_MAX = 100  # at most so many values are returned
 
 cdef struct Label:
     uint32_t alerts
@@ -38,7 +38,7 @@ cdef class LabelCounts:
     cdef uint32_t labels_size
     cdef Name* names
     cdef uint32_t names_size
-    cdef uint32_t[MOST] best  # pairs, the best first
+    cdef uint32_t[VALUES_MAX] best  # pairs, the best first
     cdef uint32_t best_size
     cdef dict by_silence
     cdef list collected_labels
@@ -131,7 +131,7 @@ cdef class LabelCounts:
                 self.names[label.name].alerts += 1
         return self._is_done()
 
-    def names_found(self):
+    def counts_by_name(self):
         cdef uint32_t i
         return [
             (self.table.pool.name_texts[i], self.names[i].alerts, self.names[i].values)
@@ -139,7 +139,7 @@ cdef class LabelCounts:
             if self.names[i].alerts
         ]
 
-    def labels_with(self, TextSearch part not None, str name, uint32_t most):
+    def labels_with(self, TextSearch part not None, str name, uint32_t count_max):
         cdef Pool pool = self.table.pool
         cdef bytes encoded_name = name.encode("utf-8", "surrogatepass")
         cdef uint32_t number = NOTHING
@@ -156,23 +156,23 @@ cdef class LabelCounts:
             if self.labels[id].alerts and (number == NOTHING or self.labels[id].name == number):
                 effort = part.effort
                 if part.is_in(pool.pairs[id]):
-                    self._compare(id, part, min(most, <uint32_t>MOST))
+                    self._compare(id, part, min(count_max, <uint32_t>VALUES_MAX))
                 self.listing.effort += part.effort - effort
         best_pairs = [self.best[i] for i in range(self.best_size)]
         return [
             (pool.name_texts[self.labels[id].name], pool.value_text(id), self.labels[id].alerts) for id in best_pairs
         ]
 
-    cdef int _compare(self, uint32_t id, TextSearch part, uint32_t most) except -1:
+    cdef int _compare(self, uint32_t id, TextSearch part, uint32_t count_max) except -1:
         """Insert a label into the ranking of the best ones so far."""
         cdef uint32_t at = self.best_size
         while at > 0 and self._is_better(id, self.best[at - 1], part):
-            if at < most:
+            if at < count_max:
                 self.best[at] = self.best[at - 1]
             at -= 1
-        if at < most:
+        if at < count_max:
             self.best[at] = id
-            self.best_size = min(self.best_size + 1, most)
+            self.best_size = min(self.best_size + 1, count_max)
         return 0
 
     cdef bint _is_better(self, uint32_t pair, uint32_t rival, TextSearch part) noexcept:
@@ -182,13 +182,13 @@ cdef class LabelCounts:
             return begins
         return self.labels[pair].alerts > self.labels[rival].alerts
 
-    def label_sets(self, Py_ssize_t most):
+    def label_sets(self, Py_ssize_t count_max):
         cdef uint32_t id
         self._begin()
-        while len(self.collected_labels) < most and (id := self._next()) != NOTHING:
+        while len(self.collected_labels) < count_max and (id := self._next()) != NOTHING:
             self.collected_labels.append(self.table._texts(self.table.rows[id].labels, self.table.rows[id].labels_size))
             self.listing.effort += ROW_EFFORT * (1 + self.table.rows[id].labels_size)
-        if len(self.collected_labels) == most or self._is_done():
+        if len(self.collected_labels) == count_max or self._is_done():
             return self.collected_labels
         return None
 

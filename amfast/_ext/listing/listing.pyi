@@ -23,14 +23,16 @@ class _Searches(_Matcher, Protocol):
 class _Mutes(_Matcher, Protocol):
     """What a listing asks about muting. Answers may depend on the labels and on the versions, not on time."""
 
-    @property
-    def silences_version(self) -> int: ...
+    def refresh_silences(self) -> int:
+        """Catch up with the silences, and return their version."""
+
     @property
     def silences_everywhere(self) -> bool | CandidatePairs:
         """Whether alerts without a marked pair have to be asked about, too: all, or those with a candidate pair."""
 
-    @property
-    def rules_version(self) -> int: ...
+    def refresh_rules(self) -> int:
+        """Catch up with the rules, and return their version."""
+
     @property
     def rules_everywhere(self) -> bool | CandidatePairs: ...
     @property

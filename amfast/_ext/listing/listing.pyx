@@ -255,9 +255,9 @@ cdef class Listing:
         for word in self.words:
             word.refresh(self.table.pool)
         self.effort = 0
-        self.silences_version = self.mutes.silences_version
+        self.silences_version = self.mutes.refresh_silences()
         self.silences_everywhere = self.mutes.silences_everywhere
-        self.rules_version = self.mutes.rules_version
+        self.rules_version = self.mutes.refresh_rules()
         self.rules_everywhere = self.mutes.rules_everywhere
         return 0
 

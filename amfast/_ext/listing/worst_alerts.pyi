@@ -14,12 +14,12 @@ class WorstAlerts:
     inhibitors: dict[str, int]
     """How many alerts each alert inhibits, by its fingerprint."""
 
-    def __new__(cls, listing: Listing, states: AlertStates, group: GroupRows, most: int) -> Self: ...
+    def __new__(cls, listing: Listing, states: AlertStates, group: GroupRows, count_max: int) -> Self: ...
     @property
     def silences(self) -> dict[str, int]:
         """How many alerts each silence mutes, by its id."""
 
-    def look(self) -> bool:
+    def scan(self) -> bool:
         """Scan the alerts of the group. Returns False if it must be called again."""
 
     def portion(self) -> bytes | None:

@@ -42,8 +42,8 @@ cdef class WorstAlerts:
     cdef AlertStates states
     cdef Table table
     cdef GroupRows group
-    cdef uint32_t most
-    cdef uint32_t looked_to  # the next position in the group to scan
+    cdef uint32_t count_max
+    cdef uint32_t scanned_to  # the next position in the group to scan
     # Up to twice as many as are wanted; then they are sorted, and the second half is dropped.
     cdef Candidate* candidates
     cdef uint32_t size
@@ -53,14 +53,16 @@ cdef class WorstAlerts:
     cdef dict matching  # the number of alerts by silence
     cdef readonly dict inhibitors
 
-    def __cinit__(self, Listing listing not None, AlertStates states not None, GroupRows group not None, uint32_t most):
+    def __cinit__(
+        self, Listing listing not None, AlertStates states not None, GroupRows group not None, uint32_t count_max
+    ):
         self.listing = listing
         self.states = states
         self.table = listing.table
         self.group = group
-        self.most = most
+        self.count_max = count_max
         self.matching, self.inhibitors = {}, {}
-        self.candidates = <Candidate*>malloc((2 * <size_t>most + 1) * sizeof(Candidate))
+        self.candidates = <Candidate*>malloc((2 * <size_t>count_max + 1) * sizeof(Candidate))
         if self.candidates == NULL:
             raise MemoryError
 
@@ -80,21 +82,21 @@ cdef class WorstAlerts:
             listing.muted_by = self.group.muted_by
         return 0
 
-    def look(self):
+    def scan(self):
         cdef Listing listing = self.listing
         cdef uint32_t id
         self._begin()
-        while self.looked_to < self.group.size:
+        while self.scanned_to < self.group.size:
             if listing.effort >= PORTION_EFFORT:
                 return False
-            id = self.group.rows[self.looked_to]
-            self.looked_to += 1
+            id = self.group.rows[self.scanned_to]
+            self.scanned_to += 1
             listing.effort += ROW_EFFORT
             if not listing._passes(id):
                 continue
             status = listing._status(id)
             if status is None:
-                self.looked_to -= 1
+                self.scanned_to -= 1
                 return False
             if status[1]:
                 self._count_mutes(&self.table.rows[id])
@@ -127,18 +129,18 @@ cdef class WorstAlerts:
         candidate.row = id
         candidate.fingerprint = row.fingerprint
         candidate.starts = row.starts
-        if self.was_cut and by_order(candidate, &self.candidates[self.most - 1]) > 0:
+        if self.was_cut and by_order(candidate, &self.candidates[self.count_max - 1]) > 0:
             return 0
         row.refs += 1
         self.size += 1
-        if self.size > 2 * self.most:
+        if self.size > 2 * self.count_max:
             self._sort()
             self.was_cut = True
         return 0
 
     cdef void _sort(self) noexcept:
         qsort(self.candidates, self.size, sizeof(Candidate), by_order)
-        self._cut(self.most)
+        self._cut(self.count_max)
 
     cdef void _cut(self, uint32_t size) noexcept:
         cdef uint32_t id

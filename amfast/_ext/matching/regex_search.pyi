@@ -21,14 +21,14 @@ class Regex:
     @property
     def last_cost(self) -> int:
         """The last search that was not ``is_apart`` took this many steps."""
-    def matches(self, value: str, most: int, is_apart: bool = False) -> bool | None:
-        """Return whether the expression is found in a value, or None if that takes more than ``most`` steps.
+    def matches(self, value: str, work_max: int, is_apart: bool = False) -> bool | None:
+        """Return whether the expression is found in a value, or None if that takes more than ``work_max`` steps.
 
         With ``is_apart`` the search releases the interpreter's lock, and may use more memory.
         """
-    def expected_after_end(self, value: str, most: int) -> list[int] | None:
+    def expected_after_end(self, value: str, work_max: int) -> list[int] | None:
         r"""Give the code points that the expression expects behind a ``\z`` which it reaches at the end of a value.
 
         In ``^(?:a.*\z1|.*b\z2)`` the digits name the alternatives that match. The result is None if the search takes
-        more than ``most`` steps, or if the expression is found.
+        more than ``work_max`` steps, or if the expression is found.
         """

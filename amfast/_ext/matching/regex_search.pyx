@@ -96,7 +96,7 @@ cdef struct Automaton:
     Threads current, advanced  # before and after the character that is being read
     Far[FAR_SIZE] far
     int64_t work  # steps that were looked at
-    int64_t most  # the search is broken off when ``work`` exceeds this
+    int64_t work_max  # the search is broken off when ``work`` exceeds this
     uint32_t widest  # threads that there were at one time
 
 cdef size_t kept_bytes = 0  # by all automata together
@@ -219,7 +219,7 @@ cdef bint _reach(Automaton* automaton, Threads* threads, uint32_t first, uint8_t
     while depth:
         depth -= 1
         step_at = stack[depth]
-        if automaton.work > automaton.most:
+        if automaton.work > automaton.work_max:
             return True
         while automaton.seen[step_at] != automaton.now:
             automaton.seen[step_at] = automaton.now
@@ -370,8 +370,8 @@ cdef uint32_t _behind(Automaton* automaton, State* state, int32_t char) noexcept
     cdef uint32_t* steps = _steps_of(state)
     cdef uint32_t i, size = state.size
     cdef uint8_t kind = _kind(char)
-    if automaton.work + size > automaton.most:
-        automaton.work = automaton.most + 1
+    if automaton.work + size > automaton.work_max:
+        automaton.work = automaton.work_max + 1
         return MATCHED
     if state.waiting:
         if _go_on(automaton, state, kind):
@@ -396,20 +396,20 @@ cdef uint32_t _behind_far(Automaton* automaton, uint32_t number, int32_t char) n
     if far.state == number and far.char == char:
         return far.next
     following = _behind(automaton, automaton.states[number], char)
-    if automaton.round == round and automaton.work <= automaton.most:  # else it has another number, or none yet
+    if automaton.round == round and automaton.work <= automaton.work_max:  # else it has another number, or none yet
         far.state, far.char, far.next = number, char, following
     return following
 
 
-cdef int _search(Automaton* automaton, const uint8_t* at, size_t size, int64_t most) noexcept nogil:
-    """Search a text in UTF-8. Return whether it matches, -1 after more than ``most`` steps, or -2 without memory."""
+cdef int _search(Automaton* automaton, const uint8_t* at, size_t size, int64_t work_max) noexcept nogil:
+    """Search a text in UTF-8. Return whether it matches, -1 after over ``work_max`` steps, or -2 without memory."""
     cdef const uint8_t* start = at
     cdef int outcome
     if automaton == NULL:
         return -2
-    automaton.most = automaton.work + most
+    automaton.work_max = automaton.work + work_max
     automaton.last = NOTHING
-    outcome = _follow(automaton, &at, start + min(size, <size_t>max(most, 0) * STEP_CHARS), start + size)
+    outcome = _follow(automaton, &at, start + min(size, <size_t>max(work_max, 0) * STEP_CHARS), start + size)
     automaton.work += (at - start) // STEP_CHARS
     return outcome
 
@@ -431,7 +431,7 @@ cdef inline int _follow(
                 return -1
             automaton.last = number
             outcome = _go_on(automaton, state, EDGE) if state.waiting else 0
-            return -1 if automaton.work > automaton.most else outcome
+            return -1 if automaton.work > automaton.work_max else outcome
         if state.size == 0 and state.waiting == 0 and not automaton.program.starts_anywhere:
             return False
         char = at[0]
@@ -445,7 +445,7 @@ cdef inline int _follow(
             elif following == NOTHING:
                 round = automaton.round
                 following = _behind(automaton, state, char)
-                if automaton.round == round and automaton.work <= automaton.most:  # else this one was forgotten
+                if automaton.round == round and automaton.work <= automaton.work_max:  # else this one was forgotten
                     state.next[char] = following
         elif char < 0xE0:
             following = _behind_far(automaton, number, (char & 0x1F) << 6 | (at[1] & 0x3F))
@@ -459,22 +459,22 @@ cdef inline int _follow(
             following = _behind_far(automaton, number, char)
             at += 4
         number = following
-    if automaton.work > automaton.most:
+    if automaton.work > automaton.work_max:
         return -1
     return 1 if number == MATCHED else -2
 
 
-cdef int _search_apart(Automaton* automaton, const uint8_t* at, size_t size, int64_t most) noexcept nogil:
+cdef int _search_apart(Automaton* automaton, const uint8_t* at, size_t size, int64_t work_max) noexcept nogil:
     """As :func:`_search`, with more memory meanwhile."""
     cdef int outcome
     if automaton == NULL:
         return -2
     automaton.lent = LENT_BYTES
-    outcome = _search(automaton, at, size, most)
+    outcome = _search(automaton, at, size, work_max)
     automaton.lent = 0
     if automaton.bytes > _share_of(automaton):
         _forget_states(automaton)
-        automaton.most = automaton.work + 2 * <int64_t>automaton.program.size
+        automaton.work_max = automaton.work + 2 * <int64_t>automaton.program.size
         _first_state(automaton)  # without which the event loop would leave each value to a thread
     return outcome
 
@@ -545,13 +545,15 @@ cdef class Regex:
             _free_automaton(automaton)
         return 0
 
-    cdef int _run(self, str value, int64_t most, bint is_apart, list expected) except -3:
+    cdef int _run(self, str value, int64_t work_max, bint is_apart, list expected) except -3:
         cdef Automaton* automaton
         cdef const uint8_t* at
         cdef Py_ssize_t size
         cdef int64_t before
         cdef int outcome
-        if self.program.size > max(most, HUGE_STEPS) and (self.automaton == NULL or self.automaton.first == NOTHING):
+        if self.program.size > max(work_max, HUGE_STEPS) and (
+            self.automaton == NULL or self.automaton.first == NOTHING
+        ):
             self.last_cost = 0
             return -1
         try:
@@ -563,11 +565,11 @@ cdef class Regex:
         if is_apart:
             with nogil:
                 automaton = _ready(automaton, &self.program)
-                outcome = _search_apart(automaton, at, size, most)
+                outcome = _search_apart(automaton, at, size, work_max)
         else:
             before = 0 if automaton == NULL else automaton.work
             automaton = _ready(automaton, &self.program)
-            outcome = _search(automaton, at, size, most)
+            outcome = _search(automaton, at, size, work_max)
             self.last_cost = 0 if automaton == NULL else automaton.work - before
         try:
             if expected is not None and outcome == 0:
@@ -582,13 +584,13 @@ cdef class Regex:
             raise MemoryError
         return outcome
 
-    def matches(self, str value not None, int64_t most, bint is_apart=False):
-        cdef int outcome = self._run(value, most, is_apart, None)
+    def matches(self, str value not None, int64_t work_max, bint is_apart=False):
+        cdef int outcome = self._run(value, work_max, is_apart, None)
         return None if outcome < 0 else outcome == 1
 
-    def expected_after_end(self, str value not None, int64_t most):
+    def expected_after_end(self, str value not None, int64_t work_max):
         cdef list expected = []
-        return None if self._run(value, most, False, expected) != 0 else expected
+        return None if self._run(value, work_max, False, expected) != 0 else expected
 
 
 cdef int _list_expected(Automaton* automaton, list expected) except -1:

@@ -14,12 +14,14 @@ cdef enum:
     FRAME_BYTES = 128  # of a line, without its texts
 
 
-def notification_lines(list events, Py_ssize_t first, dict groups, dict whom, describe_group, describe_whom):
+def notification_lines(
+    list events, Py_ssize_t first, dict groups, dict integrations, describe_group, describe_integration
+):
     """Return the history's lines for notifications, and the hashes of their alerts."""
     cdef Text lines = Text(NULL, 0, 0)
     cdef Text hashes = Text(NULL, 0, 0)
     cdef tuple firing, resolved, key
-    cdef bytes group_json, whom_json, more_json
+    cdef bytes group_json, integration_json, more_json
     cdef uint8_t* at
     try:
         for at_ns, event in events:
@@ -40,11 +42,11 @@ def notification_lines(list events, Py_ssize_t first, dict groups, dict whom, de
                 <object>PyTuple_GET_ITEM(event, 6),
                 <object>PyTuple_GET_ITEM(event, 7),
             )
-            whom_json = <bytes>whom.get(key)
-            if whom_json is None:
-                whom_json = whom[key] = describe_whom(*key)
+            integration_json = <bytes>integrations.get(key)
+            if integration_json is None:
+                integration_json = integrations[key] = describe_integration(*key)
             more_json = <bytes>PyTuple_GET_ITEM(event, 9)
-            reserve(&lines, FRAME_BYTES + len(group_json) + len(whom_json) + len(more_json))
+            reserve(&lines, FRAME_BYTES + len(group_json) + len(integration_json) + len(more_json))
             at = put_number(lines.bytes + lines.size, <uint64_t>at_ns)
             at = put(at, b"\tnotified\t", 10)
             at = put_number(at, len(firing))
@@ -53,7 +55,7 @@ def notification_lines(list events, Py_ssize_t first, dict groups, dict whom, de
             at = put(at, b"\t", 1)
             at = put(at, PyBytes_AS_STRING(group_json), PyBytes_GET_SIZE(group_json))
             at = put(at, b"\t", 1)
-            at = put(at, PyBytes_AS_STRING(whom_json), PyBytes_GET_SIZE(whom_json))
+            at = put(at, PyBytes_AS_STRING(integration_json), PyBytes_GET_SIZE(integration_json))
             at = put(at, PyBytes_AS_STRING(more_json), PyBytes_GET_SIZE(more_json))
             at = put(at, b"\n", 1)
             lines.size = at - lines.bytes

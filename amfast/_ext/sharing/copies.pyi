@@ -60,6 +60,6 @@ class Copies:
         """
 
     def texts(
-        self, keys: bytes, page_bytes: int, text_max: int, now_us: int, now_ns: int
+        self, keys: bytes, answer_bytes: int, text_max: int, now_us: int, now_ns: int
     ) -> tuple[int, bytes]:
-        """Return how many bytes of the keys are left over, and records with texts until ``page_bytes`` are full."""
+        """Return how many bytes of the keys are left over, and records with texts until ``answer_bytes`` are full."""

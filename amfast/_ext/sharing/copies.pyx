@@ -326,14 +326,14 @@ cdef class Copies:
                 reports.entries[number].flags |= WANTED
         return bytes(out)
 
-    def texts(self, bytes keys not None, Py_ssize_t page_bytes, size_t text_max, int64_t now_us, int64_t now_ns):
+    def texts(self, bytes keys not None, Py_ssize_t answer_bytes, size_t text_max, int64_t now_us, int64_t now_ns):
         cdef Cursor cursor = cursor_of(keys)
         cdef bytearray out = bytearray()
         cdef int64_t key
         cdef uint32_t number
         cdef int count = 0
         self.reports.set_time(now_us, now_ns)
-        while cursor.at < cursor.end and len(out) < page_bytes and count < RECORDS_LIMIT:
+        while cursor.at < cursor.end and len(out) < answer_bytes and count < RECORDS_LIMIT:
             count += 1
             read_number(&cursor, &key)
             number = self.reports.find(key)

@@ -10,22 +10,22 @@ _Outer: TypeAlias = tuple[list[str], int, int, int]
 class RenderBudget:
     """The remaining budget of a rendering, in steps of about a tenth of a microsecond."""
 
-    left: int
+    until_check: int
     """The steps until the next check of the limits."""
-    rest: int
-    """The steps that remain after ``left``."""
+    in_reserve: int
+    """The steps that remain after ``until_check``."""
     depth: int
     """The depth of nested templates."""
     output: list[str] | None
     """The output of the rendering, or None outside of a rendering."""
-    counted: int
+    parts_counted: int
     """The number of parts of the output whose characters are counted in ``size``."""
     size: int
-    varied: int
+    varying_uses: int
     """This number grows when a template uses a value that is not the same each time, such as the current time."""
 
-    def __init__(self, most: int, between: int) -> None:
-        """``most`` is the budget of one rendering, and ``between`` is the number of steps between two checks."""
+    def __init__(self, steps_max: int, check_interval: int) -> None:
+        """``steps_max`` is the budget of one rendering, and ``check_interval`` the steps between two checks."""
 
     def enter(self, output: list[str]) -> _Outer | None:
         """Begin a rendering. A nested one shares the budget of the rendering that started it."""
@@ -51,9 +51,9 @@ class FunctionCallSite:
 
     def __init__(
         self,
-        steps: RenderBudget,
+        budget: RenderBudget,
         function: Callable[..., Any],
-        look: Callable[[], object],
+        check_limits: Callable[[], object],
         failure: Callable[[Exception], Exception],
         cost: int,
         rate: int,
@@ -61,8 +61,8 @@ class FunctionCallSite:
     ) -> None:
         """``cost`` is the least that a call costs, and ``rate`` is the cost of 16 characters of its arguments.
 
-        ``look`` is called when no steps are left. ``failure`` converts the function's exceptions. ``shows`` means that
-        the result may be the text of a list, a map or a struct.
+        ``check_limits`` is called when no steps are left. ``failure`` converts the function's exceptions.
+        ``shows`` means that the result may be the text of a list, a map or a struct.
         """
 
     def __call__(self, *arguments: Any) -> Any: ...  # noqa: ANN401 - whatever the function takes and gives
@@ -77,14 +77,14 @@ class TemplateCallSite:
 
     def __init__(
         self,
-        steps: RenderBudget,
+        budget: RenderBudget,
         name: str,
         missing: Callable[[], object],
-        look: Callable[[], object],
+        check_limits: Callable[[], object],
         too_deep: Callable[[], object],
         depth_max: int,
     ) -> None:
-        """``missing`` and ``too_deep`` raise the errors for those cases. ``look`` is called when no steps are left."""
+        """``missing`` and ``too_deep`` raise their errors. ``check_limits`` is called when no steps are left."""
 
     def check(self, run: RenderRun) -> Any:  # noqa: ANN401 - both are the templates' own
         """Return the definition. Raises if it is missing or the nesting is too deep."""

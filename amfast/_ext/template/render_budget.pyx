@@ -32,30 +32,30 @@ cdef inline bint has_parts(value):
 
 
 cdef class RenderBudget:
-    cdef public long long left, rest, varied
-    cdef public Py_ssize_t counted, size
+    cdef public long long until_check, in_reserve, varying_uses
+    cdef public Py_ssize_t parts_counted, size
     cdef public int depth
     cdef public list output
-    cdef long long most, between
+    cdef long long steps_max, check_interval
 
-    def __init__(self, long long most, long long between):
-        self.most, self.between = most, between
+    def __init__(self, long long steps_max, long long check_interval):
+        self.steps_max, self.check_interval = steps_max, check_interval
 
     def enter(self, list output not None):
         outer = None
         if self.output is None:
-            self.left = self.between
-            self.rest = self.most - self.between
+            self.until_check = self.check_interval
+            self.in_reserve = self.steps_max - self.check_interval
             self.depth = 0
         else:
-            outer = self.output, self.counted, self.size, self.depth
-        self.output, self.counted, self.size = output, 0, 0
+            outer = self.output, self.parts_counted, self.size, self.depth
+        self.output, self.parts_counted, self.size = output, 0, 0
         return outer
 
     def leave(self, outer):
         self.output = None
         if outer is not None:
-            self.output, self.counted, self.size, self.depth = outer
+            self.output, self.parts_counted, self.size, self.depth = outer
 
 
 @cython.final
@@ -72,53 +72,53 @@ cdef class RenderRun:
 
 @cython.final
 cdef class FunctionCallSite:
-    cdef RenderBudget steps
-    cdef object function, look, failure
+    cdef RenderBudget budget
+    cdef object function, check_limits, failure
     cdef long long cost, rate
     cdef bint shows
 
     def __init__(
-        self, RenderBudget steps not None, function, look, failure, long long cost, long long rate, bint shows
+        self, RenderBudget budget not None, function, check_limits, failure, long long cost, long long rate, bint shows
     ):
-        self.steps = steps
+        self.budget = budget
         self.function = function
-        self.look = look
+        self.check_limits = check_limits
         self.failure = failure
         self.cost = cost
         self.rate = rate
         self.shows = shows
 
     def __call__(self, *arguments):
-        cdef RenderBudget steps = self.steps
+        cdef RenderBudget budget = self.budget
         cdef long long weight = 0
         for argument in arguments:
             weight += weight_of(argument)
-        steps.left -= self.cost + weight * self.rate
-        if steps.left < 0:
-            self.look()
+        budget.until_check -= self.cost + weight * self.rate
+        if budget.until_check < 0:
+            self.check_limits()
         try:
             result = self.function(*arguments)
         except Exception as error:
             raise self.failure(error) from None
         if isinstance(result, (str, list)):
-            steps.left -= weight_of(result)
+            budget.until_check -= weight_of(result)
             if self.shows and len(result) >= CHARACTERS_PER_STEP:
                 if any([has_parts(argument) for argument in arguments]):
-                    steps.left -= len(result) * STEPS_PER_PART
+                    budget.until_check -= len(result) * STEPS_PER_PART
         return result
 
 
 @cython.final
 cdef class TemplateCallSite:
-    cdef RenderBudget steps
-    cdef object name, missing, look, too_deep
+    cdef RenderBudget budget
+    cdef object name, missing, check_limits, too_deep
     cdef int depth_max
 
-    def __init__(self, RenderBudget steps not None, name, missing, look, too_deep, int depth_max):
-        self.steps = steps
+    def __init__(self, RenderBudget budget not None, name, missing, check_limits, too_deep, int depth_max):
+        self.budget = budget
         self.name = name
         self.missing = missing
-        self.look = look
+        self.check_limits = check_limits
         self.too_deep = too_deep
         self.depth_max = depth_max
 
@@ -126,27 +126,27 @@ cdef class TemplateCallSite:
         definition = run.definitions.get(self.name)
         if definition is None:
             self.missing()
-        if self.steps.depth >= self.depth_max:
+        if self.budget.depth >= self.depth_max:
             self.too_deep()
         return definition
 
     def __call__(self, RenderRun run not None, dot):
-        cdef RenderBudget steps = self.steps
-        cdef long long varied = steps.varied
+        cdef RenderBudget budget = self.budget
+        cdef long long varying_uses = budget.varying_uses
         cdef list output = run.output
         cdef Py_ssize_t start = len(output)
         cdef bint is_whole = dot is run.dot
         definition = self.check(run)
-        steps.left -= ENTRY
-        if steps.left < 0:
-            self.look()
+        budget.until_check -= ENTRY
+        if budget.until_check < 0:
+            self.check_limits()
         if is_whole and definition.mark is run.mark:
-            output.append(definition.said)
+            output.append(definition.cached_output)
             return
-        steps.depth += 1
+        budget.depth += 1
         definition[type(dot)](run, dot)
-        steps.depth -= 1
-        if is_whole and steps.varied == varied:
-            said = "".join(output[start:])
-            if len(said) <= KEPT_MAX:
-                definition.mark, definition.said = run.mark, said
+        budget.depth -= 1
+        if is_whole and budget.varying_uses == varying_uses:
+            cached_output = "".join(output[start:])
+            if len(cached_output) <= KEPT_MAX:
+                definition.mark, definition.cached_output = run.mark, cached_output

@@ -31,7 +31,7 @@ cdef extern from *:
     Py_UCS4 PyUnicode_READ(int kind, void* data, Py_ssize_t index) nogil
     void PyUnicode_WRITE(int kind, void* data, Py_ssize_t index, Py_UCS4 value) nogil
     Py_UCS4 PyUnicode_MAX_CHAR_VALUE(object text)
-    str PyUnicode_New(Py_ssize_t size, Py_UCS4 most)
+    str PyUnicode_New(Py_ssize_t size, Py_UCS4 char_max)
 
 
 cdef str as_html(str text):
@@ -85,44 +85,44 @@ cdef str as_start_of_url(str text):
     return None
 
 
-ctypedef str (*Way)(str text)
+ctypedef str (*Escape)(str text)
 
 
 @cython.final
 cdef class Escaper:
-    cdef Way way
-    cdef object rest
+    cdef Escape escape
+    cdef object fallback
 
-    def __init__(self, str way not None, rest not None):
-        if way == "html":
-            self.way = as_html
-        elif way == "url":
-            self.way = as_url
+    def __init__(self, str context not None, fallback not None):
+        if context == "html":
+            self.escape = as_html
+        elif context == "url":
+            self.escape = as_url
         else:
-            self.way = as_start_of_url
-        self.rest = rest
+            self.escape = as_start_of_url
+        self.fallback = fallback
 
     def __call__(self, *values):
         cdef str escaped
         if len(values) == 1:
             value = values[0]
             if type(value) is str:
-                escaped = self.way(<str>value)
+                escaped = self.escape(<str>value)
             else:
                 escaped = str(value) if type(value) is int else None
             if escaped is not None:
                 return escaped
-        return self.rest(*values)
+        return self.fallback(*values)
 
 
 def html_escaped(str text not None):
     return as_html(text)
 
 
-def joined(str separator not None, items not None, Py_ssize_t most):
+def joined(str separator not None, items not None, Py_ssize_t length_max):
     cdef Py_ssize_t size = 0
     for text in items:
         size += len(text) + len(separator)
-        if size - len(separator) > most:
+        if size - len(separator) > length_max:
             return None
     return PyUnicode_Join(separator, items)

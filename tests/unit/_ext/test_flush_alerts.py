@@ -88,14 +88,14 @@ def test_a_snapshot_has_what_the_plain_twin_has(count: int) -> None:
                 right.resolved,
             ), SEED
             actual, expected = mine.json(), right.json()
-            while not actual.go_on(rng.choice((1, 1000))):
+            while not actual.advance(rng.choice((1, 1000))):
                 pass
             assert actual.alerts == expected.alerts, SEED
             assert actual.common_labels == expected.common_labels, SEED
             assert actual.common_annotations == expected.common_annotations, SEED
             assert mine.common() == right.common(), SEED
             made, twins = mine.convert(lambda *parts: parts), right.convert(lambda *parts: parts)
-            while not made.go_on(rng.choice((1, 7))):
+            while not made.advance(rng.choice((1, 7))):
                 pass
             assert made.objects == twins.objects, SEED
             assert made.common_labels == twins.common_labels, SEED
@@ -120,7 +120,7 @@ def test_what_alerts_have_in_common_an_absent_annotation_is_as_good_as_an_empty_
         alert(i="2", annotations={"b": "1", "c": "2"}),
     )
     actual = flushed_alerts(*alerts).json()
-    assert actual.go_on(1 << 20)
+    assert actual.advance(1 << 20)
     assert json.loads(actual.common_annotations) == {"a": "", "b": "1"}
     assert json.loads(actual.common_labels) == {}
 
@@ -139,7 +139,7 @@ def test_a_snapshot_stays_as_it_was_when_its_alerts_are_posted_anew_or_forgotten
     (one,) = seen
     assert (one.labels, one.annotations, one.ends_at) == (before.labels, before.annotations, ZERO)
     actual = seen.json()
-    assert actual.go_on(1)
+    assert actual.advance(1)
     (written,) = json.loads(b"[" + actual.alerts + b"]")
     assert (written["status"], written["annotations"]) == ("firing", {"summary": "before"})
 

@@ -62,6 +62,12 @@ class Pairs:
         self.silences_version = self.rules_version = 1
         self.silences_everywhere = self.rules_everywhere = False
 
+    def refresh_silences(self) -> int:
+        return self.silences_version
+
+    def refresh_rules(self) -> int:
+        return self.rules_version
+
     def change(self, rng: random.Random) -> None:
         pair = (rng.choice(NAMES), rng.choice(VALUES))
         chosen, mark = rng.choice(((self.silenced, SILENCE_ANCHOR), (self.inhibited, TARGET_ANCHOR)))
