@@ -105,7 +105,7 @@ async def _(node: RunningNode, most: int) -> None:
     assert [(await wire.answer()).status for wire in (announced, chunked)] == [413, 413]
 
 
-@holds("bodies that are held at one time, all connections together")
+@holds("all request bodies in memory at once")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     sixteenth = post_head(f"Content-Length: {most // 16 + 1}") + bytes(most // 16)
@@ -115,7 +115,7 @@ async def _(node: RunningNode, most: int) -> None:
     assert (await (await node.connect(post_head("Content-Length: 2") + b"[")).answer()).status == 503
 
 
-@holds("alerts of a body, labels or annotations of an alert")
+@holds("alerts per request; labels or annotations per alert")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     pairs = {f"a{number}": "b" for number in range(most + 1)}
@@ -126,7 +126,7 @@ async def _(node: RunningNode, most: int) -> None:
     assert (await node.ask("POST", "/api/v2/alerts", [alert] * most)).status == 200
 
 
-@holds("a silence")
+@holds("size of a silence")
 async def _(node: RunningNode, matchers: int, size: int) -> None:
     await node.start()
     await flips(lambda count: silence(node, *((f"a{number}", "b") for number in range(count))), matchers, 400)
@@ -134,20 +134,20 @@ async def _(node: RunningNode, matchers: int, size: int) -> None:
     assert (await silence(node, ("a", "b"), comment="x" * (size - 1000))).status == 200
 
 
-@holds("commas and brackets in another body than that of alerts")
+@holds("commas and brackets in a JSON body, except posted alerts")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     await flips(lambda count: node.ask("POST", "/api/v2/silences", {"comment": "," * (count - 1)}), most, 400)
 
 
-@holds("body for an acknowledgement or a series")
+@holds("body of a request to acknowledge, or to skip or finish a maintenance window")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     for path in ("acknowledgements?filter=a=b", "series/skip", "series/finish"):
         await flips(lambda size, path=path: node.ask("POST", f"/api/v2/{path}", b"{}".ljust(size)), most, 413)
 
 
-@holds("length of an acknowledgement's author and comment, times its alerts")
+@holds("acknowledgement: length of author and comment, times the number of alerts")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     await node.fire(*({"a": "b", "number": str(number)} for number in range(200)))
@@ -174,7 +174,7 @@ async def _(node: RunningNode, most: int) -> None:
     await flips(lambda size: node.ask("GET", "/".ljust(size, "x") + "?a=b"), most, 414)
 
 
-@holds("headers whose names begin with `Accept`")
+@holds("`Accept*` headers")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     headers = lambda size: ["Accept: */*", "Accept-Encoding: " + "," * (size - 3)]  # noqa: E731
@@ -193,7 +193,7 @@ def ask_with(node: RunningNode, route: str, query: str) -> Awaitable[Answer]:
     return node.ask(method, f"{path}?{query}", {"createdBy": "me"} if method == "POST" else None)
 
 
-@holds("matchers of `filter`, also those in braces")
+@holds("matchers in `filter`, including those in braces")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     for route in (*ON_ALERTS, "GET /api/v2/silences", "GET /api/v2/routes"):
@@ -207,9 +207,7 @@ async def _(node: RunningNode, most: int) -> None:
     await flips(lambda count: node.ask("GET", f"/api/v2/alerts?filter={in_braces(count)}"), most, 400)
 
 
-@holds(
-    "matchers of `filter` times the node's alerts, in lists of alerts, explain, the history and acknowledgements"
-)
+@holds("matchers in `filter`, times the alerts on the node")
 async def _(node: RunningNode, product: int, always: int) -> None:
     await node.start()
     for most, routes in ((4 * always, ON_ALERTS), (always, ON_ALERTS[:1])):
@@ -225,7 +223,7 @@ async def _(node: RunningNode, product: int, always: int) -> None:
     assert (await node.ask("GET", f"/api/v2/silences?{filters(4 * always)}")).status == 200
 
 
-@holds("explained alerts with silences of their own, times the alerts of their groups")
+@holds("explain: individually silenced alerts, times the size of their groups")
 async def _(node: RunningNode, product: int) -> None:
     await node.start(
         "route: {receiver: r, group_wait: 1h}\nreceivers: [{name: r, webhook_configs: [{url: 'http://127.0.0.1/'}]}]"
@@ -249,7 +247,7 @@ async def _(node: RunningNode, product: int) -> None:
     assert await explained() == (1 + 10, 90)
 
 
-@holds("with `at`, explained alerts times their routes and silences")
+@holds("explain with `at`: alerts, times their routes and silences")
 async def _(node: RunningNode, product: int) -> None:
     await node.start(
         "route: {receiver: r, group_wait: 1h}\nreceivers: [{name: r, webhook_configs: [{url: 'http://127.0.0.1/'}]}]"
@@ -265,7 +263,7 @@ async def _(node: RunningNode, product: int) -> None:
     assert (len(later["alerts"]), later["total"]) == (7, 20)
 
 
-@holds("matchers of `receiver_matchers`")
+@holds("matchers in `receiver_matchers`")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     for route in ("GET /api/v2/receivers", "GET /api/v2/alerts"):
@@ -274,14 +272,14 @@ async def _(node: RunningNode, most: int) -> None:
         )
 
 
-@holds("groups times alerts on a page of the summary")
+@holds("summary of groups: `limit` times `alerts`")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     summary = "/api/v2/alerts/groups/summary?limit=10&alerts="
     await flips(lambda count: node.ask("GET", f"{summary}{count}"), most // 10, 400)
 
 
-@holds("requests that are sent without waiting for answers")
+@holds("HTTP pipelining")
 async def _(node: RunningNode, at_a_time: int) -> None:
     health = Mock(wraps=management.health)
     node.patch.setattr(management, "health", health)
@@ -297,7 +295,7 @@ async def _(node: RunningNode, at_a_time: int) -> None:
     await sending
 
 
-@holds("time for request line and headers")
+@holds("timeout for request line and headers")
 async def _(node: RunningNode, seconds: int) -> None:
     await node.start()
     wire = await node.connect(HEALTHY[:-2])
@@ -305,7 +303,7 @@ async def _(node: RunningNode, seconds: int) -> None:
     assert (await wire.answer()).status == 408
 
 
-@holds("time for a body")
+@holds("timeout for a request body")
 async def _(node: RunningNode, seconds: int, per_second: int) -> None:
     await node.start()
     wire = await node.connect(post_head("Content-Length: 10000000") + bytes(20 * per_second))
@@ -313,7 +311,7 @@ async def _(node: RunningNode, seconds: int, per_second: int) -> None:
     assert (await wire.answer()).status == 408
 
 
-@holds("connection without a request")
+@holds("idle timeout")
 async def _(node: RunningNode, seconds: int, crowded_s: int, crowd: int) -> None:
     allow_files(node, 2 * crowd)
     await node.start()
@@ -322,7 +320,7 @@ async def _(node: RunningNode, seconds: int, crowded_s: int, crowd: int) -> None
     await node.happens_after(crowded_s, lambda: any(wire.has_ended() for wire in wires), CHECK_INTERVAL_S + 1)
 
 
-@holds("pause after which a connection gets only one more answer")
+@holds("idle time that ends keep-alive")
 async def _(node: RunningNode, seconds: int) -> None:
     await node.start()
     early, late = await node.connect(), await node.connect()
@@ -334,7 +332,7 @@ async def _(node: RunningNode, seconds: int) -> None:
     assert not early.is_closed
 
 
-@holds("a regular expression of a matcher, filter or receiver")
+@holds("size of a regular expression in a matcher, filter or receiver")
 async def _(node: RunningNode, steps: int, of_example: int, of_request: int, _parts_in_go: int) -> None:
     await node.start()
     large, too_large = ("(abc){1000}" * int(steps / of_example * share) for share in (0.999, 1.001))
@@ -350,7 +348,7 @@ async def _(node: RunningNode, steps: int, of_example: int, of_request: int, _pa
     assert "alertmanager.yml:3" in (await node.reload(route)).text
 
 
-@holds("a value that a regular expression is searched in")
+@holds("work to match one label value")
 async def _(node: RunningNode, steps: int) -> None:
     lower(node, regex, "STEPS_MAX", steps, 10_000_000)
     await node.start()
@@ -368,16 +366,14 @@ async def fire_what_a_silence_is_searched_for(node: RunningNode) -> None:
     await node.fire({"message": f"{LONG}was closed7"})
 
 
-@holds(
-    "time that a flush waits for such a search, to learn whether a silence or another alert mutes its alerts"
-)
+@holds("time a notification waits for a slow silence or inhibition rule")
 async def _(node: RunningNode, seconds: int) -> None:
     hook = await start_with_hook(node)
     await fire_what_a_silence_is_searched_for(node)
     await node.happens_after(seconds, lambda: hook.requests)
 
 
-@holds("time that a list of alerts waits for the same")
+@holds("time a list of alerts waits for a slow silence or inhibition rule")
 async def _(node: RunningNode, seconds: int) -> None:
     await node.start()
     await fire_what_a_silence_is_searched_for(node)
@@ -385,7 +381,7 @@ async def _(node: RunningNode, seconds: int) -> None:
     await node.happens_after(seconds, lambda: b'"state":"unprocessed"' in wire.read())
 
 
-@holds("client that does not read its answer")
+@holds("write timeout")
 async def _(node: RunningNode, seconds: int) -> None:
     await node.start()
     await unread_answer(node)
@@ -395,7 +391,7 @@ async def _(node: RunningNode, seconds: int) -> None:
         assert f'alertmanager_http_requests_in_flight{{method="get"}} {in_flight}\n' in metrics
 
 
-@holds("GETs that are answered at one time")
+@holds("concurrent GET requests")
 async def _(node: RunningNode, waiting: int, seconds: int) -> None:
     allow_files(node, 2 * waiting)
     await node.start(web_get_concurrency=1)
@@ -408,7 +404,7 @@ async def _(node: RunningNode, waiting: int, seconds: int) -> None:
     assert {(await wire.answer()).status for wire in wires} == {503}
 
 
-@holds("time for an answer of the node")
+@holds("timeout for handling a request")
 async def _(node: RunningNode) -> None:
     await node.start(web_timeout_s=3.0)
     streamed = await unread_answer(node)
@@ -446,18 +442,18 @@ async def refuses_last(node: RunningNode, *messages: bytes) -> None:
     await until(lambda: REFUSED in node.warnings(), "the message is not refused")
 
 
-@holds("a state")
+@holds("size of a state")
 async def _(node: RunningNode, most: int) -> None:
     compressed = b"\x09" + encode_body(9, {"Buf": lzw.compress(state_head(most + 1))})
     await refuses_last(node, state_head(most), compressed)
 
 
-@holds("one silence or entry of the log")
+@holds("one silence or notification log entry")
 async def _(node: RunningNode, most: int) -> None:
     await refuses_last(node, *(b"\x08" + encode_body(8, {"UserMsgLen": size}) for size in (most, most + 1)))
 
 
-@holds("received bytes of all connections together")
+@holds("receive buffers of all connections")
 async def _(node: RunningNode, most: int) -> None:
     head = state_head(most // 8)
     await refuses_last(node, *[head.ljust(most // 8, b"\0")] * 8, head)
@@ -537,7 +533,7 @@ async def is_failing(node: RunningNode) -> bool:
     return bool(receiver["integrations"][0].get("lastNotifyAttemptError"))
 
 
-@holds("time to look up a host")
+@holds("DNS timeout")
 async def _(node: RunningNode, seconds: int, at_a_time: int) -> None:
     asked, may_end, look_up = set(), threading.Event(), socket.getaddrinfo
 
@@ -564,7 +560,7 @@ async def _(node: RunningNode, seconds: int, at_a_time: int) -> None:
     assert len(asked) == at_a_time
 
 
-@holds("time to connect, then to begin TLS")
+@holds("connect timeout, TLS handshake timeout")
 async def _(node: RunningNode, connect_s: int, tls_s: int) -> None:
     full = node.stack.enter_context(socket.create_server(("127.0.0.1", 0), backlog=0))
     await node.connect(port=full.getsockname()[1])  # The system ignores further callers of a full backlog.
@@ -578,7 +574,7 @@ async def _(node: RunningNode, connect_s: int, tls_s: int) -> None:
     await gives_up_after(node, silent, tls_s)
 
 
-@holds("time for a proxy to connect to the server")
+@holds("proxy connect timeout")
 async def _(node: RunningNode, seconds: int) -> None:
     proxy = Hook(lambda _path: b"")
     port = await proxy.listen(node)
@@ -588,7 +584,7 @@ async def _(node: RunningNode, seconds: int) -> None:
     assert proxy.requests[0][0] == f"127.0.0.1:{port}"
 
 
-@holds("time for an answer")
+@holds("response timeout")
 async def _(node: RunningNode, least_s: int) -> None:
     await node.start()
     for interval, timeout, seconds in (
@@ -603,7 +599,7 @@ async def _(node: RunningNode, least_s: int) -> None:
         await gives_up_after(node, hook, seconds)
 
 
-@holds("what was sent and not confirmed by the other side's system")
+@holds("timeout for unacknowledged TCP data")
 async def _(node: RunningNode, seconds: int) -> None:
     """The system keeps this limit by its own time, so the check reads what the node has told it."""
     hook = await start_with_hook(node)
@@ -612,7 +608,7 @@ async def _(node: RunningNode, seconds: int) -> None:
     assert node.option_of_socket(hook.callers[0].address, socket.TCP_USER_TIMEOUT) == seconds * 1000
 
 
-@holds("an answer")
+@holds("response size")
 async def _(node: RunningNode, head_bytes: int, body_bytes: int, body_s: int) -> None:
     endless = b"HTTP/1.1 200 OK\r\nContent-Length: 100000000\r\n\r\n"
     hook = await start_with_hook(node, lambda _path: endless + bytes(body_bytes - 1))
@@ -665,7 +661,7 @@ async def _(node: RunningNode, seconds: int, most: int, probe_s: int) -> None:
     assert all(caller.is_closed for caller in idle)
 
 
-@holds("connections to mail servers that wait for another mail")
+@holds("idle SMTP connections")
 async def _(node: RunningNode, seconds: int, most: int) -> None:
     servers = [await node.stack.enter_async_context(mail_server()) for _ in range(most + 1)]
     mail = {"to": "a@example.org", "from": "b@example.org", "require_tls": False, "html": "", "text": "x"}
@@ -702,20 +698,20 @@ async def renders_up_to(
     assert said in await error_of(node, template(most + step))
 
 
-@holds("work of one rendering, with the route labels that it asks for")
+@holds("work of one rendering, including its route labels")
 async def _(node: RunningNode, steps: int, *_seconds: int) -> None:
     await node.start()
     await renders_up_to(node, "{{range %d}}{{end}}".__mod__, steps // 100, f"more than {steps} steps", steps)
 
 
-@holds("text that is rendered")
+@holds("output of a template")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     template = '{{$x := printf "%%1000s" ""}}{{range %d}}{{$x}}{{end}}'
     await renders_up_to(node, template.__mod__, most // 1000, f"longer than {most} characters")
 
 
-@holds("text that one function makes")
+@holds("output of one function")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     template = '{{printf "%%1000000s%%%ds" "" "" | len}}'
@@ -729,7 +725,7 @@ async def _(node: RunningNode, most: int) -> None:
     await renders_up_to(node, lambda depth: template % ("x" * (depth - 1)), most, str(most))
 
 
-@holds("source of a file or field")
+@holds("size of a template file or field")
 async def _(node: RunningNode, chars: int, words: int) -> None:
     await node.start()
     await renders_up_to(
@@ -766,14 +762,14 @@ async def _(node: RunningNode, most: int) -> None:
     )
 
 
-@holds("nested lists, maps and structs that are printed")
+@holds("depth of printed lists, maps and structs")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     template = "{{$l := 1}}{{range %d}}{{$l = list $l}}{{end}}{{$l}}"
     await renders_up_to(node, template.__mod__, most, f"at most {most} levels")
 
 
-@holds("a regular expression")
+@holds("length of a regular expression")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     await renders_up_to(
@@ -781,7 +777,7 @@ async def _(node: RunningNode, most: int) -> None:
     )
 
 
-@holds("an error's text")
+@holds("length of an error message")
 async def _(node: RunningNode, most: int) -> None:
     await node.start()
     (node.folder / "long.tmpl").write_text("{{%s}}" % ("q" * 2 * most))
