@@ -35,4 +35,5 @@ class Msteamsv2Config(HttpIntegration):
         own_http = self.http_config
         if own_http is None or own_http.proxy_url is not None:
             return with_http(self, cursor)
-        return replace(self, http_config=replace(own_http, proxy_url=global_of(cursor).http_config.proxy_url))
+        with_proxy = replace(own_http, proxy_url=global_of(cursor).http_config.proxy_url)
+        return with_http(replace(self, http_config=with_proxy), cursor)

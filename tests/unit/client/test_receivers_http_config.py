@@ -26,6 +26,7 @@ from amfast.client.proxies import is_direct, proxy_for
 from amfast.client.sockets import dial
 from amfast.config.http import JWT_GRANT, HttpConfig
 from amfast.config.load import loads
+from amfast.config.receivers import BUILT
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.tls import TlsConfig
 from amfast.daemon.loop_clock import LoopClock
@@ -33,6 +34,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.notification import NotifyError
 from amfast.receivers.payload import check_status
 from tests.support.certificates import Authority
+from tests.support.every_kind import entry
 from tests.support.recording_server import RecordingServer
 from tests.support.waiting import PATIENCE_S
 
@@ -523,3 +525,12 @@ def test_a_reference_to_a_secret_manager_is_reported_with_its_place(text: str, s
     (line,) = whole.unsupported
     where = "receivers[0].webhook_configs[0].http_config"
     assert line.endswith(f"{where}: {shown} names something in a secret manager, and there is none")
+
+
+@pytest.mark.parametrize("kind", [kind for kind in BUILT if kind != "email"])
+def test_every_kind_of_receiver_refuses_a_reference_to_a_secret_manager(kind: str) -> None:
+    keys = entry(kind, 1, "").partition(", http_config")[0].replace(", alert_source_token: t", "")
+    keys += ", http_config: {authorization: {credentials_ref: vault}}"
+    text = f"route: {{receiver: r}}\nreceivers: [{{name: r, {kind}_configs: [{{{keys}}}]}}]"
+    (line,) = loads(text, "am.yml").unsupported
+    assert "http_config: credentials_ref names something in a secret manager" in line
