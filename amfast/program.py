@@ -35,7 +35,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     except grammar.TextAsked as text_asked:
         return _print(text_asked.text)
     except grammar.UsageError as error:
-        advice = "" if str(error).endswith("?") else ", try --help"
+        advice = "" if error.has_suggestion else ", try --help"
         print(f"{program.name}: error: {error}{advice}", file=sys.stderr)  # noqa: T201 - a command line's answer
         return 1
     if options.config_example:

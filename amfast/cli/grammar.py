@@ -46,6 +46,10 @@ _HIDDEN["-h"] = _HIDDEN["help"]
 class UsageError(AmfastError):
     """Arguments that cannot be understood."""
 
+    def __init__(self, text: str, suggestion: str = "") -> None:
+        super().__init__(text + suggestion)
+        self.has_suggestion = bool(suggestion)
+
 
 class MissingValueError(UsageError):
     """The last flag needs a value."""
@@ -221,7 +225,7 @@ class _Line:
                 self.doubt = f"{quote(name)} is no command of {quote(parent.name)}{meant}"
             self._choose(name)
         elif parent.commands:
-            raise UsageError(f"expected command but got {quote(name)}{_command_like(name, parent)}")
+            raise UsageError(f"expected command but got {quote(name)}", _command_like(name, parent))
         else:
             self._take_word(name)
 
@@ -247,7 +251,7 @@ class _Line:
         if flag is None:
             if self._enter_default():
                 return self._flag_and_value(token, tokens)
-            raise UsageError(f"unknown {token.kind} flag {token.shown}{_flag_like(token, self.path)}")
+            raise UsageError(f"unknown {token.kind} flag {token.shown}", _flag_like(token, self.path))
         if flag.kind != "switch":
             value = _value(flag, token, tokens)
         return flag.name, value

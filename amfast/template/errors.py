@@ -18,11 +18,28 @@ class TemplateError(AmfastError):
 
     written = ""
     """This is the output that was rendered before the error."""
+    source_name = ""
+    """This is the name of the file. It is empty for a text of the configuration."""
+    line: int | None = None
+    column: int | None = None
+    """Only an error of execution has a column."""
+    unknown_function = ""
 
     def __init__(self, text: str) -> None:
         if len(text) > _SHOWN_MAX:
             text = f"{text[: _SHOWN_MAX // 2]} … {text[-_SHOWN_MAX // 2 :]}"
         super().__init__(text)
+        self.reason = text
+        """For an error of parsing, this is the message without its location."""
+
+
+def parse_error(source_name: str, reason: str, line: int | None = None) -> TemplateError:
+    """Return the error for a source that cannot be parsed."""
+    prefix = f"template: {source_name}: " if line is None else f"template: {source_name}:{line}: "
+    error = TemplateError(prefix + reason)
+    error.source_name, error.line = source_name, line
+    error.reason = error.reason[len(prefix) :]  # It is cut as the whole message is.
+    return error
 
 
 def at(tree: nodes.Tree, node: nodes.Node, message: str) -> TemplateError:
@@ -32,4 +49,8 @@ def at(tree: nodes.Tree, node: nodes.Node, message: str) -> TemplateError:
     line = before.count("\n") + 1
     column = len(quoting.bytes_of(before[start:]))
     location = f"{tree.parse_name}:{line}:{column}"
-    return TemplateError(f"template: {location}: executing {quoting.quote(tree.name)} at <{node}>: {message}")
+    error = TemplateError(
+        f"template: {location}: executing {quoting.quote(tree.name)} at <{node}>: {message}"
+    )
+    error.source_name, error.line, error.column = tree.parse_name, line, column
+    return error

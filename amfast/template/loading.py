@@ -68,5 +68,5 @@ def _problems(files: Iterable[_File]) -> Iterator[str]:
         try:
             check(file.name, file.text)
         except TemplateError as error:
-            reason = str(error).removeprefix(f"template: {file.name}:")
-            yield f"{file.path}:{reason}{near_function(reason)}"
+            location = file.path if error.line is None else f"{file.path}:{error.line}"
+            yield f"{location}: {error.reason}{near_function(error)}"

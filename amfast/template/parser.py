@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Final, NoReturn
 
 from amfast.template import nodes
-from amfast.template.errors import TemplateError
+from amfast.template.errors import parse_error
 from amfast.template.lexer import Token, TokenKind, tokens
 from amfast.template.nodes import ListNode, Node, PipeNode, Tree
 from amfast.template.numbers import character, number
@@ -49,11 +49,11 @@ def parse(name: str, text: str, functions: Container[str]) -> dict[str, Tree]:
     Only ``functions`` may be called. Raises TemplateError.
     """
     if len(text) > SOURCE_MAX:
-        raise TemplateError(f"template: {name}: longer than {SOURCE_MAX} characters")
+        raise parse_error(name, f"longer than {SOURCE_MAX} characters")
     try:
         return _Parser(name, text, functions).run()
     except RecursionError:
-        raise TemplateError(f"template: {name}: nested too deeply") from None
+        raise parse_error(name, "nested too deeply") from None
 
 
 def is_empty(listing: ListNode) -> bool:
@@ -143,9 +143,11 @@ class _Parser:
 
     # Errors.
 
-    def _fail(self, message: str) -> NoReturn:
+    def _fail(self, message: str, unknown_function: str = "") -> NoReturn:
         line = self._seen[-1].line if self._seen else 0
-        raise TemplateError(f"template: {self._name}:{line}: {message}")
+        error = parse_error(self._name, message, line)
+        error.unknown_function = unknown_function
+        raise error
 
     def _unexpected(self, token: Token, context: str) -> NoReturn:
         if token.kind is not TokenKind.ERROR:
@@ -405,7 +407,7 @@ class _Parser:
         match kind:
             case TokenKind.IDENTIFIER:
                 if text not in self._functions:
-                    self._fail(f"function {quote(text)} not defined")
+                    self._fail(f"function {quote(text)} not defined", unknown_function=text)
                 return nodes.IdentifierNode(position, text)
             case TokenKind.DOT:
                 return nodes.DotNode(position)

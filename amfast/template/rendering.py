@@ -23,8 +23,6 @@ NESTED_MAX: Final = 16
 
 
 _ERROR_CHARS_MAX: Final = 1000
-_LOCATION: Final = re.compile(r"template: :(\d+):(?:(\d+):)?")
-_UNKNOWN: Final = re.compile(r'function "(\w+)" not defined')
 _QUOTED: Final = r"""
     (?P<harmless>
         (?<=function\ )"\w{1,30}" | (?<=variable\ )"\$\w{0,30}" | (?<=unexpected\ )"[^\w\\"]{1,2}" |
@@ -49,9 +47,8 @@ def brief(error: TemplateError) -> str:
 
 def discreet(error: TemplateError) -> str:
     """Return the error of a secret template without quoting the template."""
-    location = _LOCATION.match(str(error))
-    if location and location[2]:
-        return f"the template cannot be rendered (line {location[1]}, column {location[2]})"
+    if error.column is not None and not error.source_name:
+        return f"the template cannot be rendered (line {error.line}, column {error.column})"
     return "the template cannot be rendered"
 
 
@@ -173,15 +170,19 @@ def problem(text: str) -> str | None:
     try:
         check("", text)
     except TemplateError as error:
-        line, _, reason = str(error).removeprefix("template: :").partition(": ")
-        where = f" (line {line} of the text)" if "\n" in text else ""
+        where = f" (line {error.line} of the text)" if error.line is not None and "\n" in text else ""
         shown = re.sub(
-            _QUOTED, lambda part: _harmless(part["harmless"] or "", text) or "…", reason, flags=re.VERBOSE
+            _QUOTED,
+            lambda part: _harmless(part["harmless"] or "", text) or "…",
+            error.reason,
+            flags=re.VERBOSE,
         )
         shown = shown.replace("unexpected EOF", "{{end}} is missing").replace(
             "started at :", "started in line "
         )
-        return f"the template cannot be parsed: {shown}{near_function(shown)}{where}"
+        # A suggestion would give away a name that was hidden.
+        suggestion = near_function(error) if quoting.quote(error.unknown_function) in shown else ""
+        return f"the template cannot be parsed: {shown}{suggestion}{where}"
     return None
 
 
@@ -191,15 +192,15 @@ def _harmless(part: str, text: str) -> str:
     return part if is_safe else ""
 
 
-def near_function(reason: str) -> str:
+def near_function(error: TemplateError) -> str:
     """Return ``, did you mean "toUpper"?`` for an error about an unknown function, if another does its job."""
-    unknown = _UNKNOWN.search(reason)
-    if unknown is None:
+    unknown = error.unknown_function
+    if not unknown:
         return ""
-    if unknown[1] in _INSTEAD:
-        return f", write {_INSTEAD[unknown[1]]}"
+    if unknown in _INSTEAD:
+        return f", write {_INSTEAD[unknown]}"
     spellings = {name.lower(): name for name in (*builtin.BUILTINS, *_functions(lambda: gotime.ZERO, str))}
-    near = difflib.get_close_matches(unknown[1].lower(), spellings, n=1, cutoff=_NEAR)
+    near = difflib.get_close_matches(unknown.lower(), spellings, n=1, cutoff=_NEAR)
     return f', did you mean "{spellings[near[0]]}"?' if near else ""
 
 

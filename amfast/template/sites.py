@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from copy import copy
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, Final, NoReturn
@@ -62,7 +63,7 @@ def failing(error: TemplateError) -> Callable[[], NoReturn]:
     """Return a function that raises the error."""
 
     def fail() -> NoReturn:
-        raise TemplateError(str(error))
+        raise copy(error)
 
     return fail
 

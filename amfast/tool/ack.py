@@ -91,6 +91,8 @@ def explained(matchers: Sequence[str], receiver: str, call: Call) -> Iterator[No
     except ApiError as error:
         if error.status == _NOT_CONFIRMED:
             raise AmfastError(str(error).replace("confirm=true", "--confirm")) from None
+        # A node answers 404 for muted alerts, for no alerts, and, if it is older or Alertmanager, for the path itself.
+        # Only the text of its answer tells these apart.
         if error.status != _NOT_FOUND or "is active" in str(error):
             raise
         if "was not found" in str(error):

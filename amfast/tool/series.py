@@ -176,6 +176,7 @@ def _change(action: str, done: str, any_id: str, call: Call) -> str:
     try:
         answer = call.api.post(f"/series/{action}", {"id": any_id})
     except ApiError as error:
+        # Alertmanager and older nodes answer 404 for the path. Only the text tells that from an unknown series.
         if error.status == _NOT_FOUND and "no series" not in str(error):
             raise AmfastError(
                 f"this node cannot {action} a window: ask an amfast node of this version"
