@@ -21,13 +21,10 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log_keys import (
-    Key,
-    LogKey,
     key_of_corrections,
     key_of_partial,
     key_of_readings,
     key_of_recoveries,
-    log_key,
 )
 from amfast.notify.metrics import NotifyCounts
 from amfast.notify.nflog import NotificationLog
@@ -167,9 +164,7 @@ class DryRun:
         self._now_ns = clock.now_ns()
         self._clock = ShiftedClock(clock, self._now_ns)
         self._integrations = [_DryIntegration(delivery.integration) for delivery in pipeline.deliveries]
-        keys: list[Key] = [
-            key_of(group.key, group.rows.receiver, integration) for integration in self._integrations
-        ]
+        keys = [delivery.key_of(group.key, group.rows.receiver) for delivery in pipeline.deliveries]
         if pipeline.fallback is not None:
             keys += [
                 delivery.key_of(group.key, group.rows.receiver) for delivery in pipeline.fallback.deliveries
@@ -281,8 +276,3 @@ def _without(alerts: Alerts, is_omitted: Callable[[int], bool]) -> Alerts:
 def stop_watching_peers(context: DeliveryContext) -> None:
     """End the cycle of references between a context's outbox and its copy of the log, which no peer writes to."""
     context.nflog.peer_watchers.clear()
-
-
-def key_of(group_key: str, receiver: str, integration: Integration) -> LogKey:
-    """The key of a group and an integration in the notification log."""
-    return LogKey(*log_key(group_key, receiver, integration.kind, integration.index))

@@ -34,7 +34,6 @@ from amfast.explain.alert_facts import (
     was_only_attempted,
     would_be_recorded,
 )
-from amfast.explain.dry_run import key_of
 from amfast.explain.evidence import Evidence, Inquiry
 from amfast.explain.expired_silences import ExpiredSilences
 from amfast.explain.explanation_json import as_json
@@ -551,7 +550,7 @@ class _Explainer:
     ) -> ex.ExplainedIntegration:
         integration = delivery.integration
         group_key = route.group_key(route.group_labels(route.group_values(about.labels)))
-        key = key_of(group_key, route.options.receiver, integration)
+        key = LogKey(*delivery.key_of(group_key, route.options.receiver))
         outgoing = delivery.outgoing(key)
         queue = _queue_of(outgoing)
         last = self._last(about, key, integration.send_resolved)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from amfast.explain import explanation as ex
-from amfast.explain.dry_run import key_of
 from amfast.notify.attempts import Attempt
 from amfast.notify.delivery import Delivery
 from amfast.notify.failing import failing
@@ -27,7 +26,7 @@ def fallback_of(
         return None
     settings = fallback.settings
     nflog = pipeline.context.nflog
-    keys = [key_of(group_key, settings.owner, delivery.integration) for delivery in pipeline.deliveries]
+    keys = [delivery.key_of(group_key, settings.owner) for delivery in pipeline.deliveries]
     clocks_ns = [
         (failing_ns, clock_since_ns(nflog, key, failing_ns))
         for key in keys
@@ -40,7 +39,7 @@ def fallback_of(
             index=integration.index,
             send_resolved=integration.send_resolved,
             last=last(
-                key_of(group_key, delivery.logged_as, integration),
+                LogKey(*delivery.key_of(group_key, settings.owner)),
                 integration.send_resolved,
             ),
             next=None,

@@ -313,9 +313,11 @@ class AlertQueries:
                 else:
                     await self._between_steps(query)
 
-    def _between_steps(self, query: _Query) -> Awaitable[None]:
-        search = _pending(query)
-        return self._clock.pause() if search is None else search()
+    async def _between_steps(self, query: _Query) -> None:
+        if query.searches is not None and query.searches.has_pending:
+            await query.searches.search_pending()
+        else:
+            await self._clock.pause()
 
     def _unless_reloaded(self, portions: Iterator[Part]) -> Iterator[Part]:
         """End the list with an error when a reload replaces the groups, so that a part does not look like the whole."""
@@ -391,11 +393,6 @@ class AlertQueries:
         )
 
 
-def _pending(query: _Query) -> Callable[[], Awaitable[None]] | None:
-    """The search for what mutes an alert that has to be awaited before the next step, if any."""
-    return None if query.searches is None else query.searches.take_pending()
-
-
 def _search_for(error: UndecidedError) -> Callable[[], Awaitable[None]]:
     test, value = error.args
     return partial(test.search, value)
@@ -417,7 +414,6 @@ def _portions(query: _Query, listing: Listing, portion: Callable[[], bytes]) -> 
             part: Part = portion()
         except UndecidedError as error:
             part = _search_for(error)
-        pending = _pending(query)
         yield part
-        if pending is not None:
-            yield pending
+        if query.searches is not None and query.searches.has_pending:
+            yield query.searches.search_pending

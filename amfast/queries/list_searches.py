@@ -1,7 +1,7 @@
 """Lets a list of alerts await the searches that take too long for the event loop.
 
 A listing is compiled and cannot await. It ends its step where it lacks an answer, and its caller awaits
-:meth:`ListSearches.take_pending` before the next step.
+:meth:`ListSearches.search_pending` before the next step.
 """
 
 from __future__ import annotations
@@ -37,10 +37,16 @@ class ListSearches:
         self.unknown: set[int] = set()
         """The keys of the alerts for which the list has given up waiting."""
 
-    def take_pending(self) -> Callable[[], Awaitable[None]] | None:
-        """The search that the last step ended for, if any."""
-        pending, self._pending = self._pending, None
-        return pending
+    @property
+    def has_pending(self) -> bool:
+        """Whether the last step has ended for a search."""
+        return self._pending is not None
+
+    async def search_pending(self) -> None:
+        """Make the search that the last step has ended for, if any."""
+        search, self._pending = self._pending, None
+        if search is not None:
+            await search()
 
     def matching(self, labels: Labels, key: int) -> tuple[str, ...] | None:
         """The silences that match, or None if a search has to be awaited first."""

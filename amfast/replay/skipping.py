@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
-from typing import Final, cast
+from typing import Final
 
 from amfast.config.types import InhibitRule
 from amfast.dispatch.dispatcher import Dispatcher
@@ -58,7 +58,9 @@ class Skipping:
         """Skip the group's flushes until the next time at which one may notify."""
         if self.is_reloading:
             return
-        pipeline = cast("Pipeline", self._dispatcher.pipeline_of(group.route))
+        pipeline = self._dispatcher.pipeline_of(group.route)
+        if not isinstance(pipeline, Pipeline):
+            return  # No other kind says when it may notify next, so none of its flushes is skipped.
         if self.has_repeats:
             change_ns = await pipeline.next_change_ns(flush, alerts)
         elif all(delivery.notified(flush).issuperset(alerts.firing) for delivery in pipeline.deliveries):

@@ -43,7 +43,8 @@ JOINED_FRAMES: Final = 8
 JOINED_BYTES: Final = 256 << 10
 """Frames go to a thread once there are so many or they are so large, as waking it costs as much as making one."""
 
-LogKey: TypeAlias = tuple[bytes, str, str, int]
+_StoredKey: TypeAlias = tuple[bytes, str, str, int]
+"""A key that ``notify/log_keys.py`` has built. This file only writes it as JSON and reads it back."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +78,7 @@ class Contents:
     """The alerts were admitted under this limit per alertname; 0 for none."""
     take_limit: Callable[[int], None] = lambda _limit: None
     """This restores that limit, before any alert."""
-    notified: Callable[[], Iterable[tuple[LogKey, list[int]]]] = tuple
+    notified: Callable[[], Iterable[tuple[_StoredKey, list[int]]]] = tuple
     """This yields keys of the notification log with hashes of firing alerts. Only the last write asks for them."""
     doubted: Callable[[], Iterable[tuple[int, int]]] = tuple
     """This yields hashes of alerts, each with the time of an entry that speaks against it."""
@@ -95,7 +96,7 @@ class Restored:
     """No process was running between these wall times. Each downtime lasts from a write to the next start."""
     alerts: int = 0
     timers: dict[GroupName, int] = field(default_factory=dict)
-    notified: dict[LogKey, list[int]] = field(default_factory=dict)
+    notified: dict[_StoredKey, list[int]] = field(default_factory=dict)
     doubted_ns: dict[int, int] = field(default_factory=dict)
     has_incidents: bool = False
     """The files of earlier versions have none."""
@@ -425,7 +426,7 @@ def _limit_of(value: object) -> int:
     return value
 
 
-def _notified_of(row: object) -> tuple[LogKey, list[int]]:
+def _notified_of(row: object) -> tuple[_StoredKey, list[int]]:
     match row:
         case [str(group_key), str(receiver), str(integration), int(idx), [*items]]:
             hashes = [item for item in items if isinstance(item, int)]
