@@ -42,7 +42,11 @@ def signed_assertion(config: OAuth2, key: str, *, now_s: int, number: str) -> st
     except (ValueError, TypeError, UnsupportedAlgorithm):
         private = None
     if not isinstance(private, rsa.RSAPrivateKey):
-        raise HttpError("client_certificate_key is not an RSA key in PEM without a passphrase", retry=False)
+        raise HttpError(
+            "client_certificate_key is not an RSA key in PEM without a passphrase",
+            retry=False,
+            suspect="oauth2",
+        )
     head = {"alg": algorithm, "typ": "JWT"}
     if config.client_certificate_key_id:
         head["kid"] = config.client_certificate_key_id
@@ -70,7 +74,7 @@ def _json(value: object) -> bytes:
             value, sort_keys=True, separators=(",", ":"), allow_nan=False, default=dict
         ).encode()
     except (TypeError, ValueError):
-        raise HttpError("the claims cannot be written as JSON", retry=False) from None
+        raise HttpError("the claims cannot be written as JSON", retry=False, suspect="oauth2") from None
 
 
 def _part(content: bytes) -> str:

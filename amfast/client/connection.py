@@ -122,7 +122,7 @@ class ClientConnection(asyncio.Protocol):
             has_ended = self._parser.feed(data)
         except ValueError:
             # The server has read the request, so a retry would only deliver it twice.
-            self._fail(HttpError(_NOT_HTTP, retry=False))
+            self._fail(HttpError(_NOT_HTTP, retry=False, suspect="scheme"))
             return
         status = self._parser.status
         if status is None:

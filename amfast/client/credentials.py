@@ -89,9 +89,11 @@ def _content(path: str) -> str:
     try:
         return read_secret(path)
     except OSError as error:
-        raise HttpError(f"cannot read {path}: {error.strerror or type(error).__name__}") from None
+        raise HttpError(
+            f"cannot read {path}: {error.strerror or type(error).__name__}", suspect="file"
+        ) from None
     except UnicodeDecodeError:
-        raise HttpError(f"{path} is not UTF-8") from None
+        raise HttpError(f"{path} is not UTF-8", suspect="file") from None
 
 
 def host_of(url: str) -> str:

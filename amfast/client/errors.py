@@ -7,10 +7,14 @@ import socket
 import ssl
 from typing import Final
 
+from amfast.model.suspects import RequestSuspect
+
 _NOT_FOUND: Final = {
     socket.EAI_AGAIN: "the name server does not answer",
     socket.EAI_SERVICE: "the port is neither a number nor the name of a service",
 }
+_NAME_MISMATCHES: Final = (62, 64)
+"""OpenSSL gives these codes for a certificate of another host name or IP address."""
 
 
 class HttpError(Exception):
@@ -20,10 +24,22 @@ class HttpError(Exception):
     did not.
     """
 
-    def __init__(self, text: str, *, retry: bool = True, lost: bool = False) -> None:
+    def __init__(
+        self, text: str, *, retry: bool = True, lost: bool = False, suspect: RequestSuspect = "connection"
+    ) -> None:
         super().__init__(text)
         self.retry = retry
         self.lost = lost
+        self.suspect = suspect
+
+
+def suspect_of(error: OSError) -> RequestSuspect:
+    """Return the likely cause of a failure to connect."""
+    if isinstance(error, ssl.CertificateError):
+        return "server_name" if error.verify_code in _NAME_MISMATCHES else "authority"
+    if isinstance(error, ssl.SSLError):
+        return "scheme" if error.reason == "WRONG_VERSION_NUMBER" else "tls"
+    return "connection"
 
 
 def why(error: OSError) -> str:

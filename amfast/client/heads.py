@@ -53,8 +53,10 @@ def joined(lines: list[str]) -> bytes:
     """Join lines with CRLF after each. Raises HttpError if one of them contains a line break."""
     text = "\r\n".join(lines)
     if text.count("\n") != len(lines) - 1 or text.count("\r") != len(lines) - 1 or "\0" in text:
-        raise HttpError("a header of the request has a line break in it", retry=False)
+        raise HttpError("a header of the request has a line break in it", retry=False, suspect="header")
     try:
         return text.encode("utf-8", "surrogateescape") + b"\r\n"
     except UnicodeEncodeError:
-        raise HttpError("a header of the request has characters that are no text", retry=False) from None
+        raise HttpError(
+            "a header of the request has characters that are no text", retry=False, suspect="header"
+        ) from None

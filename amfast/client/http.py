@@ -156,7 +156,7 @@ class NetworkClient:
                 answer = await follow(method, url, headers, body, config, once=once)
         except TimeoutError as timeout:
             is_sent = WHILE_DIALLING not in getattr(timeout.__context__, "__notes__", ())
-            raise HttpError(f"no answer within {timeout_s:g} s", lost=is_sent) from None
+            raise HttpError(f"no answer within {timeout_s:g} s", lost=is_sent, suspect="timeout") from None
         if "retry-after" in answer.headers:
             return answer._replace(received_ns=self._clock.now_ns())
         return answer
@@ -227,7 +227,7 @@ class NetworkClient:
                         _Trail(first_url, is_foreign, secrets), target, answer, headers, config
                     )
             url = target
-        raise HttpError(f"redirected {REQUESTS_MAX} times")
+        raise HttpError(f"redirected {REQUESTS_MAX} times", suspect="redirect")
 
     def _cached(
         self, method: str, url: str, headers: Mapping[str, str], config: HttpConfig

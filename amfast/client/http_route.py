@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from amfast.client.connection import ClientConnection
-from amfast.client.errors import HttpError, why
+from amfast.client.errors import HttpError, suspect_of, why
 from amfast.client.sockets import dial
 from amfast.client.tls import ClientTlsContexts
 from amfast.client.tunnels import SOCKS, Tunnel
@@ -52,18 +52,18 @@ async def connect(connection: ClientConnection, route: HttpRoute, contexts: Clie
         name = route.tls.server_name
     proxy = route.proxy
     if proxy is None:
-        with _as_http_error("cannot connect"):
+        with _as_http_error():
             await dial(connection, route.host, route.port, context, name)
         return
     tunnel = Tunnel() if route.host else None
-    with _as_http_error("cannot connect to the proxy"):
+    with _as_http_error(is_proxy=True):
         to_proxy = context if proxy.scheme == "https" else None
         await dial(tunnel or connection, proxy.host, proxy.port, to_proxy, proxy.host)
     if tunnel is None:
         return
     try:
         await tunnel.open(proxy, route.connect_headers, route.host, route.port)
-        with _as_http_error("cannot connect"):
+        with _as_http_error():
             await tunnel.hand_over(connection, context if route.is_tls else None, name)
     except BaseException:
         tunnel.close()
@@ -71,11 +71,13 @@ async def connect(connection: ClientConnection, route: HttpRoute, contexts: Clie
 
 
 @contextlib.contextmanager
-def _as_http_error(prefix: str) -> Iterator[None]:
-    """Turn the errors of dialling into an HttpError that begins with ``prefix``."""
+def _as_http_error(*, is_proxy: bool = False) -> Iterator[None]:
+    """Turn the errors of dialling into an HttpError."""
     try:
         yield
     except OSError as error:
-        raise HttpError(f"{prefix}: {why(error)}") from None
+        if is_proxy:
+            raise HttpError(f"cannot connect to the proxy: {why(error)}", suspect="proxy") from None
+        raise HttpError(f"cannot connect: {why(error)}", suspect=suspect_of(error)) from None
     except ValueError:  # The host name or the TLS server name is invalid.
         raise HttpError("the host name is malformed", retry=False) from None

@@ -39,7 +39,9 @@ def proxy_for(config: HttpConfig, url: str, environment: Mapping[str, str]) -> s
         no_proxy = _variable(environment, "no_proxy")
         if proxy and scheme == "http" and environment.get("REQUEST_METHOD"):
             # A CGI program gets the header Proxy of whoever calls it as HTTP_PROXY.
-            raise HttpError("HTTP_PROXY is not used where REQUEST_METHOD is set, as in CGI", retry=False)
+            raise HttpError(
+                "HTTP_PROXY is not used where REQUEST_METHOD is set, as in CGI", retry=False, suspect="proxy"
+            )
         if not proxy or is_direct(url, no_proxy):
             return None
         return _usable(proxy)
@@ -62,7 +64,7 @@ def _usable(proxy: str) -> str:
     elif match[1].lower() not in (*_PORTS, *SOCKS):  # Go takes any other scheme for HTTP too.
         proxy = f"http{proxy[match.end(1) :]}"
     if proxy_problem(proxy) is not None or not _WITH_HOST.match(proxy):
-        raise HttpError("the URL of the proxy is malformed", retry=False)
+        raise HttpError("the URL of the proxy is malformed", retry=False, suspect="proxy")
     return proxy
 
 

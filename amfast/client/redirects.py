@@ -34,7 +34,7 @@ def joined(url: str, location: str) -> str:
     try:
         old, new = urlsplit(url), urlsplit(urljoin(url, location))
     except ValueError:
-        raise HttpError("the answer redirects to a malformed URL", retry=False) from None
+        raise HttpError("the answer redirects to a malformed URL", retry=False, suspect="redirect") from None
     login, at, _ = old.netloc.rpartition("@")
     is_as_safe = new.hostname == old.hostname and new.scheme in (old.scheme, "https")
     if at and is_as_safe and "@" not in new.netloc:
@@ -88,6 +88,7 @@ def sign_in_error(first: str, url: str, secrets: frozenset[str]) -> HttpError:
         f"redirected to the sign-in page {address(first, url, secrets)}: "
         "give credentials in http_config, or let the URL through without a sign-in",
         retry=False,
+        suspect="redirect",
     )
 
 
@@ -116,7 +117,9 @@ def verdict(first: str, target: str, redirect: Answer, fetched: Answer | None) -
     else:
         outcome = f"answers {fetched.status}"
     raise HttpError(
-        f"{redirected}, which {outcome}: check the URL and the credentials in http_config", retry=False
+        f"{redirected}, which {outcome}: check the URL and the credentials in http_config",
+        retry=False,
+        suspect="redirect",
     )
 
 

@@ -142,7 +142,7 @@ class Tokens:
         except CredentialsRefusedError as error:
             if fault:
                 # A server that is back from a fault may refuse this form although it takes the first.
-                raise HttpError(f"{fault}, and then {error}") from None
+                raise HttpError(f"{fault}, and then {error}", suspect="oauth2") from None
             raise
         source.in_body = True
         return token
@@ -159,7 +159,7 @@ class Tokens:
         try:
             answer = await self._post(config.token_url, headers, body, http)
         except HttpError as error:
-            raise HttpError(f"no token: {error}", retry=error.retry) from None
+            raise HttpError(f"no token: {error}", retry=error.retry, suspect="oauth2") from None
         return token_of(answer, (*secrets, *_secret_parameters(config), *answer.secrets))
 
 
@@ -183,7 +183,9 @@ def _form(config: OAuth2, form: dict[str, str]) -> dict[str, str]:
     }
     clashing = sorted((form.keys() & configured.keys()) - {"grant_type"})
     if clashing:
-        raise HttpError(f"endpoint_params of oauth2 must not set {clashing[0]}", retry=False)
+        raise HttpError(
+            f"endpoint_params of oauth2 must not set {clashing[0]}", retry=False, suspect="oauth2"
+        )
     return {**form, **configured}
 
 
@@ -208,7 +210,9 @@ def token_of(answer: Answer, secrets: tuple[str, ...]) -> tuple[str, int]:
         reply = _read(answer)
     except (ValueError, RecursionError):
         if not refused:
-            raise HttpError("no token: the answer of the token server cannot be read") from None
+            raise HttpError(
+                "no token: the answer of the token server cannot be read", suspect="oauth2"
+            ) from None
         reply = {}
     error = reply.get("error") or ""
     if refused or error:
@@ -218,14 +222,14 @@ def token_of(answer: Answer, secrets: tuple[str, ...]) -> tuple[str, int]:
         is_transient = answer.status in _TRANSIENT_STATUSES or error in _TRANSIENT_ERRORS
         error_class = HttpError if is_transient else CredentialsRefusedError
         text = f"no token: the token server refuses with {answer.status}"
-        raise error_class(f"{text} ({detail})" if detail else text)
+        raise error_class(f"{text} ({detail})" if detail else text, suspect="oauth2")
     token = reply.get("access_token")
     kind = reply.get("token_type") or "Bearer"
     if not token or not isinstance(token, str) or not isinstance(kind, str):
-        raise HttpError("no token: the answer of the token server has no access_token")
+        raise HttpError("no token: the answer of the token server has no access_token", suspect="oauth2")
     header = f"{_TYPES.get(kind.lower(), kind)} {token}"
     if not (header.isascii() and header.isprintable()):
-        raise HttpError("no token: the token has characters that no header can have")
+        raise HttpError("no token: the token has characters that no header can have", suspect="oauth2")
     return header, reply["expires_in"]
 
 

@@ -68,11 +68,11 @@ class Tunnel(asyncio.Protocol):
                 else:
                     await self._open_http(proxy, headers, host, port)
         except TimeoutError:
-            raise HttpError("the proxy does not answer") from None
+            raise HttpError("the proxy does not answer", suspect="proxy") from None
         except asyncio.IncompleteReadError:
-            raise HttpError("the proxy closed the connection") from None
+            raise HttpError("the proxy closed the connection", suspect="proxy") from None
         except asyncio.LimitOverrunError:
-            raise HttpError(_NO_PROXY) from None
+            raise HttpError(_NO_PROXY, suspect="proxy") from None
 
     async def hand_over(self, protocol: asyncio.Protocol, tls: ssl.SSLContext | None, name: str) -> None:
         """Give the tunnel to a protocol. With ``tls``, the server's certificate must match ``name``. Raises OSError."""
@@ -111,10 +111,10 @@ class Tunnel(asyncio.Protocol):
             while answer.status is None:
                 answer.feed(await self._reader.readuntil(b"\n"))
         except ValueError:
-            raise HttpError(_NO_PROXY) from None
+            raise HttpError(_NO_PROXY, suspect="proxy") from None
         if answer.status // 100 != _OPEN:
             hint = ": it wants another name and password" if answer.status in _UNAUTHORIZED else ""
-            raise HttpError(f"the proxy refuses the connection with {answer.status}{hint}")
+            raise HttpError(f"the proxy refuses the connection with {answer.status}{hint}", suspect="proxy")
 
     async def _open_socks(self, proxy: UrlTarget, host: str, port: int) -> None:
         """Open a SOCKS tunnel. The proxy resolves the name, also for the scheme ``socks5``, as in Go."""
@@ -123,18 +123,18 @@ class Tunnel(asyncio.Protocol):
         write(bytes((_VERSION, len(methods), *methods)))
         version, method = await read(2)
         if version != _VERSION:
-            raise HttpError(_NO_PROXY)
+            raise HttpError(_NO_PROXY, suspect="proxy")
         if method == _PASSWORD and proxy.login is not None:
             write(b"\x01" + b"".join(_with_length(text) for text in proxy.login))
             if (await read(2))[1] != 0:
-                raise HttpError("the SOCKS proxy refuses the name and the password")
+                raise HttpError("the SOCKS proxy refuses the name and the password", suspect="proxy")
         elif method != _NO_AUTH:
-            raise HttpError("the SOCKS proxy wants a name and a password")
+            raise HttpError("the SOCKS proxy wants a name and a password", suspect="proxy")
         write(bytes((_VERSION, 1, 0)) + _socks_address(host) + port.to_bytes(2, "big"))
         _, refusal, _, kind = await read(4)
         if refusal:
             reason = _REFUSALS.get(refusal, f"error {refusal}")
-            raise HttpError(f"the SOCKS proxy refuses the connection: {reason}")
+            raise HttpError(f"the SOCKS proxy refuses the connection: {reason}", suspect="proxy")
         # The reply ends with an address and a port, which are not needed. A name comes with its length.
         address_bytes = _ADDRESS_BYTES.get(kind)
         if address_bytes is None:
@@ -145,7 +145,9 @@ class Tunnel(asyncio.Protocol):
 def _with_length(text: str) -> bytes:
     encoded = text.encode()
     if len(encoded) > _TEXT_MAX:
-        raise HttpError("the SOCKS proxy cannot take a text of more than 255 bytes", retry=False)
+        raise HttpError(
+            "the SOCKS proxy cannot take a text of more than 255 bytes", retry=False, suspect="proxy"
+        )
     return bytes((len(encoded),)) + encoded
 
 

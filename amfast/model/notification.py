@@ -13,6 +13,7 @@ from typing import Final, Literal, Protocol
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.rate import Rate
+from amfast.model.suspects import Suspect
 
 FailureReason = Literal[
     "other",
@@ -136,11 +137,15 @@ class NotifyError(Exception):
         reason: FailureReason = "other",
         after_s: float = 0.0,
         is_unanswered: bool = False,
+        suspect: Suspect | None = None,
     ) -> None:
         super().__init__(text)
         self.retry = retry
         self.reason = reason
         self.after_s = after_s
+        self.suspect = suspect
+        self.status = 0
+        """The HTTP status, if that is what the error reports."""
         self.is_unanswered = self.may_have_arrived = is_unanswered
         self.is_ambiguous = reason == "serverError"
         """Whether a server has failed, as with 500 or 502, without saying that it has done nothing with the message."""

@@ -70,7 +70,7 @@ class Aws:
             return question(library)
         except (BotoCoreError, ClientError, OSError, ValueError) as error:
             self.forget()
-            raise NotifyError(f"AWS: {shown(str(error))}", retry=True) from None
+            raise NotifyError(f"AWS: {shown(str(error))}", retry=True, suspect="aws_login") from None
 
 
 class _Library:

@@ -1,18 +1,28 @@
 """Adds to the error of an attempt which key of the configuration mends it.
 
-The error's text is searched, first for the refusals of the kind's own service and then for those that all share. A name
-in braces stands for a key, or for its twin with ``_file`` if the configuration sets that. An error that names its key
-already gets no hint, and neither does a failure of the service itself (a status from 500), which no key mends.
+What the node has found out itself is in the error's fields ``suspect`` and ``status``. A service gives its reasons only
+as text, so the error's text is searched for those. A name in braces stands for a key, or for its twin with ``_file`` if
+the configuration sets that. An error that names its key already gets no hint, and neither does a failure of the service
+itself (a status from 500), which no key mends.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from http import HTTPStatus
 from typing import Final, NamedTuple
 
 from amfast.config.types import IntegrationConfig
 from amfast.model.notification import Integration, Notification, NotifyError
+from amfast.model.suspects import Suspect
+
+
+class _Status(NamedTuple):
+    """A refusal with this HTTP status, in which the service says these words."""
+
+    code: int
+    words: str = ""
 
 
 class _Kind(NamedTuple):
@@ -21,8 +31,10 @@ class _Kind(NamedTuple):
     address: str
     credentials: str
     content: str
-    refusals: tuple[tuple[str, str], ...] = ()
+    refusals: tuple[tuple[str | _Status, str], ...] = ()
     """Each pattern for what the service says comes with its hint."""
+    other_service: str = "see {address}"
+    """This is the hint for an answer that is not in the service's format."""
 
 
 _HTTP_LOGIN: Final = "basic_auth, authorization or oauth2 in http_config"
@@ -65,16 +77,15 @@ _KINDS: Final[Mapping[str, _Kind]] = {
         "basic_auth or authorization in http_config",
         "summary, description and fields",
         (
-            ("has no transition", "see resolve_transition and reopen_transition"),
             ("AUTHENTICAT\\w+_(FAILED|DENIED)", "see {credentials}"),
-            ("status code 410", "Jira Cloud needs api_type: cloud"),
-            ("status code 400.*(issuetype|issue type)", "see issue_type"),
-            ("status code 400.*priority", "see priority"),
-            ("status code 400.*customfield_", "see fields"),
-            ("status code 400.*labels", "see labels"),
-            ("status code 400.*project", "set project to a project's key, and see {credentials}"),
-            ("is not Jira's|has no key or no status", "api_url has to end with /rest/api/2 or /rest/api/3"),
+            (_Status(410), "Jira Cloud needs api_type: cloud"),
+            (_Status(400, "issuetype|issue type"), "see issue_type"),
+            (_Status(400, "priority"), "see priority"),
+            (_Status(400, "customfield_"), "see fields"),
+            (_Status(400, "labels"), "see labels"),
+            (_Status(400, "project"), "set project to a project's key, and see {credentials}"),
         ),
+        other_service="api_url has to end with /rest/api/2 or /rest/api/3",
     ),
     "mattermost": _Kind(
         "{webhook_url}",
@@ -92,7 +103,7 @@ _KINDS: Final[Mapping[str, _Kind]] = {
         "{webhook_url}",
         "{webhook_url}",
         "title, summary and text",
-        (("status code 410", "the connector is gone: put a workflow into {address} of msteamsv2_configs"),),
+        ((_Status(410), "the connector is gone: put a workflow into {address} of msteamsv2_configs"),),
     ),
     "msteamsv2": _Kind(
         "{webhook_url}",
@@ -104,7 +115,7 @@ _KINDS: Final[Mapping[str, _Kind]] = {
         "api_url",
         "{api_key}, and api_url for an account in the EU",
         "message, priority, responders and details",
-        (("Key format|status code 402", "see {credentials}"),),
+        (("Key format", "see {credentials}"), (_Status(402), "see {credentials}")),
     ),
     "pagerduty": _Kind("url", "{routing_key}", "description, details, links and images", _PAGERDUTY_REFUSALS),
     "pushover": _Kind(
@@ -114,7 +125,7 @@ _KINDS: Final[Mapping[str, _Kind]] = {
         (
             ("application token", "see {token}"),
             ("user (identifier|key)|no active devices", "see {user_key}"),
-            ("status code 429", "the application of {token} has used up its messages for the month"),
+            (_Status(429), "the application of {token} has used up its messages for the month"),
         ),
     ),
     "rocketchat": _Kind(
@@ -133,7 +144,7 @@ _KINDS: Final[Mapping[str, _Kind]] = {
                 "AuthorizationError|KMS(?!Throttl)",
                 "the user or role of sigv4 needs to be allowed to publish there",
             ),
-            ("^AWS: |Token|Signature", "see sigv4"),
+            ("Token|Signature", "see sigv4"),
             ("PhoneNumber", "see phone_number"),
             ("TargetArn|EndpointDisabled|ApplicationDisabled", "see target_arn"),
             ("TopicArn|NotFound", "see topic_arn and sigv4.region"),
@@ -153,7 +164,6 @@ _KINDS: Final[Mapping[str, _Kind]] = {
         "api_url",
         "{api_key}",
         "routing_key, state_message and custom_fields",
-        (("not taken", "see {api_key} and routing_key"),),
     ),
     "webex": _Kind(
         "api_url",
@@ -180,48 +190,49 @@ _KINDS: Final[Mapping[str, _Kind]] = {
 }
 _SLACK_APP: Final = _KINDS["slack"]._replace(address="app_url", credentials="{app_token}")
 _PAGERDUTY_1: Final = _KINDS["pagerduty"]._replace(address=_FIXED_ADDRESS, credentials="{service_key}")
-_ROBOT: Final = _Kind("{url}", "{url}", "title and message", ((r"\(code -?\d+\)[:,]|: check url", ""),))
+_ROBOT: Final = _Kind("{url}", "{url}", "title and message")
 """The robots advise on the codes that they know. A kind without an entry gets these hints, too."""
 
-_SHARED: Final = (
-    (
-        r"^(cannot read )?\w+(_file|_key|_secret|url|token|payload)\b|^payload|\b(tls|http)_config\b|status code 5",
-        "",
-    ),
-    ("^template: |^html/template", "amfast-tool check-config names the key and the line"),
-    ("no token: |client_certificate_key|the claims", "see oauth2 in http_config"),
-    ("failed: .*proxy|status code 407", "see proxy_url, proxy_connect_header and no_proxy in http_config"),
-    ("failed: .*not trusted.*mismatch", "see {address}, or set tls_config.server_name in http_config"),
-    ("failed: .*not trusted", "set tls_config.ca_file in http_config to the authority that signed it"),
-    ("failed: .*(WRONG_VERSION_NUMBER|not valid HTTP)", "see the scheme and the port of {address}"),
-    ("failed: .*TLS failed", "see cert_file, key_file and min_version in http_config.tls_config"),
-    ("failed: a header", "see http_headers in http_config, and {credentials}"),
-    ("failed: (cannot read|.* is not UTF-8)", "see the keys with _file in http_config"),
-    ("failed: no answer within", "see {address}{timeout}"),
-    ("status code 3|redirect", "see {address}, and follow_redirects in http_config"),
-    ("failed: |status code (404|405|410)|the answer (is not|cannot be read)", "see {address}"),
-    ("status code 413", "see {content}, or group by more labels in group_by"),
+_NAMES_KEY: Final = re.compile(
+    r"^(cannot read )?\w+(_file|_key|_secret|url|token|payload)\b|^payload|\b(tls|http)_config\b",
+    re.IGNORECASE,
 )
+"""This finds a key in the text that the hint would be appended to."""
+_BY_SUSPECT: Final[Mapping[Suspect, str]] = {
+    "connection": "see {address}",
+    "timeout": "see {address}{timeout}",
+    "scheme": "see the scheme and the port of {address}",
+    "proxy": "see proxy_url, proxy_connect_header and no_proxy in http_config",
+    "redirect": "see {address}, and follow_redirects in http_config",
+    "tls": "see cert_file, key_file and min_version in http_config.tls_config",
+    "authority": "set tls_config.ca_file in http_config to the authority that signed it",
+    "server_name": "see {address}, or set tls_config.server_name in http_config",
+    "oauth2": "see oauth2 in http_config",
+    "header": "see http_headers in http_config, and {credentials}",
+    "file": "see the keys with _file in http_config",
+    "template": "amfast-tool check-config names the key and the line",
+    "aws_login": "see sigv4",
+    "transition": "see resolve_transition and reopen_transition",
+    "routing": "see {api_key} and routing_key",
+    "explained": "",
+}
+_BY_STATUS: Final = {
+    404: "see {address}",
+    405: "see {address}",
+    410: "see {address}",
+    413: "see {content}, or group by more labels in group_by",
+}
 _BY_REASON: Final = {
     "authError": "see {credentials}",
     "rateLimited": "fewer labels in group_by, or a longer group_interval, make fewer notifications",
     "serverError": "",
 }
-_FAILED_REQUEST: Final = re.compile(r"(^[A-Z]+|webhook) failed: |status code (5|3|407)")
-"""Such an error does not come from the service's checks, whatever words it quotes."""
 
 
 def hint(config: IntegrationConfig, error: NotifyError) -> str:
     """Return which keys of the configuration mend the error, or ""."""
     kind = _kind(config)
-    text = str(error)
-    rules: tuple[tuple[str, str], ...] = _SHARED
-    if not _FAILED_REQUEST.search(text):
-        # The first two shared rules are for errors that need no hint and for those of templates.
-        rules = (*_SHARED[:2], *kind.refusals, *_SHARED[2:])
-    advice = next((remedy for pattern, remedy in rules if re.search(pattern, text, re.IGNORECASE)), None)
-    if advice is None:
-        advice = _BY_REASON.get(error.reason, "see {content}")
+    advice = _advice(kind, error)
     timeout = " and timeout" if hasattr(config, "timeout_ns") else ""
     roles = {**kind._asdict(), "timeout": timeout}
     advice = re.sub(r"\{(\w+)\}", lambda name: roles.get(name[1], name[0]), advice)
@@ -230,6 +241,33 @@ def hint(config: IntegrationConfig, error: NotifyError) -> str:
         return f"{key[1]}_file" if _has_file(config, key[1]) else key[1]
 
     return re.sub(r"\{(\w+)\}", configured_key, advice)
+
+
+def _advice(kind: _Kind, error: NotifyError) -> str:
+    """Choose the hint, with its names still in braces."""
+    if error.status >= HTTPStatus.INTERNAL_SERVER_ERROR or _NAMES_KEY.search(str(error)):
+        return ""
+    if suspect := _suspect(error):
+        return kind.other_service if suspect == "other_service" else _BY_SUSPECT[suspect]
+    for refusal, advice in kind.refusals:
+        if _fits(refusal, error):
+            return advice
+    return _BY_STATUS.get(error.status) or _BY_REASON.get(error.reason, "see {content}")
+
+
+def _suspect(error: NotifyError) -> Suspect | None:
+    """Return the likely cause of an error that does not come from the service's checks, whatever words it quotes."""
+    if error.status == HTTPStatus.PROXY_AUTHENTICATION_REQUIRED:
+        return "proxy"
+    if HTTPStatus.MULTIPLE_CHOICES <= error.status < HTTPStatus.BAD_REQUEST:
+        return "redirect"
+    return error.suspect
+
+
+def _fits(refusal: str | _Status, error: NotifyError) -> bool:
+    if isinstance(refusal, _Status):
+        return refusal.code == error.status and _fits(refusal.words, error)
+    return re.search(refusal, str(error), re.IGNORECASE) is not None
 
 
 def _kind(config: IntegrationConfig) -> _Kind:

@@ -43,7 +43,7 @@ class _Recent(NamedTuple):
 
     key: str
     at_ns: int = 0
-    error: str = ""
+    status: int = 0
 
 
 _NO_ISSUE: Final = _Recent("")
@@ -124,11 +124,14 @@ class Jira(Pager[JiraConfig]):
     async def _create(self, fallback: FallbackTexts) -> None:
         texts = fallback.texts
         if any(0 <= texts.now.ns - at_ns < _LAG_NS for at_ns in self._unsure_ns(texts)):
-            error = self._recent.get(self._group(texts), _NO_ISSUE).error or "the last attempt has failed"
-            raise NotifyError(
-                f"{error}, but it may have opened an issue: Jira's search gets a minute to show it",
+            status = self._recent.get(self._group(texts), _NO_ISSUE).status
+            outcome = f"got status code {status}" if status else "has failed"
+            postponed = NotifyError(
+                f"the last attempt {outcome}, but it may have opened an issue: Jira's search gets a minute to show it",
                 retry=True,
             )
+            postponed.status = status
+            raise postponed
         if not texts.is_firing:
             texts.notification.wrote_nothing = True  # Resolved alerts need no new issue.
             return
@@ -146,9 +149,7 @@ class Jira(Pager[JiraConfig]):
         if answer.status not in _UNKNOWN_OUTCOME:
             self._clear_unsure(texts)
         else:
-            self._remember(
-                texts, _Recent("", texts.now.ns, f"the last attempt got status code {answer.status}")
-            )
+            self._remember(texts, _Recent("", texts.now.ns, answer.status))
         check(answer)
         if key := json_object(answer).get("key"):
             self._keep(texts, str(key), values, left_out)
@@ -242,7 +243,7 @@ class Jira(Pager[JiraConfig]):
         check(answer)
         items = json_object(answer).get(name)
         if not isinstance(items, list):  # An empty list instead would open a duplicate issue.
-            raise NotifyError("the answer is not Jira's", retry=True)
+            raise NotifyError("the answer is not Jira's", retry=True, suspect="other_service")
         return items
 
     async def _ask(self, request: Request) -> Answer:
@@ -296,7 +297,11 @@ def _id_of(name: str, transitions: Sequence[Any], issue: Issue) -> str:
             return str(transition.get("id"))
     names = shown(", ".join(str(transition.get("name")) for transition in offered)) or "none"
     key = "reopen_transition" if issue.is_done else "resolve_transition"
-    raise NotifyError(f"{key}: issue {issue.key} has no transition {name!r} now, only: {names}", retry=False)
+    raise NotifyError(
+        f"{key}: issue {issue.key} has no transition {name!r} now, only: {names}",
+        retry=False,
+        suspect="transition",
+    )
 
 
 def _refusals(answer: Answer) -> Mapping[str, Any]:

@@ -34,7 +34,9 @@ def issue_in(reply: Any) -> Issue:  # noqa: ANN401 - any JSON value
     try:
         return Issue(str(reply["key"]), reply["fields"]["status"]["statusCategory"]["key"] == "done")
     except (LookupError, TypeError):
-        raise NotifyError("the issue that Jira found has no key or no status", retry=True) from None
+        raise NotifyError(
+            "the issue that Jira found has no key or no status", retry=True, suspect="other_service"
+        ) from None
 
 
 def label_of(texts: Texts) -> str:

@@ -58,6 +58,7 @@ def check_status(
         reason=reason,
         after_s=retry_after_s(answer),
     )
+    error.status = status
     error.may_have_arrived = status == HTTPStatus.GATEWAY_TIMEOUT
     error.is_ambiguous &= status != HTTPStatus.SERVICE_UNAVAILABLE
     error.is_too_large = status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE

@@ -97,7 +97,9 @@ class Robot(Pager[C]):
         if not code or not isinstance(code, int):
             check_status(answer)
             if code != 0:
-                raise NotifyError(f"the answer is not {self.service}'s: {WRONG_URL}", retry=True)
+                raise NotifyError(
+                    f"the answer is not {self.service}'s: {WRONG_URL}", retry=True, suspect="explained"
+                )
             return
         reply_text = str(reply_text or "no reason given")
         refusal = next(
@@ -112,7 +114,13 @@ class Robot(Pager[C]):
             retry = True
             text = f"{text}, so a retry goes {part}"
         after_s = retry_after_s(answer) or refusal.after_s
-        raise NotifyError(f"{text}: {refusal.advice}", retry=retry, reason=refusal.reason, after_s=after_s)
+        raise NotifyError(
+            f"{text}: {refusal.advice}",
+            retry=retry,
+            reason=refusal.reason,
+            after_s=after_s,
+            suspect="explained",
+        )
 
     def _leave_out_more(
         self, refusal: RobotRefusal, reply_text: str, url: str, fallback: FallbackTexts

@@ -52,11 +52,14 @@ class Sender(Notifier[C]):
         except HttpError as error:
             retry = error.retry and not (request.once and error.lost)
             raise NotifyError(
-                f"{request.method} failed: {error}", retry=retry, is_unanswered=error.lost
+                f"{request.method} failed: {error}",
+                retry=retry,
+                is_unanswered=error.lost,
+                suspect=error.suspect,
             ) from None
         self._sent_secrets = answer.secrets
         if answer.doubt:  # No service of a known kind takes a message and then redirects.
-            raise NotifyError(f"{request.method} failed: {answer.doubt}", retry=False)
+            raise NotifyError(f"{request.method} failed: {answer.doubt}", retry=False, suspect="redirect")
         if answer.status // 100 == 2:  # noqa: PLR2004 - the 2xx answers
             return answer
         # An error quotes only the start of the body, so secrets must be masked before it is cut.

@@ -254,7 +254,7 @@ def checked_reply(answer: Answer) -> Mapping[str, Any]:
     reply = json_object(answer) or json_object(answer._replace(body=head))
     if not reply:
         text = f"the answer cannot be read: {shown(body_text(answer))}"
-        raise NotifyError(text, retry=True, reason="clientError")
+        raise NotifyError(text, retry=True, reason="clientError", suspect="other_service")
     if not (reply.get("ok") or reply.get("success")):
         reason = str(reply.get("error"))
         raise NotifyError(

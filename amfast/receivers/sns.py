@@ -160,4 +160,4 @@ def check(answer: Answer) -> None:
             refusal.reason = "rateLimited"
         raise
     if b"<" in answer.body and b"PublishRes" not in answer.body:
-        raise NotifyError("the answer is not that of AWS", retry=True)
+        raise NotifyError("the answer is not that of AWS", retry=True, suspect="other_service")

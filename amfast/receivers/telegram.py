@@ -146,6 +146,8 @@ def refusal(answer: Answer) -> NotifyError:
     error = NotifyError(
         f"Telegram refused the message: {description}", retry=True, reason=reason, after_s=after_s
     )
+    if "description" not in reply:
+        error.status = answer.status
     error.is_ambiguous &= code != HTTPStatus.SERVICE_UNAVAILABLE
     return error
 

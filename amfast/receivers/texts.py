@@ -131,7 +131,7 @@ class Texts:
         try:
             return self.rendered(template)
         except TemplateError as error:
-            raise NotifyError(brief(error), retry=False) from None
+            raise NotifyError(brief(error), retry=False, suspect="template") from None
 
     def needed(self, template: str, key: str) -> str:
         """Render the value of ``key``, which no default can replace. Raises NotifyError."""
@@ -152,7 +152,7 @@ class Texts:
         try:
             return self.rendered(template, html=True)
         except TemplateError as error:
-            raise NotifyError(brief(error), retry=False) from None
+            raise NotifyError(brief(error), retry=False, suspect="template") from None
 
     def deeply(self, value: Any) -> Any:  # noqa: ANN401 - any YAML or JSON value
         """Render all templates in a nested value, and read their output as YAML. Raises NotifyError."""

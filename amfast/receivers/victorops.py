@@ -53,7 +53,7 @@ class Victorops(Pager[VictoropsConfig]):
         answer = await super().ask(request)
         if answer.status == 200 and json_object(answer).get("result") == "failure":  # noqa: PLR2004 - other codes speak for themselves
             reason = shown(body_text(with_error_messages_only(answer)))
-            raise NotifyError(f"not taken: {reason}", retry=True, reason="serverError")
+            raise NotifyError(f"not taken: {reason}", retry=True, reason="serverError", suspect="routing")
         return answer
 
 

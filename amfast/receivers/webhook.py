@@ -83,7 +83,9 @@ class Webhook:
             )
         except HttpError as error:
             text = f"posting to the webhook failed: {error}"
-            raise NotifyError(text, retry=error.retry, is_unanswered=error.lost) from None
+            raise NotifyError(
+                text, retry=error.retry, is_unanswered=error.lost, suspect=error.suspect
+            ) from None
         if answer.status // 100 != 2:  # noqa: PLR2004 - the 2xx answers
             check_status(self._with_secrets(answer, url))
         doubt = answer.doubt

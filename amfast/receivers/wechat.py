@@ -65,7 +65,7 @@ class Wechat(Pager[WechatConfig]):
                 return
             if is_being_fetched:
                 # If each asked in turn, the last would send what was true long ago.
-                raise NotifyError("no token: the request for one has failed", retry=True)
+                raise NotifyError("no token: the request for one has failed", retry=True, suspect="explained")
             self._token = await self._new_token(texts)
             self._url = below(self.config.api_url, "message/send", access_token=self._token)
             self._token_ends_ns = now_ns + _TOKEN_NS
@@ -106,7 +106,7 @@ class Wechat(Pager[WechatConfig]):
         answer = await self.ask(request)
         check_status(answer, range(300, 500), secret_url=request.url)
         if not answer.body.lstrip().startswith(b"{"):
-            raise NotifyError("the answer is not WeChat's", retry=True)
+            raise NotifyError("the answer is not WeChat's", retry=True, suspect="other_service")
         return json_object(answer)
 
 

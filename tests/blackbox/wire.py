@@ -189,7 +189,7 @@ class Clients:
                 call = Call.of(method, url, headers, body or b"")
                 status, fields, text = await self._outside.call(self._node, server, call)
         except TimeoutError:
-            raise HttpError(f"no answer within {timeout_s:g} s", lost=True) from None
+            raise HttpError(f"no answer within {timeout_s:g} s", lost=True, suspect="timeout") from None
         return Answer(status, text.encode()[:BODY_BYTES_MAX], {name.lower(): fields[name] for name in fields})
 
     async def send(self, config: EmailConfig, mail: Mail) -> Mapping[str, NotifyError]:

@@ -133,7 +133,7 @@ class Client:
             async with asyncio.timeout(timeout_s):
                 status = await self._receivers[str(urlsplit(url).hostname)].take(self._node, body or b"")
         except TimeoutError:
-            raise HttpError(f"no answer within {timeout_s} s") from None
+            raise HttpError(f"no answer within {timeout_s} s", suspect="timeout") from None
         return Answer(status, b"", {})
 
     async def close(self) -> None:

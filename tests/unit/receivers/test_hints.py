@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from typing import get_args
 
 import pytest
 
@@ -15,6 +16,7 @@ from amfast.config.receivers.robots import ROBOTS
 from amfast.config.schema import rows_of
 from amfast.config.tls import TlsConfig
 from amfast.model.notification import NotifyError
+from amfast.model.suspects import RequestSuspect
 from amfast.receivers import hints
 from amfast.receivers.factory import build
 from amfast.receivers.mail.pool import SmtpPool
@@ -44,18 +46,7 @@ def keys_of(kind: str) -> set[str]:
 
 FAILURES = [
     *(Answer(status, b"no", {}) for status in (400, 401, 403, 404, 407, 410, 413, 422, 429)),
-    *map(
-        HttpError,
-        (
-            "cannot connect: Connection refused",
-            "cannot connect: the host name does not resolve",
-            "cannot connect: the certificate is not trusted (self-signed certificate)",
-            "cannot connect: TLS failed (WRONG_VERSION_NUMBER)",
-            "cannot connect to the proxy: Connection refused",
-            "no answer within 5 s",
-            "no token: the token server refuses with 401",
-        ),
-    ),
+    *(HttpError("no", suspect=suspect) for suspect in get_args(RequestSuspect)),
 ]
 
 
@@ -123,6 +114,11 @@ def test_a_refusal_in_the_words_of_a_service_names_its_own_key(
     kind: str, status: int, body: str, expected: str
 ) -> None:
     assert expected in error_of(kind, Answer(status, body.encode(), {})).rpartition(" (")[2]
+
+
+def test_a_service_that_uses_the_words_of_our_own_errors_does_not_change_the_hint() -> None:
+    answer = Answer(401, b"login failed: the proxy got status code 500", {})
+    assert error_of("webhook", answer).endswith("(see basic_auth, authorization or oauth2 in http_config)")
 
 
 def test_the_hint_names_the_key_that_is_in_use(tmp_path) -> None:
