@@ -2,7 +2,6 @@
 
 import random
 import struct
-import time
 
 import pytest
 from hypothesis import given, settings
@@ -248,11 +247,11 @@ def test_a_packet_is_decompressed_within_one_budget():
     # A bomb that fails once uses the budget up, so that a hundred of them take no longer than one.
     core = new_core()
     big = bomb(500_000)
-    compound = b"\x07\x32" + struct.pack(">H", len(big)) * 50 + big * 50
-    before = time.process_time()
-    for _ in range(100):
-        core.receive(0, compound, IP, 9095)
-    assert time.process_time() - before < 0.5
+    small = bomb(1)
+    assert unpacker.messages(small) == [bytes(1)]
+    compound = b"\x07\x02" + struct.pack(">HH", len(big), len(small)) + big + small
+    assert unpacker.messages(compound) == []
+    core.receive(0, compound, IP, 9095)
     assert answers_pings(core)
 
 

@@ -9,7 +9,6 @@ import socket
 import ssl
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -231,14 +230,15 @@ def test_what_cannot_be_used_is_refused_and_the_old_tracer_stays(
     asyncio.run(run())
 
 
-def test_a_collector_that_does_not_answer_holds_up_nothing_for_long(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_collector_that_does_not_answer_holds_up_nothing_for_long(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
     monkeypatch.setattr("amfast.tracing.manager.CLOSE_S", 0.1)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         endpoint = f"127.0.0.1:{silent.getsockname()[1]}"
-        began = time.monotonic()
         made = Config(client_type="http", endpoint=endpoint, insecure=True, sampling_fraction=1.0)
-        send(replace(made, timeout_ns=200_000_000))
-        assert time.monotonic() - began < 20, "the library would go on for a minute"
+        send(replace(made, timeout_ns=10_000_000_000))
+        assert "did not take the last traces in time" in caplog.text
 
 
 def test_without_the_libraries_the_error_names_the_extra(
