@@ -528,9 +528,14 @@ def test_a_reference_to_a_secret_manager_is_reported_with_its_place(text: str, s
 
 
 @pytest.mark.parametrize("kind", [kind for kind in BUILT if kind != "email"])
-def test_every_kind_of_receiver_refuses_a_reference_to_a_secret_manager(kind: str) -> None:
+def test_every_kind_of_receiver_reports_a_reference_to_a_secret_manager(kind: str) -> None:
     keys = entry(kind, 1, "").partition(", http_config")[0].replace(", alert_source_token: t", "")
     keys += ", http_config: {authorization: {credentials_ref: vault}}"
     text = f"route: {{receiver: r}}\nreceivers: [{{name: r, {kind}_configs: [{{{keys}}}]}}]"
-    (line,) = loads(text, "am.yml").unsupported
-    assert "http_config: credentials_ref names something in a secret manager" in line
+    config = loads(text, "am.yml")
+    if kind == "msteamsv2":
+        assert not config.unsupported, "0.3.0 started with this configuration"
+        (line,) = config.warnings
+    else:
+        (line,) = config.unsupported
+    assert "credentials_ref names something in a secret manager" in line
