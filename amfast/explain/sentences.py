@@ -500,7 +500,7 @@ def _attempt(attempt: ExplainedAttempt) -> str:
     if attempt.is_under_way:
         before = f" and failed before ({attempt.error})" if attempt.error else ""
         return f"has not answered since {moment(attempt.began_at_ns)}{before}"
-    then = "" if attempt.next_at_ns is None else f", the next attempt is at {moment(attempt.next_at_ns)}"
+    then = "" if attempt.next_at_ns is None else f", the next attempt is due by {moment(attempt.next_at_ns)}"
     return f"fails ({attempt.error}){then}"
 
 

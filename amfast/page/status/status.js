@@ -218,6 +218,6 @@ function lastResult({
   return [
     `failed at ${at}: `,
     h("span", { class: "problem" }, lastNotifyAttemptError),
-    nextNotifyAttempt && `, next attempt at ${formatTime(new Date(nextNotifyAttempt))}`,
+    nextNotifyAttempt && `, next attempt by ${formatTime(new Date(nextNotifyAttempt))}`,
   ];
 }

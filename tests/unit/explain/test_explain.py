@@ -317,7 +317,7 @@ def test_a_receiver_that_fails_has_its_error_and_the_next_attempt():
         (sentence,) = explained(nodes)
         assert sentence.startswith(
             "page/webhook[0] has not been notified yet: "
-            "it fails (unexpected status code 503), the next attempt is at 08:01:3"
+            "it fails (unexpected status code 503), the next attempt is due by 08:01:3"
         )
 
 
