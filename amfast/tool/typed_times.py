@@ -1,6 +1,6 @@
 """Parses the times and durations that people type (docs/tool.md, Times and durations).
 
-The web UI does the same in ``amfast/page/typed_times.js``. Both pass the cases of ``tests/vectors/typed_times.json``.
+The web UI does the same in ``amfast/page/silence_form/typed_times.js``. Both pass the cases of ``tests/vectors/typed_times.json``.
 """
 
 from __future__ import annotations

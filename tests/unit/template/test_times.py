@@ -181,9 +181,11 @@ def test_a_long_name_of_a_zone_cannot_be_multiplied():
     assert layouts.TEXT_MAX == 1 << 20
 
 
-@pytest.mark.parametrize("layout", ["." * 200_000, ".0" * 100_000, ".0000" * 50_000 + "1", "_" * 200_000])
-def test_a_long_layout_takes_linear_time(layout):
-    assert GoTime(0).format(layout)
+@pytest.mark.parametrize("piece", [".", ".0", ".0000", "_"])
+@pytest.mark.parametrize("end", ["", "1"])
+def test_a_very_long_layout_is_written(piece, end):
+    layout = piece * (200_000 // len(piece)) + end
+    assert GoTime(0).format(layout) == layout
 
 
 @pytest.mark.parametrize(
