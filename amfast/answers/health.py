@@ -140,7 +140,9 @@ class Health:
         missing_files = await self.missing_files.look()
         peer = self._peer
         now_us = self._clock.monotonic_us()
-        absent = [] if peer is None else sorted(peer.absent(), key=lambda absentee: not absentee.is_missing)
+        absent = []
+        if peer is not None:
+            absent = sorted(peer.absent(), key=lambda absentee: not absentee.is_missing)
         wrong_peer_files = () if peer is None else peer.wrong_files()
         return Report(
             version=__version__,
@@ -241,8 +243,9 @@ def _undelivered(
         yield f"has delivered nothing since {why}", outage.error
     if doubt := delivery.attempts.doubt:
         yield doubt.words, doubt.outage.error
-    addresses = delivery.failed_addresses.listed() if delivery.failed_addresses else ()
-    if addresses:
+    if not delivery.failed_addresses:
+        return
+    if addresses := delivery.failed_addresses.listed():
         labels = format_labels(addresses[0].labels)[:_LABELS_CHARS_MAX]
         more = f", nor at {len(addresses) - 1} more" if addresses[1:] else ""
         yield f"has had no success at the address for {labels} since that failed{more}", addresses[0].error
@@ -308,8 +311,10 @@ def _failing_integration(values: object) -> FailingIntegration:
 
 def _appended_texts(texts: object) -> tuple[str, ...]:
     """Read one of the appended fields. One that cannot be read does not spoil the report."""
+    if not isinstance(texts, list):
+        return ()
     try:
-        return _shortened(_row(texts, *[str] * len(texts))) if isinstance(texts, list) else ()
+        return _shortened(_row(texts, *[str] * len(texts)))
     except ValueError:
         return ()
 

@@ -214,7 +214,9 @@ def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:
 
 
 def _listed(texts: Sequence[str], separator: str = ", ") -> str:
-    more = f" and {len(texts) - _LISTED_MAX} more" if len(texts) > _LISTED_MAX else ""
+    more = ""
+    if len(texts) > _LISTED_MAX:
+        more = f" and {len(texts) - _LISTED_MAX} more"
     return separator.join(texts[:_LISTED_MAX]) + more
 
 

@@ -70,7 +70,9 @@ class PeerNotifications:
     def writer(self, entry: EntryFields) -> Writer:
         """Return who wrote an entry and when. The name is empty if it is not known."""
         writer = writer_of(entry)
-        return writer if writer.name else Writer(self._unsigned_writer(writer.at_ns), writer.at_ns)
+        if not writer.name:
+            return Writer(self._unsigned_writer(writer.at_ns), writer.at_ns)
+        return writer
 
     def latest(self, integration: IntegrationName) -> Writer | None:
         """Return who last notified an integration according to peers and files, and when."""
@@ -105,7 +107,9 @@ class PeerNotifications:
         """Without ``send_resolved``, the resolutions of a group are logged although they are not sent."""
         if not (entry.resolved and self._sends_resolved[_integration(entry)]):
             return ()
-        return () if NO_RESOLUTIONS in self._nflog.notes_of(entry) else entry.resolved
+        if NO_RESOLUTIONS in self._nflog.notes_of(entry):
+            return ()
+        return entry.resolved
 
     def _read(self, config: Config, root: Route) -> None:
         self._config = config
@@ -147,7 +151,9 @@ def _with_notes(delivered: Delivered, notes: dict[str, str]) -> Delivered:
     resolved = delivered.resolved
     if left_out := listed_in(notes, LEFT_OUT):
         resolved = tuple(alert for alert in resolved if alert not in left_out)
-    details = warning_details(notes[WARNING][:WARNING_CHARS_MAX]) if notes.get(WARNING) else b""
+    details = b""
+    if notes.get(WARNING):
+        details = warning_details(notes[WARNING][:WARNING_CHARS_MAX])
     if (listed := listed_in(notes)) is None and ALL_LISTED_AT in notes:
         details += ONLY_CHANGES_DETAILS
     delivered = delivered._replace(resolved=resolved, details=details)

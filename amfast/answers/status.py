@@ -85,7 +85,9 @@ class StatusQueries:
             return None if monotonic_us is None else since_ns + monotonic_us * 1000
 
         is_used = self._in_force.is_used(name[0])
-        failure = failing(self._in_force.nflog, name, attempts, self._clock) if is_used else None
+        failure = None
+        if is_used:
+            failure = failing(self._in_force.nflog, name, attempts, self._clock)
         failed_attempt = failure.attempt if failure else None
         shown = failed_attempt or attempts.last or Attempt()
         if failure is not None:
@@ -111,7 +113,9 @@ class StatusQueries:
 
     def routes(self, labels: Labels, budget: Budget | None) -> RouteStatus:
         root = self._in_force.routes
-        taking = frozenset(map(id, root.match(labels, budget))) if labels else frozenset[int]()
+        taking = frozenset[int]()
+        if labels:
+            taking = frozenset(map(id, root.match(labels, budget)))
         return _shown(root, taking)
 
     def cluster(self) -> ClusterStatus:
