@@ -82,7 +82,7 @@ def read(
 
     Raises UsageError, and TextAsked for ``--help``, ``--version`` and the like.
     """
-    line = _Line(program)
+    line = _CommandLine(program)
     error = line.read(argv)
     path = line.path
     values, value_error = _read_values(path, line.arguments)
@@ -91,8 +91,7 @@ def read(
         if name in _TEXTS:
             raise TextAsked(_text(program, name, width))
     if "completion-bash" in names:
-        typed = argv[argv.index("--completion-bash") + 1 :] if "--completion-bash" in argv else ()
-        raise TextAsked(_completions(program, typed))
+        raise TextAsked(_completions(program, _words_to_complete(argv)))
     if line.doubt:
         warn(f"Warning: {line.doubt}\n")
     if error is not None:
@@ -114,12 +113,18 @@ def read(
     return path[-1], values
 
 
+def _words_to_complete(argv: Sequence[str]) -> Sequence[str]:
+    if "--completion-bash" not in argv:
+        return ()
+    return argv[argv.index("--completion-bash") + 1 :]
+
+
 def _completions(program: Command, typed: Sequence[str]) -> str:
     """The words that can stand in place of the last one, one in a line."""
     *before, word = [argument for argument in typed if argument != "="] or [""]
     if typed and typed[-1] == "=":  # bash passes ``=`` as a word of its own
         before, word = [*before, word], ""
-    line = _Line(program)
+    line = _CommandLine(program)
     error = line.read(before)
     if isinstance(error, MissingValueError):
         completions = CHOICES.get(error.flag.kind, ())
@@ -145,7 +150,7 @@ def _flags_along(path: Sequence[Command]) -> dict[str, Flag]:
     return {field: flag for command in path for field, flag in command.flags.items()}
 
 
-class _Token(NamedTuple):
+class _ArgumentToken(NamedTuple):
     """``kind`` is ``long``, ``short`` or ``value``; ``text`` comes without dashes."""
 
     kind: str
@@ -157,7 +162,7 @@ class _Token(NamedTuple):
         return f"'--{self.text}'" if self.kind == "long" else f"'-{self.text}'"
 
 
-class _Line:
+class _CommandLine:
     """The part of a command line that was read so far."""
 
     def __init__(self, program: Command) -> None:
@@ -236,7 +241,7 @@ class _Line:
                 return
         raise UsageError(f"unexpected {text}")
 
-    def _flag_and_value(self, token: _Token, tokens: Iterator[_Token]) -> tuple[str, str]:
+    def _flag_and_value(self, token: _ArgumentToken, tokens: Iterator[_ArgumentToken]) -> tuple[str, str]:
         name = token.text
         value = "true"
         if token.kind == "short":
@@ -256,7 +261,7 @@ class _Line:
             value = _value(flag, token, tokens)
         return flag.name, value
 
-    def _tokens(self, argv: Sequence[str]) -> Iterator[_Token]:
+    def _tokens(self, argv: Sequence[str]) -> Iterator[_ArgumentToken]:
         """Split the arguments.
 
         ``@file`` stands for the lines of a file. After ``--``, nothing has a special meaning.
@@ -266,7 +271,7 @@ class _Line:
         while waiting:
             argument = waiting.pop()
             if argument == "--":
-                yield from (_Token("value", rest) for rest in reversed(waiting))
+                yield from (_ArgumentToken("value", rest) for rest in reversed(waiting))
                 return
             if argument.startswith("@"):
                 lines = _file_arguments(argument[1:])
@@ -276,20 +281,20 @@ class _Line:
                 waiting += reversed(lines)
             elif argument.startswith("--"):
                 name, has_value, value = argument[2:].partition("=")
-                yield _Token("long", name)
+                yield _ArgumentToken("long", name)
                 if has_value:
-                    yield _Token("value", value)
+                    yield _ArgumentToken("value", value)
             elif argument.startswith("-"):
-                yield _Token("short", argument[1:2])
+                yield _ArgumentToken("short", argument[1:2])
                 if argument[2:]:
                     # By the time this generator resumes, the caller has chosen the command that the flag belongs to.
                     flag = self._flags.get(argument[:2])
                     if flag is not None and flag.kind != "switch":
-                        yield _Token("value", argument[2:])
+                        yield _ArgumentToken("value", argument[2:])
                     else:
                         waiting.append("-" + argument[2:])
             else:
-                yield _Token("value", argument)
+                yield _ArgumentToken("value", argument)
 
 
 def _command_like(name: str, parent: Command) -> str:
@@ -299,13 +304,13 @@ def _command_like(name: str, parent: Command) -> str:
     return "".join(f", did you mean {quote(words[near])}?" for near in near_names(name, words))
 
 
-def _flag_like(token: _Token, path: Sequence[Command]) -> str:
+def _flag_like(token: _ArgumentToken, path: Sequence[Command]) -> str:
     """The end of a sentence that suggests a flag; empty if none is near."""
     names = ["help", "version", *(flag.name for flag in _flags_along(path).values() if not flag.hidden)]
     return "".join(f", did you mean '--{near}'?" for near in near_names(token.text, names))
 
 
-def _value(flag: Flag, token: _Token, tokens: Iterator[_Token]) -> str:
+def _value(flag: Flag, token: _ArgumentToken, tokens: Iterator[_ArgumentToken]) -> str:
     """The value after a flag."""
     missing = MissingValueError(flag, token.shown)
     try:
@@ -371,7 +376,8 @@ def _read_defaults(path: Sequence[Command], defaults: Mapping[str, str]) -> dict
         if text is None:
             continue
         try:
-            value = parse_switch(text) if flag.kind == "switch" else PARSERS[flag.kind](text)
+            is_switch = flag.kind == "switch"
+            value = parse_switch(text) if is_switch else PARSERS[flag.kind](text)
         except AmfastError as error:
             raise UsageError(f"{flag.name} of the configuration file: {error}") from None
         values[field] = (value,) if flag.kind == "strings" else value
