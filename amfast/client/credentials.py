@@ -65,7 +65,9 @@ def is_static(config: HttpConfig) -> bool:
 def _authorization(config: HttpConfig) -> str | None:
     if config.basic_auth is not None:
         basic = config.basic_auth
-        name = _content(basic.username_file) if basic.username_file else basic.username
+        name = basic.username
+        if basic.username_file:
+            name = _content(basic.username_file)
         password = secret_text(basic.password, basic.password_file)
         return f"Basic {base64.b64encode(f'{name}:{password}'.encode()).decode()}"
     if config.authorization is not None:

@@ -36,7 +36,9 @@ class HttpError(Exception):
 def suspect_of(error: OSError) -> RequestSuspect:
     """Return the likely cause of a failure to connect."""
     if isinstance(error, ssl.CertificateError):
-        return "server_name" if error.verify_code in _NAME_MISMATCHES else "authority"
+        if error.verify_code in _NAME_MISMATCHES:
+            return "server_name"
+        return "authority"
     if isinstance(error, ssl.SSLError):
         return "scheme" if error.reason == "WRONG_VERSION_NUMBER" else "tls"
     return "connection"

@@ -212,7 +212,8 @@ class NetworkClient:
                     may_renew = False
                     continue
                 return answer
-            location = answer.headers.get("location") if answer.status in redirects.REDIRECTS else None
+            is_redirect = answer.status in redirects.REDIRECTS
+            location = answer.headers.get("location") if is_redirect else None
             if not location:
                 return answer if url is first_url else redirects.unless_sign_in(first_url, url, answer)
             target = redirects.joined(url, location)

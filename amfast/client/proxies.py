@@ -107,7 +107,9 @@ def _entry_matches(entry: str, host: str, address: Address | None, port: str) ->
     if entry.startswith("*."):
         entry = entry.removeprefix("*")
     domain = ascii_host(entry)
-    return host.endswith(domain) if domain.startswith(".") else f".{host}".endswith(f".{domain}")
+    if domain.startswith("."):
+        return host.endswith(domain)
+    return f".{host}".endswith(f".{domain}")
 
 
 def _network(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | None:

@@ -48,7 +48,7 @@ class Post(Protocol):
 
 
 @dataclass(slots=True)
-class _Source:
+class _TokenSource:
     """The state for one token server."""
 
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
@@ -70,7 +70,7 @@ class Tokens:
         self._post = post
         self._clock = clock
         self._random = rng
-        self._sources: dict[int, _Source] = {}
+        self._sources: dict[int, _TokenSource] = {}
 
     async def authorization(self, config: OAuth2, user_agent: str | None) -> str:
         """Return the value of the header ``Authorization``. Raises HttpError.
@@ -79,7 +79,7 @@ class Tokens:
         """
         source = self._sources.get(id(config))
         if source is None:
-            source = self._sources[id(config)] = _Source()
+            source = self._sources[id(config)] = _TokenSource()
             weakref.finalize(config, self._sources.pop, id(config), None)
         async with source.lock:
             secret = _secret(config)
@@ -110,7 +110,9 @@ class Tokens:
         source.header = ""
         return source.uses > 1
 
-    async def _fetch(self, config: OAuth2, source: _Source, headers: Mapping[str, str]) -> tuple[str, int]:
+    async def _fetch(
+        self, config: OAuth2, source: _TokenSource, headers: Mapping[str, str]
+    ) -> tuple[str, int]:
         secret = source.secret or ""
         if config.signs:
             number = str(uuid.UUID(int=self._random.getrandbits(128), version=4))

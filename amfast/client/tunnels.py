@@ -113,7 +113,9 @@ class Tunnel(asyncio.Protocol):
         except ValueError:
             raise HttpError(_NO_PROXY, suspect="proxy") from None
         if answer.status // 100 != _OPEN:
-            hint = ": it wants another name and password" if answer.status in _UNAUTHORIZED else ""
+            hint = ""
+            if answer.status in _UNAUTHORIZED:
+                hint = ": it wants another name and password"
             raise HttpError(f"the proxy refuses the connection with {answer.status}{hint}", suspect="proxy")
 
     async def _open_socks(self, proxy: UrlTarget, host: str, port: int) -> None:
