@@ -122,7 +122,9 @@ class GossipNode:
         A push/pull goes to :meth:`answer_push_pull` instead.
         """
         if message.kind == "ping":
-            return self.core.ack_reply(message.seq_no) if message.name in ("", self.name) else b""
+            if message.name not in ("", self.name):
+                return b""
+            return self.core.ack_reply(message.seq_no)
         if message.kind == "user" and message.user_state:
             self.channels.receive_update(message.user_state)
         return b""

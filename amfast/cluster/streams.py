@@ -156,7 +156,9 @@ class Acceptor:
             warn_of_size(self._streams.log, error)
         level = logging.WARNING if isinstance(error, LabelError) else logging.DEBUG
         self._streams.log.log(level, "unusable stream", extra={"attrs": {"err": str(error)}})
-        return self._streams.node.core.error_reply(str(error)) if error.answer else b""
+        if not error.answer:
+            return b""
+        return self._streams.node.core.error_reply(str(error))
 
     def _answered(self, message: StreamMessage) -> bytes | None:
         if message.kind == "user" and is_request(message.user_state):

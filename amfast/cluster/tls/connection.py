@@ -58,7 +58,9 @@ class PeerConnection(asyncio.Protocol):
 
     def buffered_bytes(self) -> int:
         """Return the bytes that the other side has not read yet."""
-        return 0 if self._transport is None else self._transport.get_write_buffer_size()
+        if self._transport is None:
+            return 0
+        return self._transport.get_write_buffer_size()
 
     def close(self, within_s: float = _CLOSE_S) -> None:
         """Send all bytes and close. If that takes too long, cut the connection."""

@@ -16,8 +16,8 @@ class GossipTlsContexts:
 
     def __init__(self, tls: ClusterTls, log: logging.Logger, *, checks_name: bool = True) -> None:
         """Raises AmfastError when a file cannot be used. Without ``checks_name``, the dialler must check the name."""
-        self._server = _Source(server_source(tls.server), log)
-        self._client = _Source(_client_source(tls.client, checks_name=checks_name), log)
+        self._server = _ContextSource(server_source(tls.server), log)
+        self._client = _ContextSource(_client_source(tls.client, checks_name=checks_name), log)
 
     def server(self) -> ssl.SSLContext:
         """Return the context for the next accepted connection."""
@@ -34,7 +34,7 @@ class GossipTlsContexts:
         return self._server.last_error or self._client.last_error
 
 
-class _Source:
+class _ContextSource:
     """The context for one direction, and the errors in its files."""
 
     def __init__(self, renewed: RenewedContext, log: logging.Logger) -> None:
