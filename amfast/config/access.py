@@ -41,7 +41,9 @@ class _Names(Kind[tuple[str, ...]]):
     title = "text or list of text"
 
     def read(self, cursor: YamlCursor) -> tuple[str, ...]:
-        return TEXTS.read(cursor) if isinstance(cursor.node, Sequence) else (TEXT.read(cursor),)
+        if isinstance(cursor.node, Sequence):
+            return TEXTS.read(cursor)
+        return (TEXT.read(cursor),)
 
     def show(self, value: tuple[str, ...]) -> Tree:
         return TEXTS.show(value)

@@ -85,7 +85,7 @@ def items(cursor: YamlCursor, kind: Kind[T]) -> list[tuple[YamlCursor, T]]:
     return elements
 
 
-class _Texts(Kind["tuple[str, ...] | None"]):
+class _NullableTexts(Kind["tuple[str, ...] | None"]):
     """A list of texts. A null differs from an empty list."""
 
     title = "list of text"
@@ -151,7 +151,9 @@ class _RegexpMap(Kind[Pairs]):
 
 def _explained(error: MatcherError) -> str:
     """Add advice to the error of a negative lookahead, ``(?!``, with which people try to exclude values."""
-    return f"{error} (to leave out values, write matchers with !~)" if "`(?!`" in str(error) else str(error)
+    if "`(?!`" not in str(error):
+        return str(error)
+    return f"{error} (to leave out values, write matchers with !~)"
 
 
 def entries(cursor: YamlCursor) -> list[YamlCursor]:
@@ -323,7 +325,7 @@ class _Free(_Anything):
 
 
 TEXTS: Final = ListOf(TEXT)
-TEXTS_OR_UNSET: Final = _Texts(None)
+TEXTS_OR_UNSET: Final = _NullableTexts(None)
 TEXT_MAP: Final = MapOf(TEXT)
 REGEXP_MAP: Final = _RegexpMap(())
 _MATCHER_TEXT: Final = _MatcherText()

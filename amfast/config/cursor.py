@@ -89,7 +89,9 @@ class YamlCursor:
         # A key without a value may be a part of a mistyped secret, as in {password: ab,cd}.
         if self.key and isinstance(node, Scalar) and node.may_be_secret and node.text in ("", self.key):
             return join_path(self.parent.path, UNNAMED)
-        return join_path(self.parent.path, self.key) if self.key else f"{self.parent.path}[{self.index}]"
+        if self.key:
+            return join_path(self.parent.path, self.key)
+        return f"{self.parent.path}[{self.index}]"
 
     def refuse(self, text: str, key: str | None = None) -> None:
         """Report an error in this node, or in the value of one of its keys, unless that has an error already."""
@@ -198,7 +200,9 @@ def is_template(node: Node) -> bool:
 def describe(node: Node) -> str:
     """The type of a node. Its value may be a secret."""
     if isinstance(node, Mapping):
-        return f"a mapping ({syntax_errors.BRACES})" if is_template(node) else "a mapping"
+        if is_template(node):
+            return f"a mapping ({syntax_errors.BRACES})"
+        return "a mapping"
     if isinstance(node, Sequence):
         return "a list"
     return "nothing" if is_null(node) else "a single value"

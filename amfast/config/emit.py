@@ -121,7 +121,9 @@ def natural_order(pairs: Iterable[tuple[Key, T]]) -> list[tuple[Key, T]]:
 def _order(name: Key) -> tuple[int, float, _NaturalKey]:
     if isinstance(name, str):
         return 2, 0.0, _NaturalKey(name)
-    return (0, 0.0, _NaturalKey("")) if name is None else (1, name, _NaturalKey(""))
+    if name is None:
+        return 0, 0.0, _NaturalKey("")
+    return 1, name, _NaturalKey("")
 
 
 class _NaturalKey:

@@ -243,7 +243,7 @@ class Expectation(Block):
         return self
 
 
-class _Expectations(ListOf[Expectation]):
+class _HeartbeatList(ListOf[Expectation]):
     """A list of heartbeats with different names."""
 
     def read(self, cursor: YamlCursor) -> tuple[Expectation, ...]:
@@ -261,7 +261,7 @@ class Extra(Block):
     """The top level of `amfast.yml`."""
 
     expect: tuple[Expectation, ...] = key(
-        _Expectations(BlockOf(lambda: Expectation)),
+        _HeartbeatList(BlockOf(lambda: Expectation)),
         (),
         "Alerts whose absence raises the alert `HeartbeatMissing`.",
         lost="nobody notices that a heartbeat is missing",

@@ -19,7 +19,9 @@ _SIGNS_OF_CONTENT: Final = ("\n", "-----BEGIN", "LS0tLS1CRUdJT")
 def shown_name(path: str | Path) -> str:
     """The name of a PEM file for an error, unless somebody has written the key itself in its place."""
     is_content = any(sign in str(path) for sign in _SIGNS_OF_CONTENT)
-    return "a file whose name looks like its content" if is_content else str(path)
+    if is_content:
+        return "a file whose name looks like its content"
+    return str(path)
 
 
 def read_bytes(path: str | Path, description: str) -> bytes:

@@ -53,7 +53,9 @@ class _RangeKind(Kind[Range]):
         self.title = title
         self._names = names
         self._numbers = numbers
-        self._printed = {number: name for name, number in names.items()} if prints_names else {}
+        self._printed = {}
+        if prints_names:
+            self._printed = {number: name for name, number in names.items()}
 
     def read(self, cursor: YamlCursor) -> Range:
         text = text_of(cursor)
@@ -62,7 +64,9 @@ class _RangeKind(Kind[Range]):
         ends = [self._number(part) for part in text.lower().split(":")]
         first, last = ends[0], ends[-1]
         if len(ends) > 2 or first is None or last is None:  # noqa: PLR2004 - a begin and an end
-            advice = f" (write names whole, like {next(iter(self._names))})" if self._names else ""
+            advice = ""
+            if self._names:
+                advice = f" (write names whole, like {next(iter(self._names))})"
             cursor.refuse(
                 f"expected {self.title}, or two of them with : between, found {text[:40]!r}{advice}"
             )
@@ -239,9 +243,11 @@ class IntervalBlock(Block):
 
     def interval(self) -> TimeInterval:
         """The interval as the rest of the program uses it."""
+        minutes = None if self.times is None else tuple(times.minutes() for times in self.times)
+        weekdays = None if self.weekdays is None else tuple(_within_the_week(self.weekdays))
         return TimeInterval(
-            times=None if self.times is None else tuple(times.minutes() for times in self.times),
-            weekdays=None if self.weekdays is None else tuple(_within_the_week(self.weekdays)),
+            times=minutes,
+            weekdays=weekdays,
             days_of_month=self.days_of_month,
             months=self.months,
             years=self.years,

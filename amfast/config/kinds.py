@@ -107,7 +107,7 @@ class Text(Kind[str]):
         return {"type": _SCALAR_TYPES}
 
 
-class _File(Text):
+class _FileName(Text):
     """A file name. A relative one starts from the folder that ``folder`` gives for its cursor."""
 
     is_text = False
@@ -322,11 +322,11 @@ class _GoDuration(Kind[int]):
 TEXT: Final = Text()
 TEMPLATE: Final = Text("template")
 HTML_TEMPLATE: Final = Text("HTML template")
-PATH: Final = _File(lambda cursor: cursor.walk.working_directory)
+PATH: Final = _FileName(lambda cursor: cursor.walk.working_directory)
 """A file name that is relative to the working directory of the process, or in ``amfast.yml`` to its folder."""
-FILE: Final = _File(lambda cursor: cursor.base)
+FILE: Final = _FileName(lambda cursor: cursor.base)
 """A file name that is relative to the folder of the configuration file if its block is ``based``."""
-FILE_BESIDE: Final = _File(lambda cursor: cursor.walk.directory)
+FILE_BESIDE: Final = _FileName(lambda cursor: cursor.walk.directory)
 """A file name that is always relative to the folder of the configuration file."""
 SECRET: Final = _Secret()
 SECRET_OR_EMPTY: Final = _Secret(empty_is_unset=False)

@@ -112,9 +112,10 @@ def loads(
     now_needed = [
         setting for receiver in config.notified_without_route for setting in unsupported.get(receiver, ())
     ]
+    hash_of_both = _hash(b"%d\n%b" % (config.hash, extra_data)) if extra_data else config.hash
     return replace(
         config,
-        hash_of_both=_hash(b"%d\n%b" % (config.hash, extra_data)) if extra_data else config.hash,
+        hash_of_both=hash_of_both,
         unsupported=(*config.unsupported, *lines_of(name, now_needed)),
     )
 

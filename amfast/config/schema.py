@@ -164,7 +164,9 @@ def nullable(schema: JsonSchema) -> JsonSchema:
     if "enum" in schema:
         return {**schema, "enum": [*schema["enum"], None]}
     if "type" in schema:
-        types = schema["type"] if isinstance(schema["type"], list) else [schema["type"]]
+        types = schema["type"]
+        if not isinstance(types, list):
+            types = [types]
         return {**schema, "type": [*types, "null"]}
     return {"anyOf": [schema, {"type": "null"}]} if schema else {}
 

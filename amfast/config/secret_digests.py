@@ -68,7 +68,9 @@ def as_written(secret: Secret) -> str:
 def variables_digest(secrets: Mapping[str, Secret]) -> str:
     """The digest of which secrets name which variables; empty if none does. Names are no secrets, so it is quick."""
     names = sorted((path, names) for path, secret in secrets.items() if (names := names_in(secret.written)))
-    return hashlib.sha256(json.dumps(names).encode()).digest()[:_DIGEST_BYTES].hex() if names else ""
+    if not names:
+        return ""
+    return hashlib.sha256(json.dumps(names).encode()).digest()[:_DIGEST_BYTES].hex()
 
 
 def digest(secrets: Mapping[str, Secret], salt: str) -> str:

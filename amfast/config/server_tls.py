@@ -85,7 +85,10 @@ class _Word(Kind[str]):
     def __init__(self, description: str, words: Mapping[str, str] | Iterable[str]) -> None:
         super().__init__("")
         self._description = description
-        self._words = words if isinstance(words, Mapping) else {word: word for word in words}
+        if isinstance(words, Mapping):
+            self._words = words
+        else:
+            self._words = {word: word for word in words}
 
     def read(self, cursor: YamlCursor) -> str:
         text = TEXT.read(cursor)

@@ -177,7 +177,9 @@ def read_file(cursor: YamlCursor) -> File:
     recorder = values.get("recorder")
     if recorder == EventRecorder():
         del values["recorder"]
-    definitions = () if cursor.walk.problems else (*values.get("mutes", ()), *values.get("intervals", ()))
+    definitions: tuple[Any, ...] = ()
+    if not cursor.walk.problems:
+        definitions = (*values.get("mutes", ()), *values.get("intervals", ()))
     return File(
         global_=values["global"],
         route=route,

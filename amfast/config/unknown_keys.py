@@ -108,4 +108,6 @@ def meant_name(cursor: YamlCursor, name: str, known_names: Iterable[str]) -> str
         return ""
     names = {candidate[:_NAME_MAX].casefold(): candidate for candidate in known_names}
     closest = get_close_matches(name[:_NAME_MAX].casefold(), names, n=1)
-    return f", did you mean {names[closest[0]][:_NAME_MAX]!r}?" if closest else ""
+    if not closest:
+        return ""
+    return f", did you mean {names[closest[0]][:_NAME_MAX]!r}?"

@@ -141,7 +141,8 @@ def normal_url(text: str) -> Url:
         rest = slash + path
         user, at_sign, host = authority.rpartition("@")
         authority = f"//{_user(user)}{at_sign}{quote(host, safe=_HOST_SAFE)}"
-    path = rest if re.fullmatch(_PATH_AS_GIVEN, rest) else quote(unquote_to_bytes(rest), safe=_PATH)
+    is_well_escaped = re.fullmatch(_PATH_AS_GIVEN, rest)
+    path = rest if is_well_escaped else quote(unquote_to_bytes(rest), safe=_PATH)
     if not re.fullmatch(_FRAGMENT_AS_GIVEN, fragment):
         fragment = quote(unquote_to_bytes(fragment), safe=_PATH + "?!()*")
     hash_sign = hash_sign if fragment else ""

@@ -49,7 +49,9 @@ def unreplaced(walk: ConfigWalk, key: str, known_keys: Container[str]) -> str:
 
 def with_example_values(url: str) -> str:
     """A URL whose variables were kept, with a value for each that is right for a host, a port and a path."""
-    return "https://example.org" if url.startswith("${") else re.sub(rf"\$\{{{_NAME}\}}", "1", url)
+    if url.startswith("${"):
+        return "https://example.org"
+    return re.sub(rf"\$\{{{_NAME}\}}", "1", url)
 
 
 def expanded(cursor: YamlCursor, text: str, *, may_be_template: bool) -> tuple[str, tuple[str, ...]] | None:

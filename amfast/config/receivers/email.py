@@ -74,7 +74,9 @@ class EmailConfig(IntegrationBlock):
     def http_config(self) -> HttpConfig | None:
         """The HTTP settings that must work for the token to be fetched, or None if there is no token."""
         oauth2 = self.oauth2
-        return None if oauth2 is None else HttpConfig(oauth2=oauth2, tls_config=oauth2.tls_config)
+        if oauth2 is None:
+            return None
+        return HttpConfig(oauth2=oauth2, tls_config=oauth2.tls_config)
 
     def destination_keys(self) -> tuple[str, ...]:
         return "smarthost", "auth_username"
@@ -103,7 +105,9 @@ class EmailConfig(IntegrationBlock):
             config = replace(
                 config, auth_secret=global_.smtp_auth_secret, auth_secret_file=global_.smtp_auth_secret_file
             )
-        require_tls = global_.smtp_require_tls if self.require_tls is None else self.require_tls
+        require_tls = global_.smtp_require_tls
+        if self.require_tls is not None:
+            require_tls = self.require_tls
         force_implicit_tls = self.force_implicit_tls
         if force_implicit_tls is None:
             force_implicit_tls = global_.smtp_force_implicit_tls

@@ -42,7 +42,9 @@ class _JiraField(Kind[JiraField]):
         if isinstance(cursor.node, Scalar):
             return JiraField(cursor.node.text)
         field = self._block.read(cursor)
-        return field if field.template else replace(field, template=self.default.template)
+        if not field.template:
+            return replace(field, template=self.default.template)
+        return field
 
     def show(self, value: JiraField) -> Tree:
         return self._block.show(value)
