@@ -89,7 +89,7 @@ class _Receiver(Text):
         return name
 
 
-class _Texts(Kind[tuple[str, ...]]):
+class _TextOrTexts(Kind[tuple[str, ...]]):
     """One text, or a list of them."""
 
     def read(self, cursor: YamlCursor) -> tuple[str, ...]:
@@ -255,7 +255,7 @@ class ExpectationBlock(_WithLine):
     by_ns: int | None = key(DURATION_OR_UNSET, None, "It comes no later than this.", name="by")
     status: str = key(Word(("firing", "resolved"), "firing"), "firing", "It has an alert in this state.")
     matchers: tuple[Matcher, ...] = key(MATCHERS, (), "That alert fulfils these matchers.")
-    contains: tuple[str, ...] = key(_Texts(()), (), "Its message has this text, or all of these.")
+    contains: tuple[str, ...] = key(_TextOrTexts(()), (), "Its message has this text, or all of these.")
     count: int | None = key(_Count(None), None, "Exactly so many come between `after` and `by`; 0 for none.")
 
     def times_ns(self) -> tuple[int | None, ...]:
@@ -268,7 +268,7 @@ class ExpectationBlock(_WithLine):
         return _WithLine.checked(self, cursor)
 
 
-class _Expectations(Kind["list[ExpectationBlock] | None"]):
+class _ExpectationList(Kind["list[ExpectationBlock] | None"]):
     """The value is a list, because an empty tuple would count as a missing key."""
 
     _ITEM: Final = BlockOf(lambda: ExpectationBlock)
@@ -306,7 +306,7 @@ class Test(_WithLine):
     )
     restarts_ns: tuple[int, ...] = key(ListOf(DURATION), (), "When the node is restarted.", name="restarts")
     notified: list[ExpectationBlock] | None = key(
-        _Expectations(None), None, "Who is notified, and nobody else; `[]` for nobody.", required=True
+        _ExpectationList(None), None, "Who is notified, and nobody else; `[]` for nobody.", required=True
     )
 
     @property
@@ -415,7 +415,7 @@ def _why_never_met(expectation: ExpectationBlock, test: Test, config: Config) ->
         return ""
     alerts = [alert for alert in test.alerts if fulfils(dict(alert.labels), expectation.matchers)]
     if not alerts:
-        return f"none fulfils {format_matchers(expectation.matchers)}" if test.alerts else "it has none"
+        return "it has none" if not test.alerts else f"none fulfils {format_matchers(expectation.matchers)}"
     if expectation.status == "firing":
         verb = "fires"
         times_ns = [alert.from_ns for alert in alerts]
@@ -431,9 +431,13 @@ def _why_never_met(expectation: ExpectationBlock, test: Test, config: Config) ->
     begun = [alert for alert in alerts if last_ns is None or alert.from_ns <= last_ns]
     end_ns = max(alert.last_end_ns(last_ns) for alert in begun)
     is_too_late = expectation.status == "firing" and end_ns < expectation.after_ns
+    if not is_too_late:
+        return ""
     fires_later = any(alert.last_end_ns(None) > end_ns for alert in alerts)
-    until = f" and by {format_duration(last_ns or 0)}" if fires_later else ""
-    return f"{such} fires after {format_duration(end_ns)}{until}" if is_too_late else ""
+    until = ""
+    if fires_later:
+        until = f" and by {format_duration(last_ns or 0)}"
+    return f"{such} fires after {format_duration(end_ns)}{until}"
 
 
 def _may_mean_own_alert(matchers: Sequence[Matcher], test: Test, config: Config) -> bool:

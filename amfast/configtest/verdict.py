@@ -211,16 +211,21 @@ def _count(sent: Sequence[SentNotification]) -> int:
 
 def _described(expectation: ExpectationBlock) -> str:
     subject = "a notification" if expectation.status == "firing" else "a resolution"
-    about = f" of {format_matchers(expectation.matchers)}" if expectation.matchers else ""
-    texts = f" with {' and '.join(map(repr, expectation.contains))}" if expectation.contains else ""
+    about = ""
+    if expectation.matchers:
+        about = f" of {format_matchers(expectation.matchers)}"
+    texts = ""
+    if expectation.contains:
+        texts = f" with {' and '.join(map(repr, expectation.contains))}"
     return f"{subject}{about} to {expectation.receiver}{texts}"
 
 
 def _window(expectation: ExpectationBlock, end_ns: int) -> str:
-    last = (
-        f"the end of the test at {after(end_ns)}" if expectation.by_ns is None else after(expectation.by_ns)
-    )
-    return f"between {after(expectation.after_ns)} and {last}" if expectation.after_ns else f"by {last}"
+    by_ns = expectation.by_ns
+    last = f"the end of the test at {after(end_ns)}" if by_ns is None else after(by_ns)
+    if expectation.after_ns:
+        return f"between {after(expectation.after_ns)} and {last}"
+    return f"by {last}"
 
 
 def _nearest(expectation: ExpectationBlock, sent: Sequence[SentNotification]) -> list[str]:
