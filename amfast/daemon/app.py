@@ -182,7 +182,9 @@ class App:
         return self._web.prepare(config)
 
     def _extra(self) -> Extra:
-        return Extra() if self._coordinator is None else self._coordinator.config.extra
+        if self._coordinator is None:
+            return Extra()
+        return self._coordinator.config.extra
 
     def _set_callbacks(self) -> None:
         """Connect the parts that have to call ones that were built after them."""
@@ -390,6 +392,7 @@ class App:
         """See :class:`amfast.web.ports.Explain`."""
         history = self._answers.history if with_history else None
         started_ns = self._clock.now_ns() - (self._clock.monotonic_us() - self._started_us) * 1000
+        intervals = () if self._coordinator is None else self._coordinator.config.intervals
         explainer_parts = explainer.ExplainerParts(
             clock=self._clock,
             store=self._store,
@@ -397,7 +400,7 @@ class App:
             inhibitor=lambda: self._queries.mutes.inhibitor,
             silences=self._silences,
             nflog=self._nflog,
-            intervals=() if self._coordinator is None else self._coordinator.config.intervals,
+            intervals=intervals,
             peer=self._peer,
             wait_s=self._cluster_wait_s(),
             thread=self._explain_thread,
@@ -605,7 +608,9 @@ class App:
         return self._site.handle(request)
 
     def _permission_of(self, request: WebRequest) -> Permission:
-        return Permission.READ if self._site is None else self._site.permission_of(request)
+        if self._site is None:
+            return Permission.READ
+        return self._site.permission_of(request)
 
     def metrics(self) -> Iterator[Family]:
         enabled = float(self._peer is not None)
@@ -628,7 +633,9 @@ class App:
         return self._cluster is None or self._cluster.is_settled
 
     def _cluster_wait_s(self) -> float:
-        return 0.0 if self._peer is None else self._peer.position() * self._options.cluster_peer_timeout_s
+        if self._peer is None:
+            return 0.0
+        return self._peer.position() * self._options.cluster_peer_timeout_s
 
     def _last_peer_wait_s(self) -> float:
         peer_count = 0 if self._peer is None else len(self._peer.members()) - 1

@@ -35,7 +35,7 @@ class _GroupOf(NamedTuple):
 
 
 @dataclass(slots=True)
-class _Watch:
+class _MuteWatch:
     """The muted alerts of one group by their hashes, and the deadline of the last flush that left any out."""
 
     alerts: dict[int, Labels]
@@ -51,7 +51,7 @@ class BriefMutes:
         self._queries = queries
         self._tasks = tasks
         self._clock = clock
-        self._watches: dict[_GroupOf, _Watch] = {}
+        self._watches: dict[_GroupOf, _MuteWatch] = {}
 
     def watch(self, flush: Flush, alerts: Mapping[int, Labels]) -> None:
         """See :attr:`amfast.notify.delivery_context.DeliveryContext.on_stopped`."""
@@ -65,13 +65,13 @@ class BriefMutes:
             watch.deadline_us = max(watch.deadline_us, deadline_us)
             watch.messages_ns.clear()
         elif muted:
-            watch = self._watches[name] = _Watch(muted, deadline_us)
+            watch = self._watches[name] = _MuteWatch(muted, deadline_us)
             try:
                 await self._flush_when_audible(name, watch)
             finally:
                 del self._watches[name]
 
-    async def _flush_when_audible(self, name: _GroupOf, watch: _Watch) -> None:
+    async def _flush_when_audible(self, name: _GroupOf, watch: _MuteWatch) -> None:
         clock = self._clock
         while watch.alerts:
             await clock.sleep(
@@ -82,7 +82,7 @@ class BriefMutes:
             if audible := await self._audible(watch.alerts):
                 self._flush(name, watch, audible)
 
-    def _flush(self, name: _GroupOf, watch: _Watch, audible: frozenset[int]) -> None:
+    def _flush(self, name: _GroupOf, watch: _MuteWatch, audible: frozenset[int]) -> None:
         """Flush for some alerts of a watch, and take them out of it."""
         for group, pipeline in self._groups(name, watch.alerts[min(audible)]):
             watch.messages_ns.add(pipeline.last_message_ns(name.key, name.receiver))

@@ -89,4 +89,6 @@ def matcher_mode(options: Options) -> MatcherMode:
     """The grammar of matchers that the flags ask for."""
     if "classic-mode" in options.features:
         return MatcherMode.CLASSIC
-    return MatcherMode.UTF8 if "utf8-strict-mode" in options.features else MatcherMode.FALLBACK
+    if "utf8-strict-mode" in options.features:
+        return MatcherMode.UTF8
+    return MatcherMode.FALLBACK

@@ -195,7 +195,9 @@ class Coordinator:
 
     def deliveries(self, receiver: str) -> Sequence[Delivery]:
         """What notifies each integration of a receiver; nothing if it is not used."""
-        pipeline = None if self._in_force is None else self._in_force.pipelines.get(receiver)
+        if self._in_force is None:
+            return ()
+        pipeline = self._in_force.pipelines.get(receiver)
         return () if pipeline is None else pipeline.deliveries
 
     def failing(self) -> dict[IntegrationName, Failing]:
@@ -393,7 +395,8 @@ class Coordinator:
         parts.queries.intervals = intervals
         parts.queries.expected = [expectation.matchers for expectation in new.config.extra.expect]
         parts.store.place = dispatcher.place
-        parts.store.record(None if parts.context.recording.to_recorder is None else dispatcher.record)
+        record = None if parts.context.recording.to_recorder is None else dispatcher.record
+        parts.store.record(record)
         dispatcher.begin()
         previous, self._in_force = self._in_force, new
         for receiver_name, integrations in new.known.items():
@@ -573,7 +576,9 @@ class Coordinator:
         if self._in_force is not None:
             config = self._in_force.config
             dispatcher = self._parts.queries.dispatcher
-            used = {route.options.receiver for route in dispatcher.root.walk()} if dispatcher else ()
+            used = set()
+            if dispatcher:
+                used = {route.options.receiver for route in dispatcher.root.walk()}
             yield single(
                 "alertmanager_config_hash",
                 "gauge",

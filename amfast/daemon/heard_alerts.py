@@ -43,7 +43,10 @@ class HeardAlerts:
         starts = {}
         for hashed, labels in by_hash.items():
             alert = self._incidents.alert(label_fingerprint(labels))
-            starts[hashed] = (0, 0) if alert is None else (alert.incident_began_ns, alert.starts_at_ns)
+            if alert is None:
+                starts[hashed] = (0, 0)
+            else:
+                starts[hashed] = (alert.incident_began_ns, alert.starts_at_ns)
             await self._clock.pause()
         async for _, group_key, receiver, pipeline, hashes in self._by_group(by_hash):
             heard[receiver].update(

@@ -39,7 +39,9 @@ class MemberRights:
                 return self._distrust(member) if INSTALLATION in member.fields else ""
             case Topic.ALERTS:
                 is_offered = FIELD in self._peer.roster.fields
-                return self._policy.objection(member.fields) if is_offered else SHARING_IS_OFF
+                if not is_offered:
+                    return SHARING_IS_OFF
+                return self._policy.objection(member.fields)
 
     def may_offer_alerts(self) -> bool:
         """Return whether this node may announce that it shares alerts."""
@@ -58,4 +60,6 @@ class MemberRights:
             return Refusal.SWITCHED_OFF
         if self._policy.is_same_installation(member.fields):
             return ""
-        return Refusal.STRANGER if configurations_in(member.fields) else Refusal.UNKNOWN
+        if configurations_in(member.fields):
+            return Refusal.STRANGER
+        return Refusal.UNKNOWN

@@ -143,7 +143,9 @@ class OnCall:
     def _labels_of(self, fingerprint: int) -> Labels | None:
         """The labels of an acknowledged alert, which the table may have removed in a gap of its incident."""
         alert = self._incidents.alert(fingerprint)
-        return self._incident_ends.labels.get(fingerprint) if alert is None else alert.labels
+        if alert is None:
+            return self._incident_ends.labels.get(fingerprint)
+        return alert.labels
 
     async def unacknowledge(
         self, selection: AlertFilter, user: str = "", grants: Grants = ALL_GRANTS
@@ -225,14 +227,18 @@ class OnCall:
         self, selection: AlertFilter, also: Collection[str]
     ) -> tuple[Sequence[Labels], Sequence[Labels], dict[str, int]]:
         """The selected alerts that fire, those in gaps, and by state how many are left out because they are muted."""
-        acknowledged = selection.silenced if selection.acknowledged is None else selection.acknowledged
+        acknowledged = selection.silenced
+        if selection.acknowledged is not None:
+            acknowledged = selection.acknowledged
         narrow = replace(
             selection, silenced="silenced" in also, inhibited="inhibited" in also, acknowledged=acknowledged
         )
         alerts = await self._selected(narrow)
         with_silenced = await self._queries.count_of(replace(narrow, silenced=True))
         with_all = await self._queries.count_of(replace(narrow, silenced=True, inhibited=True))
-        audible = alerts if "muted" in also else await self._outside_intervals(alerts, selection)
+        audible = alerts
+        if "muted" not in also:
+            audible = await self._outside_intervals(alerts, selection)
         problems: set[Hashable] = set()
         if "recovered" in also:
             for labels in audible:
@@ -242,7 +248,9 @@ class OnCall:
             selection, problems, is_alone=not with_all, with_acknowledged=acknowledged
         )
         flapping = await self._outside_intervals(paged, selection)
-        unmuted = await self._queries.count_of(narrow) if selection.without else len(alerts)
+        unmuted = len(alerts)
+        if selection.without:
+            unmuted = await self._queries.count_of(narrow)
         counts = with_silenced - unmuted, with_all - with_silenced, len(alerts) - len(audible)
         by_state = zip(("silenced", "inhibited", "muted"), counts, strict=True)
         return audible, flapping, {state: max(count, 0) for state, count in by_state}

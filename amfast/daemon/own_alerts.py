@@ -109,7 +109,9 @@ class Watchers:
         return self._heartbeats.sightings()
 
     async def _ask_all(self) -> HeartbeatAnswers:
-        answers = {} if self._peer is None else await self._peer.questions.ask_all(_SIGHTINGS, None)
+        answers = {}
+        if self._peer is not None:
+            answers = await self._peer.questions.ask_all(_SIGHTINGS, None)
         unanswered = {name: answer for name, answer in answers.items() if isinstance(answer, Unanswered)}
         return HeartbeatAnswers(
             [answer for answer in answers.values() if not isinstance(answer, Unanswered)],

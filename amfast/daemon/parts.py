@@ -259,7 +259,9 @@ async def _post_event(
         )
     except HttpError as error:
         return str(error)
-    return "" if answer.status // 100 == 2 else f"unexpected status code {answer.status}"  # noqa: PLR2004
+    if answer.status // 100 == 2:  # noqa: PLR2004
+        return ""
+    return f"unexpected status code {answer.status}"
 
 
 def tls_contexts(section: str) -> Callable[[TlsConfig], ssl.SSLContext]:

@@ -36,7 +36,7 @@ _UNKNOWN: Final = -1
 _ASKED_MAX: Final = 10_000
 
 
-class _Slice(NamedTuple):
+class _IncidentSlice(NamedTuple):
     """A part of a member's incidents."""
 
     next_start: int
@@ -44,11 +44,11 @@ class _Slice(NamedTuple):
     records: bytes
 
 
-def _slice_in(data: bytes) -> _Slice:
+def _slice_in(data: bytes) -> _IncidentSlice:
     next_start, written_ns = _HEAD.unpack_from(data)
     if not 0 < written_ns < _TIMES_END_NS:
         raise ValueError("the member's clock is out of range")
-    return _Slice(next_start, written_ns, data[_HEAD.size :])
+    return _IncidentSlice(next_start, written_ns, data[_HEAD.size :])
 
 
 def _numbers(layout: struct.Struct) -> Form[Sequence[int]]:
@@ -58,7 +58,7 @@ def _numbers(layout: struct.Struct) -> Form[Sequence[int]]:
     )
 
 
-_ALL: Final[Question[int, _Slice]] = Question(
+_ALL: Final[Question[int, _IncidentSlice]] = Question(
     "incidents",
     TIMEOUT_S,
     Form(_START.pack, lambda data: _START.unpack(data)[0]),
@@ -146,9 +146,9 @@ class PeerIncidents:
                 return earlier
             start = part.next_start
 
-    async def _answer_all(self, start: int) -> _Slice:
+    async def _answer_all(self, start: int) -> _IncidentSlice:
         next_start, records = self._incidents.dump(start)
-        return _Slice(next_start, self._clock.now_ns(), records)
+        return _IncidentSlice(next_start, self._clock.now_ns(), records)
 
     async def view(self, fingerprints: Sequence[int]) -> PeersView:
         """See :data:`amfast.oncall.incident_ends.AskPeers`."""

@@ -203,7 +203,9 @@ def _with_labels_of_group(labels: Labels, group_key: str) -> Labels:
 
 
 def _addresses(delivery: Delivery) -> list[FailedAddress]:
-    return [] if delivery.failed_addresses is None else delivery.failed_addresses.listed()
+    if delivery.failed_addresses is None:
+        return []
+    return delivery.failed_addresses.listed()
 
 
 def _agree(labels: Labels, other_labels: Labels) -> bool:
