@@ -131,7 +131,10 @@ class DetachedGroup:
         self.muted_by = intervals
 
     def flush_by(self, time_us: int) -> None:
-        self.flush_by_us = time_us if self.flush_by_us is None else min(self.flush_by_us, time_us)
+        if self.flush_by_us is None:
+            self.flush_by_us = time_us
+        else:
+            self.flush_by_us = min(self.flush_by_us, time_us)
 
     def begin_delivering(self, _number: int) -> None:
         """No other flush waits for this one."""

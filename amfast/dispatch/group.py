@@ -242,7 +242,9 @@ class Group(GroupSchedule):
         That one time gives it the phase, and a flush out of turn is made earlier rather than lost.
         """
         due_us = self.next_due_us()
-        return None if due_us is None else self.timer.due_after(due_us) - self._shared.interval_us
+        if due_us is None:
+            return None
+        return self.timer.due_after(due_us) - self._shared.interval_us
 
     def halt(self, *, is_reload: bool = False) -> None:
         """Begin no more flushes.
@@ -251,7 +253,10 @@ class Group(GroupSchedule):
         """
         is_preparing = self.state in BEFORE_DELIVERING
         if not self.is_halted:
-            self.state = GroupState.INTERRUPTED if self.state is GroupState.OVERDUE else GroupState.HALTED
+            if self.state is GroupState.OVERDUE:
+                self.state = GroupState.INTERRUPTED
+            else:
+                self.state = GroupState.HALTED
         self.timer.stop()
         if not is_preparing:
             return
@@ -323,7 +328,9 @@ class Group(GroupSchedule):
         is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_extra(due_us)
         only_for = self._fired if is_extra else NO_HASHES
         self.timer.forget_asked()
-        awaited = STILL_AWAITED.get(self._awaited, Awaited.NONE) if is_early else Awaited.NONE
+        awaited = Awaited.NONE
+        if is_early:
+            awaited = STILL_AWAITED.get(self._awaited, Awaited.NONE)
         self._await(awaited)
         now_us = self.flushed_us = context.clock.monotonic_us()
         self.rows.has_flushed = True

@@ -43,7 +43,7 @@ _LOOK_SPACING_NS: Final = 1_000_000_000
 """In a storm, new alerts make an escalated group go through its rows only this often."""
 
 
-class _Context(Protocol):
+class _ScheduleContext(Protocol):
     """What a schedule needs of :class:`amfast.dispatch.group.GroupContext`."""
 
     @property
@@ -56,7 +56,7 @@ class _Context(Protocol):
     def pager_of(self) -> Callable[[Route, Labels], PagerTimers | None]: ...
 
 
-class _Shared(Protocol):
+class _ScheduleRoute(Protocol):
     """What a schedule needs of :class:`amfast.dispatch.group.GroupRoute`."""
 
     @property
@@ -66,7 +66,7 @@ class _Shared(Protocol):
     def pipeline(self) -> FlushPipeline: ...
 
     @property
-    def context(self) -> _Context: ...
+    def context(self) -> _ScheduleContext: ...
 
     @property
     def interval_us(self) -> int: ...
@@ -94,7 +94,7 @@ class GroupSchedule:
         "timer",
     )
 
-    def __init__(self, shared: _Shared, rows: GroupRows, pager: PagerTimers) -> None:
+    def __init__(self, shared: _ScheduleRoute, rows: GroupRows, pager: PagerTimers) -> None:
         self._shared = shared
         self.rows = rows
         self.pager = pager

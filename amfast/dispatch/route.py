@@ -168,7 +168,8 @@ def build_routes(config: RouteConfig) -> Route:
         twins = shifts[route.key, route.options.receiver] - {route.shift}
         object.__setattr__(route, "shifts", (route.shift, *sorted(twins)))
         seen[route.key] += 1
-        name = route.key if seen[route.key] == 1 else f"{route.key}#{seen[route.key]}"
+        is_first_with_key = seen[route.key] == 1
+        name = route.key if is_first_with_key else f"{route.key}#{seen[route.key]}"
         object.__setattr__(route, "name", name)
         for child in route.children:
             asked_labels = route.asked_labels.union(matcher.name for matcher in child.matchers)
@@ -207,11 +208,16 @@ def _build(config: RouteConfig, inherited: RouteOptions, key: str, route_id: str
 
 
 def _inherit(config: RouteConfig, inherited: RouteOptions) -> RouteOptions:
-    grouped = config.group_by_all or config.group_by is not None
+    if config.group_by_all or config.group_by is not None:
+        group_by = tuple(sorted(config.group_by or ()))
+        group_by_all = config.group_by_all
+    else:
+        group_by = inherited.group_by
+        group_by_all = inherited.group_by_all
     return RouteOptions(
         receiver=config.receiver or inherited.receiver,
-        group_by=tuple(sorted(config.group_by or ())) if grouped else inherited.group_by,
-        group_by_all=config.group_by_all if grouped else inherited.group_by_all,
+        group_by=group_by,
+        group_by_all=group_by_all,
         group_wait_ns=_or(config.group_wait_ns, inherited.group_wait_ns),
         group_interval_ns=_or(config.group_interval_ns, inherited.group_interval_ns),
         repeat_interval_ns=_or(config.repeat_interval_ns, inherited.repeat_interval_ns),

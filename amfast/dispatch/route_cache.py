@@ -59,7 +59,8 @@ class RouteCache:
         for name, value in labels.items():
             if value and name in self._asked_values:
                 values = self._asked_values[name]
-                asked_value = value if values is None or value in values else None
+                is_told_apart = values is None or value in values
+                asked_value = value if is_told_apart else None
                 key += name, asked_value
                 letters += len(name) + len(asked_value or "")
         return tuple(key) if letters <= LETTERS_REMEMBERED else hash(tuple(key))
