@@ -170,7 +170,9 @@ class DryRun:
                 delivery.key_of(group.key, group.rows.receiver) for delivery in pipeline.fallback.deliveries
             ]
         keys += [*map(key_of_recoveries, keys), *map(key_of_corrections, keys), *map(key_of_partial, keys)]
-        cold_start = replace(context.cold_start, clock=self._clock) if context.cold_start else None
+        cold_start = None
+        if context.cold_start:
+            cold_start = replace(context.cold_start, clock=self._clock)
         dry_context = replace(
             context,
             clock=self._clock,

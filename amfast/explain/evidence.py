@@ -84,7 +84,9 @@ def hole_in(coverage: Coverage, since_ns: int, until_ns: int) -> str:
         return f"the history begins only at {_time(coverage.since_ns)}"
     for gap in coverage.gaps_within(since_ns, until_ns):
         return f"the history has no record {period_of(gap)}"
-    return f"{', '.join(coverage.unasked)} could not be asked" if coverage.unasked else ""
+    if not coverage.unasked:
+        return ""
+    return f"{', '.join(coverage.unasked)} could not be asked"
 
 
 def period_of(gap: Gap) -> str:
@@ -176,9 +178,11 @@ def _evidence_in(
             reloads_ns.append(at_ns)
         if entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0)) > len(entry["alerts"]):
             evidence.unread_ns = max(evidence.unread_ns, at_ns)
-        silence = find_silence(entry["by"]["silence"]) if entry["event"] == "silenced" else None
-        source = sources.course_of(entry["by"]["fingerprint"]) if entry["event"] == "inhibited" else ()
-        is_rule_gone = entry["event"] == "inhibited" and entry["by"]["fingerprint"] in sources.without_rule
+        is_silenced = entry["event"] == "silenced"
+        is_inhibited = entry["event"] == "inhibited"
+        silence = find_silence(entry["by"]["silence"]) if is_silenced else None
+        source = sources.course_of(entry["by"]["fingerprint"]) if is_inhibited else ()
+        is_rule_gone = is_inhibited and entry["by"]["fingerprint"] in sources.without_rule
         for alert in entry["alerts"]:
             mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence, source, is_rule_gone))
         yield

@@ -37,7 +37,9 @@ class ExpiredSilences:
                 and _may_match(silence, labels)
             ]
             await self._clock.pause()
-        return await self._thread.run(partial(_matching, candidates, labels)) if candidates else []
+        if not candidates:
+            return []
+        return await self._thread.run(partial(_matching, candidates, labels))
 
     async def _all(self) -> list[Silence]:
         if self._expired is None:

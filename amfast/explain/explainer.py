@@ -150,7 +150,8 @@ async def explain(
             await explainer.explanation(past_labels, None) for past_labels in gone if explainer.has_room
         ]
         if labels and not explanations:
-            recent = Evidence() if (await inquiry.of_all()).has_failed else await inquiry.of_any()
+            has_history_failed = (await inquiry.of_all()).has_failed
+            recent = Evidence() if has_history_failed else await inquiry.of_any()
             near = await near_labels(
                 labels, parts.store, (past_labels for past_labels, _ in recent.alerts.values()), parts.clock
             )
@@ -370,7 +371,9 @@ class _Explainer:
         since_ns = min((time_ns for time_ns in beginnings_ns if time_ns is not None), default=None)
         ends_ns = about.now_ns if firing_ns is None else firing_ns[1]
         has_fired = alert is not None or past is not None
-        doubt = evidence.doubt(since_ns or 0, ends_ns) if has_fired else ""
+        doubt = ""
+        if has_fired:
+            doubt = evidence.doubt(since_ns or 0, ends_ns)
         return about._replace(
             evidence=evidence, past=past, firing_ns=firing_ns, since_ns=since_ns, doubt=doubt
         )
@@ -484,9 +487,12 @@ class _Explainer:
             await dry_run.inspect()
             has_alert = dry_run.has(about.hash)
             is_restored = about.hash in dry_run.restored
-            held_until_us = dry_run.held_until_us if about.hash in dry_run.maybe_inhibited else None
+            if about.hash in dry_run.maybe_inhibited:
+                held_until_us = dry_run.held_until_us
         labels = route.group_labels(values)
-        regular_us = group.timer.due_after(self._parts.clock.monotonic_us()) if group else None
+        regular_us = None
+        if group:
+            regular_us = group.timer.due_after(self._parts.clock.monotonic_us())
         regular_ns = self._wall_ns(regular_us)
         return ex.ExplainedGroup(
             id=id_of((route.name, values)),
@@ -622,7 +628,9 @@ class _Explainer:
         if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
             # A resolution may be owed only because an attempt without an answer may have arrived.
             last = None
-        return last if about.past is None else self._by_history(about, about.past, key, last)
+        if about.past is None:
+            return last
+        return self._by_history(about, about.past, key, last)
 
     def _by_history(
         self, about: AlertFacts, past: ex.LastFiring, key: LogKey, last: ex.LastNotification | None
@@ -747,7 +755,9 @@ class _Logged(NamedTuple):
             has_only_changes = fires and self.listed is not None and alert not in self.listed
             notes = self.is_cut, self.warning, has_only_changes
             return ex.LastNotification(fires, self.writer.at_ns, self.writer.name, *notes)
-        return ex.LastNotification(fires=True, at_ns=None) if alert in self.omitted else None
+        if alert in self.omitted:
+            return ex.LastNotification(fires=True, at_ns=None)
+        return None
 
 
 def _queue_of(outgoing: Outgoing | None) -> DestinationQueue | None:

@@ -435,7 +435,9 @@ class Explanation:
     @property
     def firing_ns(self) -> tuple[int, int] | None:
         """The start and the end of an alert that is over, if both are known."""
-        return firing_of(self.starts_at_ns, self.ends_at_ns, self.past) if self.state != "firing" else None
+        if self.state == "firing":
+            return None
+        return firing_of(self.starts_at_ns, self.ends_at_ns, self.past)
 
 
 def firing_of(starts_ns: int | None, ends_ns: int | None, past: LastFiring | None) -> tuple[int, int] | None:

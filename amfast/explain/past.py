@@ -180,7 +180,9 @@ def _firings(mentions: Sequence[Mention]) -> list[list[Mention]]:
             continue
         # Several nodes, or several lives of one, may each have recorded the start of one firing.
         if began_ns is not None and (mention.kind == "ended" or mention.at_ns < began_ns):
-            fired_until_ns = _ns(mention.alert["endsAt"]) if mention.kind == "ended" else mention.at_ns
+            fired_until_ns = mention.at_ns
+            if mention.kind == "ended":
+                fired_until_ns = _ns(mention.alert["endsAt"])
             # After a long gap it is still the same alert to its sender, if that names a start from before the gap.
             if began_ns - fired_until_ns >= _QUIET_NS and fired_until_ns <= starts_ns:
                 break
@@ -310,7 +312,8 @@ def _note_mutes(past: LastFiring, mutes: Sequence[Mention]) -> None:
     for mention in mutes:
         by = mention.entry["by"]
         # Earlier versions have not recorded when a mute began.
-        began_ns = max(mention.at_ns, _ns(by["startsAt"])) if "startsAt" in by else mention.at_ns
+        starts_ns = _ns(by["startsAt"]) if "startsAt" in by else mention.at_ns
+        began_ns = max(mention.at_ns, starts_ns)
         # Earlier versions give an inhibition the start of its source, which may be older than the rule.
         has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout

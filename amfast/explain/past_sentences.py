@@ -238,7 +238,9 @@ def _previous_incident(past: LastFiring) -> str:
         facts += [f"it was {mute}" for mute in past.mutes_earlier | past.mutes]
     if not facts:
         facts = [muted_by(intervals) for _, intervals in past.first_muted.values()][:1]
-    until = "" if past.ends_at_ns is None else f", until {moment(past.ends_at_ns)}"
+    until = ""
+    if past.ends_at_ns is not None:
+        until = f", until {moment(past.ends_at_ns)}"
     return f"It had an earlier incident{until}, in which {listed(facts[:LISTED_MAX])}."
 
 
@@ -252,7 +254,9 @@ def _expired(about: Explanation) -> str:
             continue
         period = period_of(gap)
         return f"It expired, so the problem may go on, or its resolution was missed: there is no record {period}."
-    return f"{_EXPIRED} The history would not show a later one." if about.state == "absent" else _EXPIRED
+    if about.state == "absent":
+        return f"{_EXPIRED} The history would not show a later one."
+    return _EXPIRED
 
 
 def _page(about: Explanation, past: LastFiring, name: tuple[str, str]) -> Iterator[str]:
@@ -384,7 +388,9 @@ def _period(mute: PastMute) -> str:
     since = ON_AND_OFF if mute.has_pauses else ""
     if mute.began_ns is not None:
         since += f" from {moment(mute.began_ns)}"
-    return f"{since} until {moment(mute.ends_ns or 0)}" if mute.is_end_known else since
+    if not mute.is_end_known:
+        return since
+    return f"{since} until {moment(mute.ends_ns or 0)}"
 
 
 def _failed_fallbacks(about: Explanation, past: LastFiring) -> Iterator[str]:
@@ -453,7 +459,9 @@ def _of_last_firing(lack: _Unrecorded | None, *, is_open: bool) -> str:
     if lack is None:
         return ""
     if lack.doubt:
-        explanation = f". No notification of that is recorded: {lack.reason}" if lack.reason else ""
+        explanation = ""
+        if lack.reason:
+            explanation = f". No notification of that is recorded: {lack.reason}"
         return f"; whether also of its last firing is not known: {lack.doubt}{explanation}"
     if is_open:
         return ", and got no resolution before it fired again"

@@ -187,7 +187,9 @@ def _which_alert(about: Explanation) -> Iterator[str]:
     elif about.state == "absent" and past is not None:
         since = "" if past.starts_at_ns is None else f" from {moment(past.starts_at_ns)}"
         until = "to" if since else "until"
-        to = "; the history has no end" if past.ends_at_ns is None else f" {until} {moment(past.ends_at_ns)}"
+        to = "; the history has no end"
+        if past.ends_at_ns is not None:
+            to = f" {until} {moment(past.ends_at_ns)}"
         by = ", when its sender resolved it" if about.ended_by == "sender" else ""
         yield f"This node does not have this alert now. It last fired{since}{to}{by}."
     elif about.state == "firing" and (about.starts_at_ns or 0) > about.now_ns + _CLOCKS_NS:
@@ -251,7 +253,9 @@ def _other_time(about: Explanation) -> Iterator[str]:
 
 def _mutes(about: Explanation) -> Iterator[str]:
     for silence in about.silences:
-        begins = f"from {moment(silence.starts_at_ns)} " if silence.starts_at_ns > about.now_ns else ""
+        begins = ""
+        if silence.starts_at_ns > about.now_ns:
+            begins = f"from {moment(silence.starts_at_ns)} "
         by = f" by {silence.created_by}" if silence.created_by else ""
         why = "" if silence.comment in ("", NO_COMMENT) else f" ({silence.comment})"
         if silence.acknowledged_at_ns is None or begins:
@@ -283,7 +287,9 @@ def _intervals(intervals: Sequence[Interval], muted: str) -> Iterator[str]:
 
 
 def _until(interval: Interval) -> str:
-    return "" if interval.until_ns is None else f" until {moment(interval.until_ns)}"
+    if interval.until_ns is None:
+        return ""
+    return f" until {moment(interval.until_ns)}"
 
 
 # What the receivers know
@@ -295,7 +301,9 @@ def _firing(about: Explanation, group: ExplainedGroup, integration: ExplainedInt
         last = None
     coming = integration.next
     if last is not None and integration.doubt:
-        then = "" if coming is None else f" Its next notification is at {_when(coming)}."
+        then = ""
+        if coming is not None:
+            then = f" Its next notification is at {_when(coming)}."
         return f"It is not known whether {name} has been notified: {integration.doubt}.{then}"
     notified = ""
     if last is not None:
@@ -356,7 +364,9 @@ def _not_yet(
         return f"{name} is notified at {_when(coming)}, if the alert fires then."
     if group.min_age_ns and not (trouble or integration.attempt) and coming.at_ns > about.now_ns:
         return f"{group.receiver} is notified at {_when(coming)} unless somebody acknowledges."
-    fails = "" if integration.attempt is None else f"; at present {name} {_attempt(integration.attempt)}"
+    fails = ""
+    if integration.attempt is not None:
+        fails = f"; at present {name} {_attempt(integration.attempt)}"
     why = trouble or _waits(about, group, coming) + fails
     if sentence := _not_to_be_denied(about, group, integration, why):
         return sentence
@@ -471,7 +481,9 @@ def _line(integration: ExplainedIntegration) -> str:
         return f"its destination has asked for a pause until {moment(integration.paused_until_ns)}"
     if integration.is_waiting:
         return "it waits in line, as its destination takes only so many notifications at a time"
-    return "its latest attempts have all failed, so this one waits in line" if integration.is_refusing else ""
+    if integration.is_refusing:
+        return "its latest attempts have all failed, so this one waits in line"
+    return ""
 
 
 def _fallback(
@@ -500,7 +512,9 @@ def _attempt(attempt: ExplainedAttempt) -> str:
     if attempt.is_under_way:
         before = f" and failed before ({attempt.error})" if attempt.error else ""
         return f"has not answered since {moment(attempt.began_at_ns)}{before}"
-    then = "" if attempt.next_at_ns is None else f", the next attempt is due by {moment(attempt.next_at_ns)}"
+    then = ""
+    if attempt.next_at_ns is not None:
+        then = f", the next attempt is due by {moment(attempt.next_at_ns)}"
     return f"fails ({attempt.error}){then}"
 
 
@@ -576,5 +590,7 @@ def _alert(labels: Labels) -> str:
 
 
 def _when(coming: NextNotification) -> str:
-    early = "" if coming.earliest_ns is None else f"{moment(coming.earliest_ns)} or "
+    early = ""
+    if coming.earliest_ns is not None:
+        early = f"{moment(coming.earliest_ns)} or "
     return early + moment(coming.at_ns)

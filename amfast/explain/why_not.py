@@ -99,7 +99,9 @@ def with_doubt_about_start(about: Explanation) -> Explanation:
     if past is None or about.coverage is None:
         return about
     began_ns = past.incident_began_ns or past.arrived_ns
-    hole = hole_in(about.coverage, began_ns - QUIET_S * NS, began_ns) if began_ns else ""
+    hole = ""
+    if began_ns:
+        hole = hole_in(about.coverage, began_ns - QUIET_S * NS, began_ns)
     if not hole:
         return about
 
@@ -126,7 +128,9 @@ def _of_former_integrations(
     facts = []
     for (receiver, name), error in (past.errors_earlier | past.errors).items():
         if receiver == group.receiver and name not in present and (receiver, name) not in past.notified:
-            doubt = f"; there, {UNANSWERED}" if (receiver, name) in past.unanswered else ""
+            doubt = ""
+            if (receiver, name) in past.unanswered:
+                doubt = f"; there, {UNANSWERED}"
             facts.append(f"{failure_of(name, error)}, which {receiver} no longer has{doubt}")
     is_later = about.firing_ns is not None and about.firing_ns[1] < integration.changed_ns
     if not facts and is_later and not was_no_news(about, past, group, integration):
@@ -267,7 +271,9 @@ def _of_unmuted_time(past: LastFiring, route: PastRoute, before_ns: int, after_n
     """Why nothing was sent in the times before and after a mute; empty if they were long enough."""
     # Earlier firings of the incident count for its age too, unless they were muted.
     was_muted = past.mutes_earlier or past.was_muted_otherwise or past.first_muted
-    earlier_ns = 0 if was_muted else past.arrived_ns - (past.incident_began_ns or past.arrived_ns)
+    earlier_ns = 0
+    if not was_muted:
+        earlier_ns = past.arrived_ns - (past.incident_began_ns or past.arrived_ns)
     if earlier_ns + before_ns + after_ns < route.min_age_ns and not _has_escalated(past, route):
         why = f"the rest of its time was less than the min_age of {format_duration(route.min_age_ns)}"
     elif max(before_ns - route.group_wait_ns, after_ns) > route.group_interval_ns + route.min_age_ns:
@@ -364,7 +370,9 @@ def _by_present_route(
 
 
 def _length_ns(about: Explanation) -> int:
-    return 0 if about.firing_ns is None else about.firing_ns[1] - about.firing_ns[0]
+    if about.firing_ns is None:
+        return 0
+    return about.firing_ns[1] - about.firing_ns[0]
 
 
 def muted_by(intervals: Sequence[str]) -> str:
