@@ -39,7 +39,7 @@ ROUNDS_MAX: Final = 8
 """A page ends after the nodes were asked so often for more entries, even if nearly all were duplicates."""
 
 
-class _Line(NamedTuple):
+class _NodeEntry(NamedTuple):
     """An entry, and the node in whose history it is."""
 
     node: str
@@ -150,9 +150,9 @@ class _Page:
 
     # Merging
 
-    def _lines(self, before: Position | None) -> Asking[tuple[list[_Line], Position | None]]:
+    def _lines(self, before: Position | None) -> Asking[tuple[list[_NodeEntry], Position | None]]:
         """Return the entries before a position, and the position from which there may be more."""
-        lines: list[_Line] = []
+        lines: list[_NodeEntry] = []
         for _ in range(ROUNDS_MAX):
             question = replace(self._question, before=before)
             selects = {node: lookups.Select(question, node, len(self._nodes) > 1) for node in self._nodes}
@@ -167,7 +167,7 @@ class _Page:
                 break
         return lines, before
 
-    def _seen_first(self, lines: list[_Line]) -> Asking[list[_Line]]:
+    def _seen_first(self, lines: list[_NodeEntry]) -> Asking[list[_NodeEntry]]:
         """Leave out what another node has recorded before."""
         shared = [line for line in lines if is_seen_by_many(line.entry.kind, line.entry.fields)]
         if len(self._nodes) == 1 or not shared:
@@ -188,10 +188,10 @@ class _Page:
             back_ns = reaches_ns.get(id(entry))
             rest = entry if back_ns is None else sightings.first_seen(node, entry, back_ns)
             if rest is not None:
-                remaining.append(_Line(node, rest))
+                remaining.append(_NodeEntry(node, rest))
         return remaining
 
-    def _overrule(self, sightings: Sightings, lines: list[_Line], needed: Wanted) -> Asking[None]:
+    def _overrule(self, sightings: Sightings, lines: list[_NodeEntry], needed: Wanted) -> Asking[None]:
         """Leave out what is only the view of a node that was away. Mostly all nodes agree, and none is asked."""
         extents = yield from self.extents()
         disputed = {
@@ -207,7 +207,7 @@ class _Page:
             for node, alert, change in own_views(courses, extents, self._now_ns):
                 sightings.overrule(node, alert, change)
 
-    def _fitting(self, lines: list[_Line]) -> list[_Line]:
+    def _fitting(self, lines: list[_NodeEntry]) -> list[_NodeEntry]:
         alerts = 0
         for count, line in enumerate(lines[: self._question.limit]):
             alerts += min(len(line.entry.alerts), self._question.alerts)
@@ -217,7 +217,7 @@ class _Page:
 
     # Writing
 
-    def _describe(self, lines: Sequence[_Line]) -> Asking[bool]:
+    def _describe(self, lines: Sequence[_NodeEntry]) -> Asking[bool]:
         """Fetch labels and annotations. Returns False if they are too large.
 
         The node of an entry knows best which firing it is about, so the others are asked only for what that one lacks.
@@ -275,18 +275,18 @@ class _Page:
         return f'{encode(fields)[:-1]},"alerts":[{",".join(listed)}]}}'.encode("utf-8", "replace")
 
 
-def _merged(selections: Mapping[str, tuple[list[Selected], bool]], last: Position | None) -> list[_Line]:
+def _merged(selections: Mapping[str, tuple[list[Selected], bool]], last: Position | None) -> list[_NodeEntry]:
     """Merge the entries down to a position. Of the records of one event, that of the node that acted is kept.
 
     If several have acted, it is the first by name, which :class:`Sightings` takes for the earliest too.
     """
-    by_position: dict[Position, _Line] = {}
+    by_position: dict[Position, _NodeEntry] = {}
     for node, (entries, _) in sorted(selections.items()):
         for entry in entries:
             rival = by_position.get(entry.position)
             is_better = rival is None or (_is_first_hand(entry) and not _is_first_hand(rival.entry))
             if (last is None or entry.position >= last) and is_better:
-                by_position[entry.position] = _Line(node, entry)
+                by_position[entry.position] = _NodeEntry(node, entry)
     return [by_position[position] for position in sorted(by_position, reverse=True)]
 
 
@@ -299,7 +299,9 @@ def _alert(entry: Selected, details: str, state: int) -> str:
     if entry.kind != "fired" and (routes_at := details.rfind(',"routes":[')) > 0:
         details = f"{details[:routes_at]}}}"
     if entry.kind in CHANGES:
-        cause = f',"endedBy":{encode(entry.fields["endedBy"])}' if "endedBy" in entry.fields else ""
+        cause = ""
+        if "endedBy" in entry.fields:
+            cause = f',"endedBy":{encode(entry.fields["endedBy"])}'
         return f'{details[:-1]},"{TRAITS[entry.kind].alert_time}":"{format_ms(Time(state))}"{cause}}}'
     if entry.kind in NOTIFICATIONS:
         state_name = "firing" if state else "resolved"

@@ -55,8 +55,10 @@ class ChosenAlerts:
         self._misses = 0
         """How often an alert was tried against a silence that does not match it."""
         self.is_of_groups = bool(question.group_id or question.receiver)
-        self.matching = _bounded(self._matching(question.matchers)) if question.matchers else None
+        self.matching = None
         """These alerts fulfil the matchers. Without matchers this is None."""
+        if question.matchers:
+            self.matching = _bounded(self._matching(question.matchers))
         self.all = self.matching
         """These alerts fulfil the matchers and are in the selected groups. None stands for every alert."""
         if self.is_of_groups:

@@ -159,7 +159,9 @@ class Database:
 
     def _number(self, statement: str) -> int:
         row = self.connection.execute(statement).fetchone()
-        return int(row[0] or 0) if row else 0
+        if not row:
+            return 0
+        return int(row[0] or 0)
 
     # Writing
 
@@ -196,7 +198,9 @@ class Database:
 
     def take_revived(self) -> set[int]:
         """See :meth:`LastProcess.take_revived`."""
-        return set() if self._last_process is None else self._last_process.take_revived()
+        if self._last_process is None:
+            return set()
+        return self._last_process.take_revived()
 
     def _add_batch(self, batch: Batch, mutes: dict[int, set[Cause]]) -> None:
         for part in batch:

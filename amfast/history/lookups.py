@@ -98,7 +98,9 @@ def lookup_in(request: bytes) -> Lookup:
         if not 0 < steps <= STEPS_MAX or len(fields[4]) > GROUPS_MAX:
             raise ValueError("the number of steps or groups is out of range")
         # An older node sends neither of the next two fields.
-        catching_up = [Span(*_numbers(span)) for span in fields[5][: GAPS_MAX + 1]] if fields[5:] else []
+        catching_up = []
+        if fields[5:]:
+            catching_up = [Span(*_numbers(span)) for span in fields[5][: GAPS_MAX + 1]]
         turns_ns = sorted(_numbers(fields[6][:TURNS_MAX])) if fields[6:] else []
         groups = _texts(fields[4])
         return Counting(matchers_from(fields[0]), since_ns, until_ns, steps, groups, catching_up, turns_ns)

@@ -21,7 +21,8 @@ _SMALL: Final = 1024
 def _load_zstd() -> ModuleType | None:
     """Load zstd, which some builds of Python lack."""
     try:
-        return import_module("compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd")
+        module_name = "compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd"
+        return import_module(module_name)
     except ImportError:
         return None
 

@@ -169,7 +169,9 @@ def _ended_by(lead_ns: int | None) -> str:
     """Return the details of an end that came so long after the last report."""
     if lead_ns is None or _SKEW_NS < lead_ns < _DOUBT_NS:
         return ""
-    return ',"endedBy":"sender"' if lead_ns <= _SKEW_NS else ',"endedBy":"expiry"'
+    if lead_ns <= _SKEW_NS:
+        return ',"endedBy":"sender"'
+    return ',"endedBy":"expiry"'
 
 
 def group_json(group: GroupInfo | None) -> str:

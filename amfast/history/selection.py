@@ -62,7 +62,10 @@ class HistorySelection:
         self._question = question
         self._node = node
         self._is_compared = is_compared
-        self._before = question.before if isinstance(question.before, Position) else Position(LAST_NS + 1, 0)
+        if isinstance(question.before, Position):
+            self._before = question.before
+        else:
+            self._before = Position(LAST_NS + 1, 0)
         self._since_ns = question.since_ns
         """No earlier entry is wanted. This time grows once the selection is full."""
         self._kinds = [f"\t{kind}\t".encode() for kind in question.kinds]
