@@ -152,6 +152,7 @@ def rows(pairs: Sequence[RunPair]) -> list[PairedFigure]:
 def markdown(pairs: Sequence[RunPair], versus: ServerComparison) -> str:
     """The comparison as Markdown."""
     problems = sum(run.outcome.tally.problems for pair in pairs for run in (pair.first, pair.against))
+    noun = "pair" if len(pairs) == 1 else "pairs"
     lines = [
         "# Two servers in turns",
         "",
@@ -159,7 +160,7 @@ def markdown(pairs: Sequence[RunPair], versus: ServerComparison) -> str:
         "",
         f"Against: `{versus.against}`",
         "",
-        f"{len(pairs)} {'pair' if len(pairs) == 1 else 'pairs'}, {problems} requests failed or were refused. Medians.",
+        f"{len(pairs)} {noun}, {problems} requests failed or were refused. Medians.",
         "A ratio above 1 says by how much the first is cheaper.",
         "",
         "| measure | first | against | ratio | smallest | largest |",

@@ -33,7 +33,7 @@ def run(settings: OutageSettings) -> int:
     if settings.report is not None:
         make_folder(settings.report)
     progress = ProgressDisplay(sys.stderr, quiet=settings.quiet)
-    runs = _Runs(settings, progress)
+    runs = _OutageRuns(settings, progress)
     try:
         in_loop(runs.until_signal())
     except asyncio.CancelledError:
@@ -48,7 +48,7 @@ def run(settings: OutageSettings) -> int:
     return 0 if report.all_passed(runs.results) else 1
 
 
-class _Runs:
+class _OutageRuns:
     def __init__(self, settings: OutageSettings, progress: ProgressDisplay) -> None:
         self.results: report.Results = {name: [] for name in settings.programs}
         self._settings = settings

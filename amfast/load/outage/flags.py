@@ -132,7 +132,9 @@ def _programs(commands: list[str], names: list[str]) -> dict[str, str | None]:
     if not names:
         are_distinct = len(set(defaults)) == len(defaults)
         names = defaults if are_distinct else ["first", "second"]
-    return dict(zip(names, commands, strict=True)) if commands else {names[0]: None}
+    if not commands:
+        return {names[0]: None}
+    return dict(zip(names, commands, strict=True))
 
 
 def _parser() -> Parser:

@@ -203,7 +203,8 @@ class Ledger:
                 continue
             since_s = sent_s
             until_s = ends.sent_s[number]
-            within_s = first_within_s if begins.known_s[number] < self._first_flush_s else change_within_s
+            is_before_first_flush = begins.known_s[number] < self._first_flush_s
+            within_s = first_within_s if is_before_first_flush else change_within_s
             muted_later = False
             for source in self._sources_of(number):  # They are in the order in which they begin.
                 if begins.sent_s[source] == inf or ends.known_s[source] < since_s:
@@ -224,7 +225,9 @@ class Ledger:
                 yield number, ends, until_s, change_within_s
 
     def _sources_of(self, number: int) -> list[int]:
-        return self._sources.get(family_of(number), []) if can_be_inhibited(number) else []
+        if not can_be_inhibited(number):
+            return []
+        return self._sources.get(family_of(number), [])
 
     def _name(self, number: int, changes: ChangeTimes) -> str:
         return f"{self._alerts.labels(number)['pod']} ({changes.status})"

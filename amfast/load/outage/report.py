@@ -43,7 +43,9 @@ def all_passed(results: Results) -> bool:
 
 
 def outcome(result: OutageResult) -> str:
-    return f"not passed: {'; '.join(result.failures)}" if result.failures else "passed"
+    if result.failures:
+        return f"not passed: {'; '.join(result.failures)}"
+    return "passed"
 
 
 def markdown(settings: OutageSettings, results: Results) -> str:
@@ -99,7 +101,8 @@ def _outage(settings: OutageSettings, results: Results) -> Iterator[str]:
         yield ""
     for name in results:
         run = runs.get(name)
-        yield f"- **{name}**: {outcome(run) if run else 'not run'}"
+        verdict = outcome(run) if run else "not run"
+        yield f"- **{name}**: {verdict}"
         if run:
             yield from (f"  - {note}" for note in (*run.bottlenecks, *sorted(run.verdict.faults.examples)))
 
