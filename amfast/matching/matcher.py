@@ -186,7 +186,8 @@ def _parse(
 ) -> tuple[Matcher, ...]:
     if not _is_unicode(text):
         raise MatcherError("matcher is not valid UTF-8")
-    read_simple = simple_matcher if len(text) <= _REMEMBERED_CHARS else simple_matcher.__wrapped__
+    is_short = len(text) <= _REMEMBERED_CHARS
+    read_simple = simple_matcher if is_short else simple_matcher.__wrapped__
     if (simple := read_simple(text)) is not None:
         return (simple,)
     if mode is MatcherMode.CLASSIC:

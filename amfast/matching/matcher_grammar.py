@@ -44,7 +44,7 @@ _CLASSIC: Final = rf"[{_RE_SPACE}]*([a-zA-Z_:][a-zA-Z0-9_:]*)[{_RE_SPACE}]*(=~|=
 _CLASSIC_ESCAPE = re.compile(r"\\(.)", re.DOTALL)
 
 
-class _Token(NamedTuple):
+class _MatcherToken(NamedTuple):
     kind: str
     text: str
     column: int
@@ -88,7 +88,7 @@ def parse_utf8(text: str) -> list[Parsed]:
     return matchers
 
 
-def _tokens(text: str) -> Iterator[_Token]:
+def _tokens(text: str) -> Iterator[_MatcherToken]:
     position = 0
     read = re.compile(_TOKEN).match
     while True:
@@ -98,15 +98,15 @@ def _tokens(text: str) -> Iterator[_Token]:
             raise MatcherError(f"{start}: invalid input: {text[start : start + 20]}")
         kind = str(match.lastgroup)
         position = match.end()
-        yield _Token(kind, match[kind], match.start(kind))
+        yield _MatcherToken(kind, match[kind], match.start(kind))
 
 
-def _expected(token: _Token, expected: str) -> MatcherError:
+def _expected(token: _MatcherToken, expected: str) -> MatcherError:
     actual = "end of input" if token.kind == "end" else token.text[:40]
     return MatcherError(f"{token.column}: unexpected {actual}: expected {expected}")
 
 
-def _unquote(token: _Token) -> str:
+def _unquote(token: _MatcherToken) -> str:
     """Undo Go's quoting (the Go specification, "String literals"); escapes of bytes must add up to UTF-8."""
     if token.kind == "unquoted":
         return token.text

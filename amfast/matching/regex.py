@@ -137,7 +137,9 @@ _latest: Final[deque[Pattern]] = deque(maxlen=PATTERNS_REMEMBERED)
 
 def literals_of(text: str) -> tuple[str, ...] | None:
     """The only values that an expression matches, if it is a short list of literal alternatives such as ``a|b``."""
-    parts = _LITERALS.fullmatch(text) if len(text) <= _LITERALS_CHARS_MAX else None
+    if len(text) > _LITERALS_CHARS_MAX:
+        return None
+    parts = _LITERALS.fullmatch(text)
     if parts is None or parts[1].count("(") != parts[3].count(")"):
         return None
     if "\\" in text:

@@ -153,7 +153,9 @@ class Regions:
         if listed is not None:
             return region
         self._spend(len(classes))
-        matching = self._choice(self._levels[matcher], _MATCHES, ALL) if matcher in self._levels else ALL
+        matching = ALL
+        if matcher in self._levels:
+            matching = self._choice(self._levels[matcher], _MATCHES, ALL)
         return self.either(region, self._choice(level, 1 << len(classes), matching))
 
     def _choice(self, level: int, classes: int, rest: Region) -> Region:
@@ -201,7 +203,9 @@ class Regions:
 
     def _branches(self, region: Region, level: int) -> _Branches:
         top_level, branches = self._regions[region]
-        return branches if top_level == level else ((self._steps[level].all_classes, region),)
+        if top_level == level:
+            return branches
+        return ((self._steps[level].all_classes, region),)
 
     def _spend(self, work: int) -> None:
         self._work += work
