@@ -22,4 +22,6 @@ def is_own_alert(labels: Labels) -> bool:
 
 def reminded_of(labels: Labels) -> str | None:
     """The id of the silence whose end an alert with these labels announces; None for any other alert."""
-    return labels.get(SILENCE_LABEL) if labels.get("alertname") == SILENCE_ENDS_SOON else None
+    if labels.get("alertname") != SILENCE_ENDS_SOON:
+        return None
+    return labels.get(SILENCE_LABEL)
