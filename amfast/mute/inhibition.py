@@ -293,7 +293,9 @@ class Inhibitor:
             elif has_waited:
                 return None, False
             else:
-                until_us = None if deadline_us is None else min(deadline_us, self._undecided_until_us)
+                until_us = None
+                if deadline_us is not None:
+                    until_us = min(deadline_us, self._undecided_until_us)
                 await wait_until(until_us, self._all_decided, self._clock)
                 has_waited = until_us is not None and self._clock.monotonic_us() >= until_us
 

@@ -159,7 +159,8 @@ class MatchCache:
             removals = self._removals
             if seen == added:
                 return matching_ids, True
-            untried = self._index.candidates(labels) if seen < 0 else self._order[seen - added :]
+            is_first_search = seen < 0
+            untried = self._index.candidates(labels) if is_first_search else self._order[seen - added :]
             selection = await self._index.select_in_steps(untried, labels, self._clock.pause)
             selection.matched.extend(matching_ids)
             keep = partial(self._remember_unless_removed, labels, key, added, removals)

@@ -219,7 +219,9 @@ class RecordingInhibitor:
         spans = self._inhibitor.spans(key, now_ns)
         since_ns = min((span.since_ns for span in spans if span.until_ns > now_ns), default=now_ns)
         # If the former rules had inhibited an alert that fired then, a flush would have recorded that.
-        return max(since_ns, self._rules_since_ns) if starts_ns < self._rules_since_ns else since_ns
+        if starts_ns < self._rules_since_ns:
+            return max(since_ns, self._rules_since_ns)
+        return since_ns
 
 
 class RecordingSilences:

@@ -116,9 +116,10 @@ class RuleSides:
         self, labels: Labels, pause: Callable[[], Awaitable[None]], *, is_source: bool
     ) -> Sides | Callable[[], Sides]:
         """Do as :meth:`of_source` or :meth:`of_target` does, with pauses. Long searches are left to a function."""
-        first_index, second_index = (
-            (self.by_source, self.by_target) if is_source else (self.by_target, self.by_source)
-        )
+        if is_source:
+            first_index, second_index = self.by_source, self.by_target
+        else:
+            first_index, second_index = self.by_target, self.by_source
         first = await first_index.select_in_steps(first_index.candidates(labels), labels, pause)
         if not first.matched and not first.undecided:
             return NO_SIDES

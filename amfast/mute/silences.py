@@ -266,9 +266,10 @@ class Silences:
             silence = silence.as_edit_of(old, now_ns)
         if old is not None and _can_update(old, silence, now_ns):
             has_begun = old.state(now_ns) == "active"
+            starts_at_ns = min(silence.starts_at_ns, now_ns) if has_begun else silence.starts_at_ns
             updated = replace(
                 silence,
-                starts_at_ns=min(silence.starts_at_ns, now_ns) if has_begun else silence.starts_at_ns,
+                starts_at_ns=starts_at_ns,
                 updated_at_ns=_after(old, now_ns),
                 unknown=old.unknown,
             )
