@@ -112,9 +112,9 @@ def alerts_to_send(
 ) -> Alerts:
     """The alerts of a message, which may lack resolved ones that its entry in the log has."""
     if not ledger.integration.send_resolved:
-        return (
-            without_hashes(alerts, frozenset(alerts.resolved) - missed) if missed else alerts.still_firing()
-        )
+        if missed:
+            return without_hashes(alerts, frozenset(alerts.resolved) - missed)
+        return alerts.still_firing()
     if flush.lingering and entry is not None:
         # The new entry keeps them all the same, or a resolution that is posted again would be sent again.
         already_sent = flush.lingering.intersection(alerts.resolved, entry.resolved)

@@ -54,4 +54,6 @@ class ColdStart:
             for position, _ in alerts.marked(start, STEP_ITEMS, self.marks()):
                 if position in old and self.can_be_inhibited(alerts.labels_at(position)):
                     doubted.add(alerts.hashes[position])
-        return frozenset(doubted.intersection(alerts.firing)) if doubted else frozenset()
+        if not doubted:
+            return frozenset()
+        return frozenset(doubted.intersection(alerts.firing))

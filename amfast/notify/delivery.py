@@ -186,7 +186,9 @@ class Delivery(IntegrationLedger):
         """The alerts that the group has to keep when they are resolved, as the integration has yet to hear of that."""
         nflog = self.context.nflog
         pending = nflog.pending_resolved.of(key)
-        return pending | nflog.unannounced.of(key) if key in nflog.unannounced else pending
+        if key in nflog.unannounced:
+            return pending | nflog.unannounced.of(key)
+        return pending
 
     def keep_pending(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """Remember the muted alerts that were notified as firing, and give all whose resolution is pending.
@@ -345,7 +347,9 @@ class Delivery(IntegrationLedger):
             return None  # A peer has delivered it. What has changed since is left to the next flush.
         flush, alerts = await renew(flush, before.alerts)
         due = self._deduplicate(before.key, flush, alerts)
-        return None if due is None else (flush, due, build_notification(self, flush, due))
+        if due is None:
+            return None
+        return flush, due, build_notification(self, flush, due)
 
     def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> Awaitable[bool]:
         return outgoing.run(refresh)

@@ -167,7 +167,9 @@ class DestinationQueue:
         Requests that hang may be stuck in this node's own proxy, and must not keep healthy nodes from notifying.
         """
         own_us = self.window.own_us
-        return own_us[: bisect_right(own_us, self._unanswered_us)] if is_hanging else own_us
+        if is_hanging:
+            return own_us[: bisect_right(own_us, self._unanswered_us)]
+        return own_us
 
     def rates(self, pace: Pace) -> tuple[Rate, ...]:
         """The rates that are kept in advance."""
@@ -232,7 +234,10 @@ class DestinationQueue:
         """Look at the line again, because something has changed that its first ticket may wait for."""
         if self._timer is not None:
             self._timer.cancel()
-        self._timer = self._clock.call_later(after_us / 1e6, self._give_turns) if self.in_line else None
+        if self.in_line:
+            self._timer = self._clock.call_later(after_us / 1e6, self._give_turns)
+        else:
+            self._timer = None
 
     def _forget_refusal_if_idle(self) -> None:
         is_empty = not (self.tickets or self.under_way_us)

@@ -69,7 +69,9 @@ class FailedAddresses:
         """The addresses, the earliest first. Those of a receiver that was renamed go to the first of the sharers."""
         addresses = []
         for address in self._of_all_sharers():
-            owner = address.receiver if address.receiver in self._sharers else self._sharers[0]
+            owner = address.receiver
+            if owner not in self._sharers:
+                owner = self._sharers[0]
             if owner == self._receiver:
                 addresses.append(address)
         return addresses

@@ -98,7 +98,9 @@ def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     down_ns = _since_ns(texts) or 0
     if not (since_ns := _since_ns(texts, "failing") or down_ns):
         return None
-    set_aside = _SET_ASIDE.get(texts["aside"], SetAside.CHANGED) if "aside" in texts else None
+    set_aside = None
+    if "aside" in texts:
+        set_aside = _SET_ASIDE.get(texts["aside"], SetAside.CHANGED)
     return LoggedOutage(
         since_ns,
         down_ns,
@@ -224,13 +226,17 @@ def failing_since_ns(nflog: NotificationLog, key: Key) -> int | None:
     if failure is None or not failure.firing:
         return None
     texts = texts_in(failure.receiver_data)
-    return _since_ns(texts) if texts.get("after") == _stamp(nflog.peek(key)) else None
+    if texts.get("after") != _stamp(nflog.peek(key)):
+        return None
+    return _since_ns(texts)
 
 
 def last_failure_ns(nflog: NotificationLog, key: Key) -> int | None:
     """When a group's last failure began, even if its alerts have ended since."""
     failure = nflog.peek(key_of_failure(key))
-    return None if failure is None else _since_ns(texts_in(failure.receiver_data))
+    if failure is None:
+        return None
+    return _since_ns(texts_in(failure.receiver_data))
 
 
 def failed_alerts(nflog: NotificationLog, key: Key) -> tuple[int, ...]:

@@ -149,7 +149,9 @@ class FallbackClock:
             since_ns = now_ns - (context.clock.monotonic_us() - failure.since_us) * 1000
             record_failure(context.nflog, key, since_ns, undelivered.hashes)
         # A notification that only waits for its turn does not show that an outage goes on.
-        clock_ns = since_ns if failure.sign == "pace" else clock_since_ns(context.nflog, key, since_ns)
+        clock_ns = since_ns
+        if failure.sign != "pace":
+            clock_ns = clock_since_ns(context.nflog, key, since_ns)
         due_in_s = (self.due_ns(since_ns, clock_ns, failure) - now_ns) / NS
         return round(due_in_s, 3), self._text(watched.delivery, failure, now_ns - clock_ns)
 
@@ -179,7 +181,9 @@ class FallbackClock:
         name = f"{self._owner}/{delivery.integration.kind}[{delivery.integration.index}]"
         lasted = format_duration(max(round(lasted_ns / NS), 1) * NS)
         outcome = "was refused" if failure.is_final else f"has failed for {lasted}"
-        error = failure.error if len(failure.error) <= _ERROR_CHARS else f"{failure.error[:_ERROR_CHARS]}..."
+        error = failure.error
+        if len(failure.error) > _ERROR_CHARS:
+            error = f"{failure.error[:_ERROR_CHARS]}..."
         return f"Notifying {name} {outcome}: {error}"
 
 

@@ -236,7 +236,9 @@ class IntegrationLedger:
         """
         if self.integration.send_resolved:
             return self.new_incidents(alerts, entry)
-        return _NOTHING if self.logged_as else self.new_incidents(alerts, entry, self.context.is_on_call)
+        if self.logged_as:
+            return _NOTHING
+        return self.new_incidents(alerts, entry, self.context.is_on_call)
 
     def new_incidents(
         self, alerts: Alerts, entry: EntryFields | None, is_wanted: Callable[[Labels], bool] = bool

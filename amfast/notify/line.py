@@ -125,9 +125,10 @@ class Line:
         """
         least_failed = self._head(self._by_failures) or first
         last_stand_in = self._stand_in or first
-        self._stand_in = (
-            least_failed if least_failed.failures < min(first.failures, last_stand_in.failures) else None
-        )
+        if least_failed.failures < min(first.failures, last_stand_in.failures):
+            self._stand_in = least_failed
+        else:
+            self._stand_in = None
         return self._stand_in or first
 
     def on_turn(self, ticket: Ticket) -> None:

@@ -85,7 +85,9 @@ def _needs(ledger: IntegrationLedger, flush: Flush, due: Due) -> dict[int, Need]
 def _key_suffix_of(ledger: IntegrationLedger, due: Due) -> str:
     """What follows the group key in a message. An open incident keeps the suffix with which it was opened."""
     if (entry := due.entry) is not None and entry.firing and due.reason != FIRST:
-        return texts_in(entry.receiver_data).get(KEY_SUFFIX, "") if entry.receiver_data else ""
+        if not entry.receiver_data:
+            return ""
+        return texts_in(entry.receiver_data).get(KEY_SUFFIX, "")
     return ledger.key_suffix
 
 

@@ -91,7 +91,9 @@ class MinAge(Stage):
         passed_ns = flush.now_ns if has_passed else before.passed_ns
         is_first = background.notified.isdisjoint(background.alerts.firing)
         watch_ns = self._watch_ns(readings) if is_first else 0
-        in_gap = self._in_gap(flush, alerts, readings) if has_passed else NO_ESCALATION.in_gap
+        in_gap = NO_ESCALATION.in_gap
+        if has_passed:
+            in_gap = self._in_gap(flush, alerts, readings)
         flush.group.escalation = Escalation(
             now_ns, has_passed, bool(young), passed_ns, acknowledged, watch_ns, in_gap
         )
@@ -219,8 +221,11 @@ class MinAge(Stage):
         since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
         stops = Stops(muters.intervals, flush, since_ns)
-        inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns) if earlier else {}
-        silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns) if earlier else {}
+        if earlier:
+            inhibited = await muters.inhibitions.muted_spans(alerts, since_ns, now_ns)
+            silenced = await muters.silences.muted_spans(alerts, since_ns, now_ns)
+        else:
+            inhibited, silenced = {}, {}
         audible = frozenset(unmuted.hashes)
         room = ages.READINGS_MAX - len(saved)
         has_peers = bool(self._context.last_peer_wait_s())
@@ -302,7 +307,9 @@ def _is_escalated(background: Background, alert_hash: int, began_ns: int) -> boo
     The resolution that one integration has got says more than the old entry of another that has failed since.
     """
     recovered_ns = background.recovered_ns.get(alert_hash)
-    return alert_hash in background.logged if recovered_ns is None else recovered_ns > began_ns
+    if recovered_ns is None:
+        return alert_hash in background.logged
+    return recovered_ns > began_ns
 
 
 def _with_followers(due_ns: Mapping[int, int], within_ns: int) -> dict[int, int]:

@@ -170,7 +170,9 @@ def _is_left_to_first_member(context: DeliveryContext, key: Key) -> bool:
 
 def _waited_us(context: DeliveryContext, key: Key) -> int:
     waiting = context.outbox.waiting.get(key)
-    return 0 if waiting is None else context.clock.monotonic_us() - waiting.since_us
+    if waiting is None:
+        return 0
+    return context.clock.monotonic_us() - waiting.since_us
 
 
 def _spans(alerts: Alerts, hashes: frozenset[int]) -> dict[int, Span]:

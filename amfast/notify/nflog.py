@@ -117,7 +117,9 @@ class NotificationLog:
         """The age of a key's entry at a time. An entry from a clock that is ahead ages from its first query."""
         age_ns = now_ns - entry.timestamp_ns
         since_us = self._ahead_since_us.get(key) if self._ahead_since_us else None
-        return age_ns if since_us is None else max(age_ns, (self._clock.monotonic_us() - since_us) * 1000)
+        if since_us is None:
+            return age_ns
+        return max(age_ns, (self._clock.monotonic_us() - since_us) * 1000)
 
     def omitted(self, key: Key) -> frozenset[int]:
         """The alerts that were notified as firing although the entry does not have them.
@@ -125,7 +127,9 @@ class NotificationLog:
         Its writer had not received them, or they were muted.
         """
         omitted = self._omitted.get(key, _NOTHING) if self._omitted else _NOTHING
-        return omitted | self.pending_resolved.of(key) if self.pending_resolved else omitted
+        if self.pending_resolved:
+            return omitted | self.pending_resolved.of(key)
+        return omitted
 
     def forget_omitted(self, key: Key) -> None:
         """Forget what replaced entries had as firing, because a flush has taken it into account."""

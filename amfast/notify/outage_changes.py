@@ -42,7 +42,9 @@ def follow_configuration(
     keys = configs.keys() | {(*key[:3], key[3] + 1) for key in configs}
     keys |= {key_of_integration(name) for name, _, _ in named_integrations(receiver, before)}
     outages = {key: outage for key in sorted(keys) if (outage := logged_outage(nflog, key))}
-    settings = {key: settings_digest(config) for key, config in configs.items()} if outages else {}
+    settings = {}
+    if outages:
+        settings = {key: settings_digest(config) for key, config in configs.items()}
     staying = {key for key, outage in outages.items() if outage.settings in ("", settings.get(key))}
     displaced = {outage.settings: outage for key, outage in outages.items() if key not in staying}
     for key in sorted(keys - staying):

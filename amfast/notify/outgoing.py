@@ -85,7 +85,10 @@ class Outgoing:
         notification: Notification,
     ) -> None:
         self._integration, destination, attempts, failed_addresses = state
-        self._destination = destination if isinstance(destination, Destination) else destination(notification)
+        if isinstance(destination, Destination):
+            self._destination = destination
+        else:
+            self._destination = destination(notification)
         self._context = context
         self.flush = flush
         self.due = due
@@ -267,7 +270,8 @@ class Outgoing:
                 continue
             if error is None:
                 self.is_delivered = True
-                waited_us = self._ticket.began_us - self._ticket.since_us if self._ticket.since_us else 0
+                since_us = self._ticket.since_us
+                waited_us = self._ticket.began_us - since_us if since_us else 0
                 self._report.delivered(self.notification, waited_us)
                 has_stood_in_line = waited_us and self._has_only_stood_in_line()
                 self.waited_us = waited_us if has_stood_in_line else 0

@@ -91,7 +91,9 @@ class Pipeline:
             return await self._send_nothing(flush, alerts)
         # The peers that come before this node get their time to notify.
         if wait_s := context.cluster_wait_s():
-            waited_s = (context.clock.monotonic_us() - flush.began_us) / 1e6 if flush.began_us else 0.0
+            waited_s = 0.0
+            if flush.began_us:
+                waited_s = (context.clock.monotonic_us() - flush.began_us) / 1e6
             await context.clock.sleep(max(wait_s - waited_s, least_wait_s))
         if self.fallback is not None:
             return _combined(await self.fallback.deliver(flush, alerts, self._renew, wait_s * STAGGER))
@@ -168,7 +170,9 @@ class Pipeline:
         return is_rested and self.context.is_on_call(labels)
 
     def never_arrived(self, group_key: str) -> frozenset[int]:
-        return frozenset() if self.fallback is None else self.fallback.never_arrived(group_key)
+        if self.fallback is None:
+            return frozenset()
+        return self.fallback.never_arrived(group_key)
 
     def notified_ns(self, group_key: str, receiver: str) -> int:
         entries = (

@@ -52,7 +52,9 @@ def all_listed_ns(entry: EntryFields) -> int:
 
 def listed_text(hashes: Collection[int], name: str = LISTED) -> dict[str, str]:
     """The text that names some alerts, by default those of a message of changes."""
-    return {name: " ".join(map(str, sorted(hashes)))} if len(hashes) <= _LISTED_MAX else {}
+    if len(hashes) > _LISTED_MAX:
+        return {}
+    return {name: " ".join(map(str, sorted(hashes)))}
 
 
 def listed_in(texts: Mapping[str, str], name: str = LISTED) -> frozenset[int] | None:

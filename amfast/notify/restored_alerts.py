@@ -175,7 +175,9 @@ class RestoredAlerts:
         if began_ns > max(notified_ns, started_ns + unsure_ns):
             return True
         # No saved incident can have lasted until this time. An alert without a start starts when it is received.
-        unsaved_ns = min(started_ns, self.downtimes[-1][0] + quiet_ns) if self.downtimes else started_ns
+        unsaved_ns = started_ns
+        if self.downtimes:
+            unsaved_ns = min(started_ns, self.downtimes[-1][0] + quiet_ns)
         return max(notified_ns + quiet_ns, unsaved_ns) < starts_ns < began_ns
 
     @property

@@ -51,7 +51,9 @@ class Stops:
 
     def _turns_of(self, alerts: Alerts, position: int) -> _Turns:
         pager_of = self._flush.pager_of
-        rota = NO_ROTA if pager_of is None else pager_of(alerts.labels_at(position)).rota
+        rota = NO_ROTA
+        if pager_of is not None:
+            rota = pager_of(alerts.labels_at(position)).rota
         if rota not in self._by_rota:
             self._by_rota[rota] = self._turns(rota) if rota.reliefs else _Turns(self._quiet)
         return self._by_rota[rota]

@@ -102,7 +102,9 @@ class _IntervalStage(Stage):
 
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:
         names = flush.active_time_intervals + flush.mute_time_intervals
-        return self._muters.intervals.next_change_ns(names, flush.now_ns) if names else None
+        if not names:
+            return None
+        return self._muters.intervals.next_change_ns(names, flush.now_ns)
 
 
 def _begun_after(alerts: Alerts, at_ns: int) -> list[int]:
@@ -168,7 +170,9 @@ class SilenceStage(_MuteStage):
         silences = self._muters.silences
         if self._may_put_off(flush, alerts):
             flush = await _with_muted_after_end(silences, flush, alerts)
-        return await self._with_acknowledged(flush, alerts) if silences.has_acknowledgements else flush
+        if silences.has_acknowledgements:
+            return await self._with_acknowledged(flush, alerts)
+        return flush
 
     async def _with_acknowledged(self, flush: Flush, alerts: Alerts) -> Flush:
         silences = self._muters.silences
@@ -229,7 +233,9 @@ class AwaitInhibitors(Stage):
         self._cold_start = cold_start
 
     def in_pipeline(self, context: DeliveryContext, _min_age_ns: int) -> Stage | None:
-        return None if context.cold_start is None else AwaitInhibitors(self._muters, context.cold_start)
+        if context.cold_start is None:
+            return None
+        return AwaitInhibitors(self._muters, context.cold_start)
 
     async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
         cold_start = self._cold_start

@@ -82,5 +82,7 @@ def news_of(due: Due) -> tuple[News, Collection[int]]:
     resolved = frozenset(due.sent_alerts.resolved)
     if due.missed and resolved.isdisjoint(firing_in(due.entry)):
         is_repeat = due.is_repeat_due and due.firing
-        return (News.REPEATED, frozenset(due.firing)) if is_repeat else (News.MISSED, due.missed)
+        if is_repeat:
+            return News.REPEATED, frozenset(due.firing)
+        return News.MISSED, due.missed
     return News.RESOLVED, resolved.difference(due.known_resolved(), due.missed)
