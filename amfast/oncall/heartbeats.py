@@ -67,7 +67,7 @@ class HeartbeatAnswers(NamedTuple):
 
 
 @dataclass(slots=True)
-class _Watch:
+class _HeartbeatWatch:
     """What this process knows of one heartbeat."""
 
     expectation: Expectation
@@ -124,7 +124,7 @@ class Heartbeats:
         self._clock = clock
         self._url = url
         self._repeated_us = repeated_us
-        self._watches: dict[str, _Watch] = {}
+        self._watches: dict[str, _HeartbeatWatch] = {}
         self.listener = HeartbeatListener(store.table, clock, self._note, assumes_repeats=assumes_repeats)
         self.alerts = OwnAlerts(HEARTBEAT_MISSING, EXPECT_LABEL, store, clock)
         self.are_assumed_alive = False
@@ -173,12 +173,12 @@ class Heartbeats:
                 firing[name] = self._alert(watch, answers.unasked)
         await self.alerts.set(firing)
 
-    def _watch_of(self, expectation: Expectation) -> _Watch:
+    def _watch_of(self, expectation: Expectation) -> _HeartbeatWatch:
         watch = self._watches.get(expectation.name)
         if watch is None or watch.expectation.matchers != expectation.matchers:
             report = LastReport(expectation, self._open_time, self._clock)
             wait = RepeatWait(self._open_time(expectation, "listened"), self._clock)
-            return _Watch(expectation, report, wait, self._clock.monotonic_us())
+            return _HeartbeatWatch(expectation, report, wait, self._clock.monotonic_us())
         watch.expectation = expectation
         return watch
 
@@ -194,7 +194,7 @@ class Heartbeats:
             due_us = min(beat.ends_us, beat.at_us + self._repeated_us + _LATE_REPEAT_US)
             watch.repeat_due_us = max(watch.repeat_due_us, due_us)
 
-    def _is_missing(self, watch: _Watch, answers: HeartbeatAnswers, asked_us: int) -> bool:
+    def _is_missing(self, watch: _HeartbeatWatch, answers: HeartbeatAnswers, asked_us: int) -> bool:
         name = watch.expectation.name
         now_us = self._clock.monotonic_us()
         if watch.is_alive(asked_us):
@@ -221,7 +221,7 @@ class Heartbeats:
             watch.doubted_us = now_us
         return not answers.may_answer_later or now_us - watch.doubted_us >= PATIENCE_US
 
-    def _alert(self, watch: _Watch, unasked: Sequence[str]) -> OwnAlert:
+    def _alert(self, watch: _HeartbeatWatch, unasked: Sequence[str]) -> OwnAlert:
         expectation = watch.expectation
         description = (
             f"No alert that matches {format_matchers(expectation.matchers)} has been reported for "
@@ -242,7 +242,7 @@ def missing_labels(expectation: Expectation) -> Labels:
     )
 
 
-def _learn(watch: _Watch, sightings: Sequence[HeartbeatSighting], asked_us: int) -> None:
+def _learn(watch: _HeartbeatWatch, sightings: Sequence[HeartbeatSighting], asked_us: int) -> None:
     """Take what the members have answered. Only the first answer counts for ``listening_since_us``.
 
     A later one would count the time for which the answer was under way again and again.

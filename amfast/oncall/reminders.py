@@ -51,8 +51,12 @@ class Reminders:
     async def check(self, before_ns: int) -> None:
         """Remind of the silences that end within ``before_ns``; of none if that is 0."""
         await self._find_ending(before_ns)
-        state = (self._searched_for, self._valid_between_ns, self._alerts_state()) if self._ending else ()
-        firing = self.alerts.firing if state == self._counted_for else await self._due_alerts()
+        state: tuple[object, ...] = ()
+        if self._ending:
+            state = (self._searched_for, self._valid_between_ns, self._alerts_state())
+        firing = self.alerts.firing
+        if state != self._counted_for:
+            firing = await self._due_alerts()
         await self.alerts.set(firing)
         self._counted_for = state
 
