@@ -186,7 +186,9 @@ def _most(counts: dict[str, int]) -> bytes:
 
 def _following(rows: list[_Row], limit: int) -> bytes:
     """Return the cursor of the next page, or null on the last page."""
-    return json_text(str(GroupSortKey(*rows[limit - 1][:4]))) if len(rows) > limit else b"null"
+    if len(rows) <= limit:
+        return b"null"
+    return json_text(str(GroupSortKey(*rows[limit - 1][:4])))
 
 
 def _receivers_taken(selection: AlertFilter) -> Callable[[str], bool]:
@@ -241,7 +243,9 @@ def _all_shown(
 
 
 def _with_fields(json_object: bytes, fields: Mapping[str, object]) -> bytes:
-    return b"%b,%b" % (json_object[:-1], _json(fields)[1:]) if fields else json_object
+    if not fields:
+        return json_object
+    return b"%b,%b" % (json_object[:-1], _json(fields)[1:])
 
 
 def _json(value: object) -> bytes:

@@ -273,7 +273,9 @@ class Stories:
         error, group_key = self._errors[delivery]
         if not error:
             return _error_of_peer(pipeline, group, delivery)
-        return error if group_key == group.key else f"it has failed for another group: {error}"
+        if group_key != group.key:
+            return f"it has failed for another group: {error}"
+        return error
 
     def _escalation_ns(self, story: _ReceiverStory) -> Generator[object, None, int | None]:
         """Forecast when a lead gets the first of the active alerts that it lacks."""
