@@ -248,7 +248,9 @@ def _advice(kind: _Kind, error: NotifyError) -> str:
     if error.status >= HTTPStatus.INTERNAL_SERVER_ERROR or _NAMES_KEY.search(str(error)):
         return ""
     if suspect := _suspect(error):
-        return kind.other_service if suspect == "other_service" else _BY_SUSPECT[suspect]
+        if suspect == "other_service":
+            return kind.other_service
+        return _BY_SUSPECT[suspect]
     for refusal, advice in kind.refusals:
         if _fits(refusal, error):
             return advice
@@ -273,7 +275,9 @@ def _fits(refusal: str | _Status, error: NotifyError) -> bool:
 def _kind(config: IntegrationConfig) -> _Kind:
     if _is_set(config, "app_token"):
         return _SLACK_APP
-    return _PAGERDUTY_1 if _is_set(config, "service_key") else _KINDS.get(config.kind, _ROBOT)
+    if _is_set(config, "service_key"):
+        return _PAGERDUTY_1
+    return _KINDS.get(config.kind, _ROBOT)
 
 
 def _is_set(config: IntegrationConfig, key: str) -> bool:

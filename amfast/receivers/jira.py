@@ -88,7 +88,9 @@ class Jira(Pager[JiraConfig]):
         notes = texts.notification.kept
         group = self._group(texts)
         recent = self._recent.get(group, _NO_ISSUE)
-        last_key = notes.get("jira.key", "") if notes.get("jira.group") == group else recent.key
+        last_key = recent.key
+        if notes.get("jira.group") == group:
+            last_key = notes.get("jira.key", "")
         open_keys = [issue.key for issue in hits if not issue.is_done]
         needs_check = len(open_keys) > 1 or (len(open_keys) == 1 and texts.is_firing)
         if not last_key and not needs_check:
@@ -306,5 +308,7 @@ def _id_of(name: str, transitions: Sequence[Any], issue: Issue) -> str:
 
 def _refusals(answer: Answer) -> Mapping[str, Any]:
     """Return Jira's errors about single fields, by the name of the field."""
-    errors = json_object(answer).get("errors") if answer.status == _BAD_REQUEST else None
+    if answer.status != _BAD_REQUEST:
+        return {}
+    errors = json_object(answer).get("errors")
     return errors if isinstance(errors, dict) else {}

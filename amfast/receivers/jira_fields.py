@@ -195,6 +195,8 @@ def _document(text: str, url: str) -> dict[str, Any]:
 
 def _paragraph(line: str, url: str) -> dict[str, Any]:
     """Return a paragraph with a line of text. If that ends with ``url``, it is a link."""
-    link = {"marks": [{"type": "link", "attrs": {"href": url}}]} if line.endswith(url) else {}
+    link = {}
+    if line.endswith(url):
+        link = {"marks": [{"type": "link", "attrs": {"href": url}}]}
     content = [{"type": "text", "text": line, **link}] if line else []
     return {"type": "paragraph", "content": content}

@@ -25,12 +25,16 @@ _PIECE: Final = re.compile(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,
 
 def utf8_bytes(text: str) -> int:
     """Count the bytes of a text. A byte that is not UTF-8 counts as the replacement character that is sent for it."""
-    return len(text) if text.isascii() else len(text.encode("utf-8", "surrogatepass"))
+    if text.isascii():
+        return len(text)
+    return len(text.encode("utf-8", "surrogatepass"))
 
 
 def utf16_units(text: str) -> int:
     """Count as Java, JavaScript and .NET do, where most emoji are two characters."""
-    return len(text) if text.isascii() else len(text.encode("utf-16-le", "surrogatepass")) // 2
+    if text.isascii():
+        return len(text)
+    return len(text.encode("utf-16-le", "surrogatepass")) // 2
 
 
 def text_note(words: str, url: str) -> str:

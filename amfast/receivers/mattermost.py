@@ -63,7 +63,9 @@ def message(config: MattermostConfig, fallback: FallbackTexts, limit: Limit) -> 
     ``limit`` is that of each attachment's text.
     """
     word = fallback.word
-    text = fallback.fitted(config.text, _POST, _TEXT) if config.attachments else ""
+    text = ""
+    if config.attachments:
+        text = fallback.fitted(config.text, _POST, _TEXT)
     blocks = config.attachments or (config,)
     attachments = [_attachment(block, fallback, limit) for block in blocks]
     shown = text or attachments[0].get("title", "")

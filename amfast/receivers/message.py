@@ -13,7 +13,7 @@ from amfast.receivers.payload import Pause
 from amfast.runtime.slices import STEP_BYTES
 
 
-class _Pieces(NamedTuple):
+class _JsonPieces(NamedTuple):
     """The JSON of some alerts, beside that of what all alerts of their group have in common."""
 
     alerts: bytes
@@ -23,13 +23,13 @@ class _Pieces(NamedTuple):
 
 async def message(notification: Notification, listing: MessageListing, version: str, pause: Pause) -> bytes:
     """Return the message and a newline. It has the status of the whole group, whichever alerts it lists."""
-    written: AlertsJson | _Pieces = await _json_of(listing.alerts, pause)
+    written: AlertsJson | _JsonPieces = await _json_of(listing.alerts, pause)
     if notification.needs:
         in_order = await _in_order_of_need(listing.alerts, notification, pause)
-        written = _Pieces(in_order, written.common_labels, written.common_annotations)
+        written = _JsonPieces(in_order, written.common_labels, written.common_annotations)
     if listing.common_of is not listing.alerts:
         common = await _json_of(listing.common_of, pause)
-        written = _Pieces(written.alerts, common.common_labels, common.common_annotations)
+        written = _JsonPieces(written.alerts, common.common_labels, common.common_annotations)
     receiver = receiver_seen(notification.receiver)
     is_firing = bool(notification.group_alerts.firing) or notification.must_open_incident
     return webhook_message(written, notification, receiver, len(listing.alerts), is_firing, version)

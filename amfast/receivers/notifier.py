@@ -140,4 +140,6 @@ def _secrets(value: Any) -> Iterator[str]:  # noqa: ANN401 - whatever a configur
 @cache
 def _field_names(kind: type) -> tuple[str, ...]:
     """Return the fields of a data class, and none for another class. Each request asks this for every value."""
-    return tuple(field.name for field in fields(kind)) if is_dataclass(kind) else ()
+    if not is_dataclass(kind):
+        return ()
+    return tuple(field.name for field in fields(kind))

@@ -132,9 +132,10 @@ def _details(config: OpsgenieConfig, fallback: FallbackTexts) -> dict[str, str]:
     for number, name in enumerate(sorted(details, key=lambda name: len(details[name]))):
         limit = Limit(max(0, room) // (len(details) - number), utf16_units)
         is_templated = name in templates
-        details[name] = (
-            fallback.fitted(templates[name], limit) if is_templated else limit.truncate(details[name])
-        )
+        if is_templated:
+            details[name] = fallback.fitted(templates[name], limit)
+        else:
+            details[name] = limit.truncate(details[name])
         room -= utf16_units(details[name])
     return details
 

@@ -76,7 +76,9 @@ def with_error_messages_only(answer: Answer) -> Answer:
     reply = json_object(answer)
     words = [", ".join(_texts(reply.get(name))) for name in ("message", "errorMessages", "errors")]
     text = ": ".join([message.rstrip(".") for message in words if message])
-    return answer._replace(body=text.encode("utf-8", "replace")) if text else answer
+    if not text:
+        return answer
+    return answer._replace(body=text.encode("utf-8", "replace"))
 
 
 def _texts(value: Any) -> Iterator[str]:  # noqa: ANN401 - any JSON value

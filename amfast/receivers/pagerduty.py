@@ -178,7 +178,9 @@ def acceptable(event: Event, summary: str) -> Event:
     """Return the event without what PagerDuty may refuse: blank texts, an unknown severity, images and links."""
     payload = event["payload"]
     if payload is None:
-        return event if event.get("description", "").strip() else {**event, "description": summary}
+        if event.get("description", "").strip():
+            return event
+        return {**event, "description": summary}
     changed = {
         "summary": payload["summary"] if payload["summary"].strip() else summary,
         "source": payload["source"] if payload["source"].strip() else _SOURCE,

@@ -80,12 +80,15 @@ def in_order(value: Any) -> Any:  # noqa: ANN401 - any JSON value
     if isinstance(value, str):
         return value
     if isinstance(value, dict | Mapping):  # The test for dict comes first, because it is faster.
-        names = sorted(value) if "".join(value).isascii() else sorted(value, key=bytes_of)
+        is_ascii = "".join(value).isascii()
+        names = sorted(value) if is_ascii else sorted(value, key=bytes_of)
         # Most values are strings, which are spared the call.
         return {name: child if type(child := value[name]) is str else in_order(child) for name in names}
     if isinstance(value, float) and value.is_integer() and abs(value) < _WITH_EXPONENT:
         return int(value)
-    return [in_order(child) for child in value] if isinstance(value, list | tuple) else value
+    if isinstance(value, list | tuple):
+        return [in_order(child) for child in value]
+    return value
 
 
 def filled(**fields: Any) -> dict[str, Any]:  # noqa: ANN401 - any JSON value

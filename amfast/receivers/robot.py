@@ -130,7 +130,9 @@ class Robot(Pager[C]):
         parts = list(refusal.leave_out)
         if not parts:
             return ""
-        named = re.search(refusal.named_user, reply_text) if refusal.named_user else None
+        named = None
+        if refusal.named_user:
+            named = re.search(refusal.named_user, reply_text)
         if named and sum(part.startswith(_WITHOUT_USER) for part in left_out) < _NAMED_MAX:
             parts.insert(0, _WITHOUT_USER + named[1])
         refused = self.request(url, fallback).body
@@ -150,12 +152,16 @@ class Robot(Pager[C]):
 
     def message(self, fallback: FallbackTexts) -> str:
         """Return the template of the text below the title."""
-        return _NO_TEXT if WITHOUT_TEXT in fallback.texts.notification.kept else self.config.message
+        if WITHOUT_TEXT in fallback.texts.notification.kept:
+            return _NO_TEXT
+        return self.config.message
 
     def signing_secret(self, config: ProtectedRobotConfig) -> str:
         """Return the secret for signatures, or an empty string if none is configured. Raises NotifyError."""
         is_set = config.secret or config.secret_file
-        return self.secret(config.secret, config.secret_file, "secret_file") if is_set else ""
+        if not is_set:
+            return ""
+        return self.secret(config.secret, config.secret_file, "secret_file")
 
 
 def _fits(refusal: RobotRefusal, code: int, reply_text: str) -> bool:
@@ -179,7 +185,9 @@ def mentioned(fallback: FallbackTexts, templates: Sequence[str]) -> list[str]:
 
 def _user_of(word: str) -> str:
     """Return the ID in a word, which may be written as in a chat: ``@li`` or ``@all``."""
-    return EVERYBODY if word.lower() in _FOR_EVERYBODY else word.removeprefix("@")
+    if word.lower() in _FOR_EVERYBODY:
+        return EVERYBODY
+    return word.removeprefix("@")
 
 
 def is_refused(user: str, fallback: FallbackTexts) -> bool:

@@ -226,7 +226,9 @@ def _action(action: SlackAction, fallback: FallbackTexts) -> dict[str, Any]:
         name=word(action.name),
         value=word(action.value),
     )
-    return button if action.confirm is None else button | {"confirm": _confirm(action.confirm, fallback)}
+    if action.confirm is None:
+        return button
+    return button | {"confirm": _confirm(action.confirm, fallback)}
 
 
 def _confirm(confirm: SlackConfirm, fallback: FallbackTexts) -> dict[str, Any]:

@@ -117,7 +117,9 @@ class Webhook:
 
     @property
     def _url_key(self) -> str:
-        return "url" if self._url is not None else f"url_file {self._config.url_file}"
+        if self._url is not None:
+            return "url"
+        return f"url_file {self._config.url_file}"
 
     def _rendered(self, template: str, data: template_data.Data) -> str:
         try:

@@ -98,7 +98,9 @@ class Content:
             body_tag = _BODY_TAG.search(markup)
             at = body_tag.end() if body_tag else 0
             parts["html"] = f'{markup[:at]}<p><a href="{html.escape(url)}">{words}</a></p>\n{markup[at:]}'
-        return self._encoded(parts, f" ({words})") if parts else self._truncated(DEFAULT_BYTES_MAX)
+        if not parts:
+            return self._truncated(DEFAULT_BYTES_MAX)
+        return self._encoded(parts, f" ({words})")
 
     def _texts_of_first(self, count: int) -> Texts:
         """Return the texts of some alerts, with the figures of all as route labels for the default HTML."""

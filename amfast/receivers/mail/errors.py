@@ -140,7 +140,9 @@ def message_refusal(server: HostPort, reply: SMTPResponseException) -> NotifyErr
         return TooLargeError(text, retry=True, reason="clientError", after_s=PERMANENT_RETRY_S)
     error = refusal(server, "the mail", reply, "see from, headers, html and text")
     is_refusal = reply.code >= SMTPStatus.domain_unavailable
-    return error if is_refusal else UnconfirmedError(str(error), retry=True, reason=error.reason)
+    if is_refusal:
+        return error
+    return UnconfirmedError(str(error), retry=True, reason=error.reason)
 
 
 def recipient_refusal(

@@ -157,4 +157,6 @@ class SmtpPool:
 
 def _server_name(config: EmailConfig) -> tuple[str, str]:
     server = config.smarthost
-    return ("", "") if server is None else (server.host.lower().rstrip("."), server.port)
+    if server is None:
+        return "", ""
+    return server.host.lower().rstrip("."), server.port
