@@ -47,7 +47,9 @@ def check_kafka() -> None:
 
 def producer_options(config: KafkaConfig, tls: MakeContext) -> dict[str, Any]:
     """Return the options of the client. Raises AmfastError if the TLS settings cannot be used."""
-    context = None if config.tls_config is None else _renewing(config.tls_config, tls)
+    context = None
+    if config.tls_config is not None:
+        context = _renewing(config.tls_config, tls)
     return {
         "bootstrap_servers": list(config.brokers),
         "client_id": config.client_id or "alertmanager",
@@ -112,7 +114,9 @@ class KafkaSink(Queued):
         self._task = self._tasks.keep(self._run)
 
     def encode(self, entry: RecordedEvent) -> bytes:
-        return entry.binary(self._schema) if self._is_binary else entry.json(self._schema)
+        if self._is_binary:
+            return entry.binary(self._schema)
+        return entry.json(self._schema)
 
     async def close(self, within_s: float = CLOSE_S) -> None:
         """Send the remaining events within the time limit, and drop what is left after it."""

@@ -115,7 +115,9 @@ class _LabelSet:
         return False
 
     def json_value(self, value: Labels) -> dict[str, Any]:
-        return {"labels": [_pair(key, text) for key, text in value.items()]} if value else {}
+        if not value:
+            return {}
+        return {"labels": [_pair(key, text) for key, text in value.items()]}
 
     def binary(self, value: Labels) -> bytes:
         out = bytearray()
