@@ -177,7 +177,9 @@ class DryNode:
         self._process = VirtualProcess(self._loop)
         self._clock = clock = ProcessClock(self._loop, self._process, self._wall)
         self._skipping = Skipping(clock, self._loop_us) if self._skips else None
-        disk = None if self._machine is None else VirtualDisk(self._machine, self._process, self._random)
+        disk = None
+        if self._machine is not None:
+            disk = VirtualDisk(self._machine, self._process, self._random)
         environment = Environment(take_folder=lambda _folder: -1, disk=disk, run=_at_once, may_block=True)
         self.app = App(_OPTIONS, clock, self._random, environment)
         self._checks = Checks(clock, self.app.silences)

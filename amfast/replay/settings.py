@@ -165,7 +165,9 @@ def _is_printed_as(key: str, printed: Tree, written: Tree) -> bool:
 
 
 def _general(config: Config) -> _Keys:
-    keys = {"templates": _Value(list(config.templates))} if config.templates else {}
+    keys = {}
+    if config.templates:
+        keys["templates"] = _Value(list(config.templates))
     if remind_before_ns := config.extra.silences.remind_before:
         keys["silences.remind_before"] = _Value(format_duration(remind_before_ns))
     # A short limit ends acknowledgements sooner. A longer one only refuses requests, and people see that.

@@ -72,7 +72,9 @@ class Skipping:
         if change_ns is None and not self.has_repeats:
             group.timer.forget_asked()  # It would look for the end of a mute, and none ends any more.
         # The flush before the change is made as well if the two times differ only by rounding.
-        until_us = NEVER_US if change_ns is None else self._to_monotonic_us(change_ns) - 2
+        until_us = NEVER_US
+        if change_ns is not None:
+            until_us = self._to_monotonic_us(change_ns) - 2
         if group.due_us is not None and until_us > group.due_us:
             self._skipping[group.route, group.values] = group
             group.timer.skip_until(until_us)

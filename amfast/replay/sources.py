@@ -168,7 +168,9 @@ def _of_entries(entries: Sequence[Any], snapshot: Mapping[str, Any], coverage: C
         begin_ns = max(begin_ns, coverage.since_ns)
     begin_ns = min(begin_ns, oldest_ns)
     is_whole = coverage is not None and not (coverage.gaps or coverage.unasked or any(_unnamed(entries)))
-    last_gap_ns = max((gap.until_ns for gap in coverage.gaps), default=0) if coverage else 0
+    last_gap_ns = 0
+    if coverage:
+        last_gap_ns = max((gap.until_ns for gap in coverage.gaps), default=0)
     past = of_node(
         entries,
         snapshot["alerts"],
@@ -253,7 +255,9 @@ def _add_recorded_silence(timeline: _Timeline, silence: Any) -> None:  # noqa: A
 def _written_set(text: str) -> tuple[MatcherSpec, ...]:
     specs = []
     for written_name, operator, value in _MATCHER.findall(text):
-        name = unquote(written_name) if re.fullmatch(_QUOTED, written_name) else written_name
+        name = written_name
+        if re.fullmatch(_QUOTED, written_name):
+            name = unquote(written_name)
         specs.append(MatcherSpec(_TYPES[operator], name, unquote(value)))
     if not specs and text != "{}":
         raise ValueError(f"no matchers in {text[:80]!r}")

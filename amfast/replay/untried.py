@@ -41,7 +41,7 @@ def untried(old: Config, new: Config) -> dict[str, str]:
     try:
         regions = Regions(chain(*(route.matchers for route in routes), *targets))
         before, after = _ends(old, roots[0], regions), _ends(new, roots[1], regions)
-        search = _Search(regions, [regions.of(target) for target in targets])
+        search = _RouteComparison(regions, [regions.of(target) for target in targets])
         reasons = {name: next(search.reasons(before[name], after[name]), "") for name in {**before, **after}}
         leads = {receiver.name for receiver in new.receivers if receiver.extra.min_age_ns}
         doubted = [name for name, reason in reasons.items() if reason]
@@ -78,7 +78,7 @@ def _ends(config: Config, root: Route, regions: Regions) -> dict[str, list[_End]
     return ends
 
 
-class _Search:
+class _RouteComparison:
     """Compares the routes of one receiver. ``inhibited`` has the targets of the inhibition rules that differ."""
 
     def __init__(self, regions: Regions, inhibited: Sequence[Region]) -> None:
