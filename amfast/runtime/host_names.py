@@ -22,9 +22,10 @@ def ascii_host(host: str) -> str:
     # Each letter is lowered alone, because a capital sigma at the end of a word must not become a final sigma.
     lowered = "".join(map(str.lower, unicodedata.normalize("NFKC", visible)))
     labels = unicodedata.normalize("NFKC", lowered).replace("。", ".").split(".")
-    return ".".join(
-        label if label.isascii() else f"xn--{label.encode('punycode').decode()}" for label in labels
-    )
+    for position, label in enumerate(labels):
+        if not label.isascii():
+            labels[position] = f"xn--{label.encode('punycode').decode()}"
+    return ".".join(labels)
 
 
 def ascii_if_international(host: str) -> str:

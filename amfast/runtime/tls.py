@@ -47,7 +47,7 @@ def server_context() -> ssl.SSLContext:
     return _context(ssl.PROTOCOL_TLS_SERVER)
 
 
-class _Context(ssl.SSLContext):
+class _HostNameContext(ssl.SSLContext):
     """A context that takes an international host name or one with a dot at its end, which SNI and certificates lack."""
 
     def wrap_bio(self, *args: Any, **kwargs: Any) -> ssl.SSLObject:  # noqa: ANN401 - handed on
@@ -65,7 +65,7 @@ def _with_plain_name(kwargs: dict[str, Any]) -> dict[str, Any]:
 
 
 def _context(protocol: int) -> ssl.SSLContext:
-    context = _Context(protocol)
+    context = _HostNameContext(protocol)
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.options |= ssl.OP_NO_RENEGOTIATION

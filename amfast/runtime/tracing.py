@@ -97,7 +97,9 @@ class CurrentTracer:
         the task does after the block.
         """
         tracer = self.tracer
-        return _NO_SPAN if tracer is None else tracer.span(name, attributes, kind, caller, stays=stays)
+        if tracer is None:
+            return _NO_SPAN
+        return tracer.span(name, attributes, kind, caller, stays=stays)
 
     def headers(self) -> Mapping[str, str]:
         """Return the W3C Trace Context headers that tie an outgoing request to the current span."""
