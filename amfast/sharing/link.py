@@ -227,7 +227,10 @@ class Link:
         await clock.sleep(self._wait_s)
         taken_before = copies.taken
         await self._pull()
-        self._wait_s = WAIT_MIN_S if copies.taken > taken_before else min(2 * self._wait_s, WAIT_MAX_S)
+        if copies.taken > taken_before:
+            self._wait_s = WAIT_MIN_S
+        else:
+            self._wait_s = min(2 * self._wait_s, WAIT_MAX_S)
         self._pulled_us = clock.monotonic_us()
 
     async def _pull(self) -> None:

@@ -81,7 +81,9 @@ class Policy:
             return "it does not share alerts"
         if version != _VERSION:
             return "it has another version of the protocol"
-        return "" if self.is_same_installation(fields) else "its configuration differs"
+        if self.is_same_installation(fields):
+            return ""
+        return "its configuration differs"
 
     def is_same_installation(self, fields: Mapping[str, str]) -> bool:
         """Return whether the member that announces ``fields`` belongs with this node, whether or not they share."""

@@ -276,7 +276,9 @@ class Sharing:
                 link.check()
         if member is not None and started is not None and name not in self._running:
             link = Link(name, self._context, _limit_of(member))
-            flushes_from_us = self._clock.monotonic_us() + _STARTING_US if self._ready.is_set() else 0
+            flushes_from_us = 0
+            if self._ready.is_set():
+                flushes_from_us = self._clock.monotonic_us() + _STARTING_US
             self._running[name] = _Running(
                 link, started, flushes_from_us, self._tasks.keep(link.follow), self._tasks.keep(link.announce)
             )
