@@ -26,7 +26,7 @@ _SECONDS_MAX = 1_000_000
 _INTERRUPTED = 130
 
 
-class _Parser(argparse.ArgumentParser):
+class _BriefArgumentParser(argparse.ArgumentParser):
     """Prints errors in one line."""
 
     def error(self, message: str) -> NoReturn:
@@ -51,7 +51,7 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 def _run(args: list[str]) -> int:
     names = "".join(f"  {name:18} {make.__doc__}\n" for name, make in SCENARIOS.items())
-    parser = _Parser(
+    parser = _BriefArgumentParser(
         prog="python -m amfast.sim",
         description="Run a whole cluster of the real membership core on a virtual clock and network.",
         epilog=f"scenarios (any loss-N works):\n{names}\n'python -m amfast.sim report --help' for the curves,"
@@ -111,14 +111,15 @@ class _Progress:
         self._plan = plan
 
     def __call__(self, world: GossipWorld) -> None:
-        phase = "faults" if world.now_us < self._plan.duration_s * MILLION else "settling"
+        has_faults = world.now_us < self._plan.duration_s * MILLION
+        phase = "faults" if has_faults else "settling"
         text = f"{world.now_us / MILLION:.0f} s of {self._plan.duration_s:.0f} s, {phase}"
         text += f", {len(world.running())} running, {world.network.packets} packets"
         print(f"\r{text}  ", end="", file=sys.stderr, flush=True)  # noqa: T201 - asked for
 
 
 def _report(args: list[str]) -> int:
-    parser = _Parser(
+    parser = _BriefArgumentParser(
         prog="python -m amfast.sim report", description="Run clusters of many sizes and print the curves."
     )
     parser.add_argument("--sizes", default="10,20,50,100,200,500,1000", help="numbers of nodes, with commas")
@@ -145,7 +146,7 @@ def _report(args: list[str]) -> int:
 
 
 def _contract(args: list[str]) -> int:
-    printed, are_promises_kept = contract(parser(_Parser).parse_args(args))
+    printed, are_promises_kept = contract(parser(_BriefArgumentParser).parse_args(args))
     print(printed)  # noqa: T201 - a command line's answer
     return 0 if are_promises_kept else 1
 

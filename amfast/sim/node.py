@@ -330,7 +330,9 @@ class SimNode:
         if message is None:
             return _NO_BYTES
         if message.kind == "ping":
-            return self.core.ack_reply(message.seq_no) if message.name in ("", self.name) else _NO_BYTES
+            if message.name not in ("", self.name):
+                return _NO_BYTES
+            return self.core.ack_reply(message.seq_no)
         if message.kind == "user":
             self._channels.receive_update(message.user_state)
         if message.kind != "push_pull":

@@ -80,14 +80,14 @@ class CurveData:
 
 def report(sizes: Sequence[int], seeds: int, nodes_for_faults: int, progress: Progress) -> CurveData:
     """Run all scenarios of the report. ``progress`` gets a line for each run."""
-    runs = _Runs(seeds, progress)
+    runs = _SeededRuns(seeds, progress)
     size_rows = tuple(_size_row(nodes, runs) for nodes in sizes)
     loss = tuple(_false_row(share, _lossy(nodes_for_faults, share), runs) for share in LOSSES)
     slow = tuple(_false_row(share, _slow(nodes_for_faults, share), runs) for share in SLOW_SHARES)
     return CurveData(seeds, nodes_for_faults, size_rows, loss, slow, runs.violations)
 
 
-class _Runs:
+class _SeededRuns:
     """Runs a scenario once for each seed."""
 
     def __init__(self, seeds: int, progress: Progress) -> None:
@@ -104,7 +104,7 @@ class _Runs:
             yield result
 
 
-def _size_row(nodes: int, runs: _Runs) -> SizeRow:
+def _size_row(nodes: int, runs: _SeededRuns) -> SizeRow:
     def busy(seed: int, timing: GossipTiming = _TIMING) -> Scenario:
         victims = stream(seed, "victims").sample(range(nodes), len(_KILLS_S))
         kills = tuple(Crash((victim,), at_s) for victim, at_s in zip(victims, _KILLS_S, strict=True))
@@ -151,7 +151,7 @@ def _slow(nodes: int, share: float) -> Callable[[int], Scenario]:
     return make
 
 
-def _false_row(share: float, make: Callable[[int], Scenario], runs: _Runs) -> FalseRow:
+def _false_row(share: float, make: Callable[[int], Scenario], runs: _SeededRuns) -> FalseRow:
     results = list(runs.of(make))
     node_hours = sum(result.virtual_s * result.nodes for result in results) / _HOUR_S
     return FalseRow(

@@ -102,7 +102,9 @@ class Balancer:
     def _post_for_a_week(self, name: str, fires: bool, end_s: float) -> None:
         """Post an alert or its resolution once, as a person does."""
         ends_s = _WEEK_S if fires else -self._world.promises.skew_s - 1
-        times = {"startsAt": self._time(-self._world.promises.skew_s - 1)} if fires else {}
+        times = {}
+        if fires:
+            times = {"startsAt": self._time(-self._world.promises.skew_s - 1)}
         self._script(name, **times, endsAt=self._time(ends_s))
         wait_s = 10 + self._random.expovariate(1 / _STATE_S_MEAN)
         if self._world.now_s + wait_s < end_s:

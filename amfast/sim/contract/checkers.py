@@ -94,9 +94,8 @@ class StaleNewsChecker:
                 continue
             fires = fingerprint in notification.firing
             if knowledge.is_over == fires:
-                self._compare(
-                    notification, knowledge.over_us, f"{fingerprint} {'fires' if fires else 'is over'}"
-                )
+                claim = "fires" if fires else "is over"
+                self._compare(notification, knowledge.over_us, f"{fingerprint} {claim}")
             if knowledge.is_silenced:
                 self._compare(notification, knowledge.silenced_us, f"{fingerprint} is not silenced")
 

@@ -48,7 +48,9 @@ class HistoryChecker:
 
     def _on_loss(self, node: ContractNode, loss: Loss) -> None:
         slowest_s = self._world.promises.flush_s  # A notification is recorded when its answer has come.
-        since_us = 0 if loss == "everything" else self._world.now_us - (_UNWRITTEN_S + slowest_s) * MILLION
+        since_us: float = 0
+        if loss != "everything":
+            since_us = self._world.now_us - (_UNWRITTEN_S + slowest_s) * MILLION
         for notification in self._world.notifications:
             if notification.node == node.index and notification.time_us >= since_us:
                 self._forgotten.add((notification.receiver, notification.number))

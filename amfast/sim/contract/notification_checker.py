@@ -202,7 +202,9 @@ class MissedNotifications:
     def _witness_since_us(self, sender: int, receiver: str, *, is_resolved: bool) -> int | None:
         world = self._world
         # A node whose clock is behind may not see the resolution yet, and notify that the alert fires.
-        clocks = [("behind", node.index) for node in world.nodes] if is_resolved else []
+        clocks = []
+        if is_resolved:
+            clocks = [("behind", node.index) for node in world.nodes]
         well_us = [world.troubles.well_since_us(*trouble) for trouble in (("receiver", receiver), *clocks)]
         if None in well_us:
             return None

@@ -140,7 +140,8 @@ class People:
         if change == "nothing" or (node := self._node()) is None or node.process is None:
             return
         silences = node.app.silences
-        silence_id = plan.first.id if change in ("expire the first", "finish") else plan.next_id
+        is_about_first = change in ("expire the first", "finish")
+        silence_id = plan.first.id if is_about_first else plan.next_id
         silence = silences.get(silence_id)
         if silence is None:
             return
