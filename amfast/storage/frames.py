@@ -93,7 +93,9 @@ class FrameReader:
         if length > self.size - offset - _HEAD_BYTES:
             return None
         content = self._read(offset + _HEAD_BYTES, length)
-        return content if zlib.crc32(content, zlib.crc32(_LENGTH.pack(length))) == checksum else None
+        if zlib.crc32(content, zlib.crc32(_LENGTH.pack(length))) != checksum:
+            return None
+        return content
 
     def _next_mark(self, start: int) -> int | None:
         while start < self.size and self._bytes_left > 0:

@@ -42,7 +42,7 @@ def salvage(data: bytes, take: Callable[[bytes], object], is_certain: Callable[[
     a record.
     """
     recovered = Recovered()
-    search = _Search(data, is_certain)
+    search = _RecordSearch(data, is_certain)
     offset = 0
     while offset < len(data):
         end = record_end(data, offset)
@@ -79,7 +79,7 @@ def record_end(data: bytes, offset: int) -> int | None:
     return None
 
 
-class _Search:
+class _RecordSearch:
     """Searches for the beginnings of records in damaged bytes."""
 
     def __init__(self, data: bytes, is_certain: Callable[[bytes], bool]) -> None:
