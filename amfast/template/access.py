@@ -143,7 +143,9 @@ class Fields(dict[type, Getter]):
             return self.calling(method)
         field = find_field(go_type, self._name)
         if field is not None:
-            return self._refusing(_UNEXPORTED) if is_unexported(field) else _getting(field)
+            if is_unexported(field):
+                return self._refusing(_UNEXPORTED)
+            return _getting(field)
         if is_keyed_by_strings(go_type) and go_type.elem is not None:
             return _looking_up(self._name, go_type.elem)
         return self._refusing(_NO_FIELD)

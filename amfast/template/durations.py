@@ -68,7 +68,9 @@ def _round(ns: int, unit: int) -> Integer:
 def _named(names: tuple[str, ...], first: int, go_name: str) -> Callable[[int], str]:
     def name(number: int) -> str:
         index = int(number) - first
-        return names[index] if 0 <= index < len(names) else f"%!{go_name}({int(number) % (1 << 64)})"
+        if 0 <= index < len(names):
+            return names[index]
+        return f"%!{go_name}({int(number) % (1 << 64)})"
 
     return name
 

@@ -35,7 +35,8 @@ class TemplateError(AmfastError):
 
 def parse_error(source_name: str, reason: str, line: int | None = None) -> TemplateError:
     """Return the error for a source that cannot be parsed."""
-    prefix = f"template: {source_name}: " if line is None else f"template: {source_name}:{line}: "
+    location = source_name if line is None else f"{source_name}:{line}"
+    prefix = f"template: {location}: "
     error = TemplateError(prefix + reason)
     error.source_name, error.line = source_name, line
     error.reason = error.reason[len(prefix) :]  # It is cut as the whole message is.

@@ -123,7 +123,9 @@ class _Check:
         if tree.name:
             file = f" ({tree.parse_name}:{line})" if tree.parse_name else ""
             return f'{node} in the template "{tree.name}"{file} '
-        return f"{node} (line {line} of the text) " if "\n" in tree.source.strip() else f"{node} "
+        if "\n" in tree.source.strip():
+            return f"{node} (line {line} of the text) "
+        return f"{node} "
 
 
 def _fields_and_methods(owner: Type) -> dict[str, Type]:
@@ -136,7 +138,9 @@ def _advice(owner: Type, name: str) -> str:
     if owner is ALERT and name in _fields_and_methods(DATA):
         return f"fails, because one alert has no {name}: inside range, write $.{name} for that of the notification"
     if (owner is DATA or owner.elem is ALERT) and name in _fields_and_methods(ALERT):
-        common = f", or write .Common{name}" if f"Common{name}" in _fields_and_methods(DATA) else ""
+        common = ""
+        if f"Common{name}" in _fields_and_methods(DATA):
+            common = f", or write .Common{name}"
         return f"fails, because only one alert has {name}: put it inside {{{{ range .Alerts }}}}{common}"
     spellings = {spelling.lower(): spelling for spelling in _fields_and_methods(owner)}
     near = difflib.get_close_matches(name.lower(), spellings, n=1)

@@ -85,7 +85,9 @@ def _positional(digits: str, point: int) -> str:
 def _parts(value: float, bits: int) -> tuple[int, int]:
     """Return the mantissa as it is stored, its hidden bit included, and the exponent of its last bit."""
     smallest = _EXPONENT_MIN[bits]
-    exponent = max(math.frexp(value)[1] - _MANTISSA_BITS[bits], smallest) if value else smallest
+    exponent = smallest
+    if value:
+        exponent = max(math.frexp(value)[1] - _MANTISSA_BITS[bits], smallest)
     numerator, denominator = value.as_integer_ratio()
     scaled = numerator * 2**-exponent if exponent < 0 else numerator // 2**exponent
     return scaled // denominator, exponent

@@ -37,7 +37,7 @@ def encode(value: Value) -> str:
         text = _encode(simple(value))
         if len(text) <= OUTPUT_MAX and (text.isascii() or _SURROGATE.search(text) is None):
             return escaped(text)
-    writer = _Writer()
+    writer = _GoJsonWriter()
     writer.value(value, type_of(value), 0)
     return "".join(writer.parts)
 
@@ -45,7 +45,9 @@ def encode(value: Value) -> str:
 def quote(text: str) -> str:
     """Return a string in JSON; bytes that are no UTF-8 become U+FFFD."""
     quoted = escaped(_encode(text))
-    return quoted if quoted.isascii() else _SURROGATE.sub(r"\\ufffd", escaped(_encode(whole(text))))
+    if quoted.isascii():
+        return quoted
+    return _SURROGATE.sub(r"\\ufffd", escaped(_encode(whole(text))))
 
 
 def escaped(text: str) -> str:
@@ -68,7 +70,7 @@ def number(value: float, bits: int = 64) -> str:
     return exponential.replace("e-0", "e-")
 
 
-class _Writer:
+class _GoJsonWriter:
     def __init__(self) -> None:
         self.parts: list[str] = []
         self._room = OUTPUT_MAX

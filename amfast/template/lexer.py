@@ -288,4 +288,6 @@ def _is_alphanumeric(char: str) -> bool:
 
 def _named(char: str) -> str:
     char = valid(char)
-    return f"U+{ord(char):04X} '{char}'" if is_printable(char) else f"U+{ord(char):04X}"
+    if is_printable(char):
+        return f"U+{ord(char):04X} '{char}'"
+    return f"U+{ord(char):04X}"

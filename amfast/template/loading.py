@@ -23,7 +23,7 @@ _DEFAULTS: Final = tuple(
 """The built-in templates. Their names are empty, so that no file of a user replaces one."""
 
 
-class _File(NamedTuple):
+class _TemplateFile(NamedTuple):
     path: str
     text: str
 
@@ -46,7 +46,7 @@ def load_templates(globs: Sequence[str], now: Callable[[], gotime.GoTime]) -> Re
         raise ConfigError("\n".join(_problems(files)) or str(error)) from error
 
 
-def _files(globs: Sequence[str]) -> Iterator[_File]:
+def _files(globs: Sequence[str]) -> Iterator[_TemplateFile]:
     bytes_left = ALL_BYTES_MAX
     for glob in globs:
         try:
@@ -60,10 +60,10 @@ def _files(globs: Sequence[str]) -> Iterator[_File]:
                 raise ConfigError(f"{path}: a template file has at most {FILE_BYTES_MAX} bytes")
             if bytes_left < 0:
                 raise ConfigError(f"{path}: template files have at most {ALL_BYTES_MAX >> 20} MiB in all")
-            yield _File(path, content.decode("utf-8", "surrogateescape"))
+            yield _TemplateFile(path, content.decode("utf-8", "surrogateescape"))
 
 
-def _problems(files: Iterable[_File]) -> Iterator[str]:
+def _problems(files: Iterable[_TemplateFile]) -> Iterator[str]:
     for file in files:
         try:
             check(file.name, file.text)

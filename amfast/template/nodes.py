@@ -129,7 +129,9 @@ class ChainNode(Node):
     names: list[str]
 
     def __str__(self) -> str:
-        head = f"({self.node})" if isinstance(self.node, PipeNode) else str(self.node)
+        head = str(self.node)
+        if isinstance(self.node, PipeNode):
+            head = f"({head})"
         return head + "".join(f".{name}" for name in self.names)
 
 

@@ -51,7 +51,7 @@ def parse(name: str, text: str, functions: Container[str]) -> dict[str, Tree]:
     if len(text) > SOURCE_MAX:
         raise parse_error(name, f"longer than {SOURCE_MAX} characters")
     try:
-        return _Parser(name, text, functions).run()
+        return _TemplateParser(name, text, functions).run()
     except RecursionError:
         raise parse_error(name, "nested too deeply") from None
 
@@ -71,7 +71,7 @@ class _Scope:
     action_line: int = 0
 
 
-class _Parser:
+class _TemplateParser:
     def __init__(self, name: str, text: str, functions: Container[str]) -> None:
         self._name = name
         self._source = text

@@ -143,19 +143,22 @@ class Printer:
             return verbs.boolean(value, flags) if verb in "tv" else None
         if kind in INTS or kind in UINTS:
             return self._integer(value, verb, signed=kind in INTS)
+        if verb not in _FLOAT_VERBS:
+            return None
+        name = "g" if verb == "v" else verb
         if kind in (GoKind.FLOAT32, GoKind.FLOAT64):
             bits = 32 if kind is GoKind.FLOAT32 else 64
-            name = "g" if verb == "v" else verb
-            return verbs.floating(value, name, flags, bits=bits) if verb in _FLOAT_VERBS else None
-        name = "g" if verb == "v" else verb
-        return verbs.complex_number(value, name, flags) if verb in _FLOAT_VERBS else None
+            return verbs.floating(value, name, flags, bits=bits)
+        return verbs.complex_number(value, name, flags)
 
     def _string(self, value: str, verb: str) -> str | None:
         if verb == "q" or (verb == "v" and self.flags.sharp_v):
             return verbs.quoted(value, self.flags)
         if verb in "vs":
             return verbs.string(value, self.flags)
-        return verbs.hexadecimal(value, self.flags, upper=verb == "X") if verb in "xX" else None
+        if verb in "xX":
+            return verbs.hexadecimal(value, self.flags, upper=verb == "X")
+        return None
 
     def _integer(self, value: int, verb: str, *, signed: bool) -> str | None:
         value = int(value)

@@ -42,7 +42,9 @@ _INSTEAD: Final = {"dateInZone": _IN_ZONE, "date_in_zone": _IN_ZONE}
 def brief(error: TemplateError) -> str:
     """Return an error cut to the length of a log line, because it may quote all the data."""
     text = str(error)
-    return text if len(text) <= _ERROR_CHARS_MAX else f"{text[:_ERROR_CHARS_MAX]} ..."
+    if len(text) <= _ERROR_CHARS_MAX:
+        return text
+    return f"{text[:_ERROR_CHARS_MAX]} ..."
 
 
 def discreet(error: TemplateError) -> str:
@@ -87,9 +89,9 @@ class Renderer:
     def digest(self) -> str:
         """A hash of the names and the content of the user's files; empty if there are none."""
         user_sources = [source for source in self._sources if source[0]]
-        return (
-            hashlib.sha256(ascii(user_sources).encode()).hexdigest()[:_DIGEST_CHARS] if user_sources else ""
-        )
+        if not user_sources:
+            return ""
+        return hashlib.sha256(ascii(user_sources).encode()).hexdigest()[:_DIGEST_CHARS]
 
     async def aside(self, work: Callable[[Renderer], T]) -> T:
         """Run long work in a thread, with a copy of this renderer. Calls run one after the other."""
@@ -106,7 +108,9 @@ class Renderer:
         """Render a text. Raises TemplateError."""
         if (fixed := self.fixed.get(text)) is not None:
             return fixed
-        return self._render(self._templates.text, text, data) if TEMPLATE_MARK in text else text
+        if TEMPLATE_MARK not in text:
+            return text
+        return self._render(self._templates.text, text, data)
 
     def html(self, text: str, data: Data) -> str:
         """Render HTML: what comes from data is escaped for the context in which it stands. Raises TemplateError."""
@@ -170,7 +174,9 @@ def problem(text: str) -> str | None:
     try:
         check("", text)
     except TemplateError as error:
-        where = f" (line {error.line} of the text)" if error.line is not None and "\n" in text else ""
+        where = ""
+        if error.line is not None and "\n" in text:
+            where = f" (line {error.line} of the text)"
         shown = re.sub(
             _QUOTED,
             lambda part: _harmless(part["harmless"] or "", text) or "…",
@@ -181,7 +187,9 @@ def problem(text: str) -> str | None:
             "started at :", "started in line "
         )
         # A suggestion would give away a name that was hidden.
-        suggestion = near_function(error) if quoting.quote(error.unknown_function) in shown else ""
+        suggestion = ""
+        if quoting.quote(error.unknown_function) in shown:
+            suggestion = near_function(error)
         return f"the template cannot be parsed: {shown}{suggestion}{where}"
     return None
 

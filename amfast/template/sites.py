@@ -72,11 +72,15 @@ def calling(
     site: ExecutedNode, name: str, function: Function, rate: int | None = None
 ) -> Callable[..., Value]:
     """Return a metered call of a function or method, for arguments that were checked before."""
-    call = function.call if function.work is None else _working(function.call, function.work, site.meter)
+    call = function.call
+    if function.work is not None:
+        call = _working(call, function.work, site.meter)
     shows = function.work is None and function.result is STRING and ANY in function.parameters
 
     def failure(error: Exception) -> Exception:
-        return site.error(f"error calling {name}: {error}") if isinstance(error, FunctionError) else error
+        if isinstance(error, FunctionError):
+            return site.error(f"error calling {name}: {error}")
+        return error
 
     return FunctionCallSite(
         site.meter, call, site.check_limits, failure, function.cost, rate or function.rate, shows
@@ -160,18 +164,24 @@ def looping(site: ExecutedNode, *, pairs: bool) -> Callable[[Value], Iterable[An
 
 def _items(values: list[Value], go_type: Type) -> Iterable[Value]:
     declared = go_type.elem or ANY
-    return [typed(value, declared) for value in values] if needs_typing(declared) else values
+    if needs_typing(declared):
+        return [typed(value, declared) for value in values]
+    return values
 
 
 def _keys(keys: list[Value], go_type: Type) -> Iterable[Value]:
     declared = go_type.key or ANY
-    return [typed(key, declared) for key in keys] if needs_typing(declared) else keys
+    if needs_typing(declared):
+        return [typed(key, declared) for key in keys]
+    return keys
 
 
 def _numbers(value: int, go_type: Type) -> Iterable[Value] | None:
     if value <= 0:
         return None
-    return range(value) if go_type is INT else (typed(number, go_type) for number in range(value))
+    if go_type is INT:
+        return range(value)
+    return (typed(number, go_type) for number in range(value))
 
 
 @dataclass(slots=True)

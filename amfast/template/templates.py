@@ -221,7 +221,8 @@ def _fixed(tree: Tree, definitions: Mapping[str, _Definition], depth: int = 0) -
         part = node.text if isinstance(node, TextNode) else None
         if isinstance(node, CallNode) and depth < _FIXED_DEPTH_MAX and node.name in definitions:
             takes_dot = node.pipe is None or str(node.pipe) == "."
-            part = _fixed(definitions[node.name].tree, definitions, depth + 1) if takes_dot else None
+            if takes_dot:
+                part = _fixed(definitions[node.name].tree, definitions, depth + 1)
         if part is None:
             return None
         parts.append(part)

@@ -107,7 +107,9 @@ class _Reader:
         return self._value[self._at : self._at + size]
 
     def _skip_spaces(self, most: int | None = None) -> None:
-        end = len(self._value) if most is None else min(self._at + most, len(self._value))
+        end = len(self._value)
+        if most is not None:
+            end = min(self._at + most, end)
         while self._at < end and self._value[self._at] == " ":
             self._at += 1
 
@@ -363,7 +365,9 @@ def _zone_end(text: str, start: int) -> int:
         offset = _SIGNED_HOURS.match(text, start + 3)
         return start + 3 if offset is None else offset.end()
     if text[start : start + 1] in ("+", "-"):
-        offset = _SIGNED_HOURS.match(text, start) if len(text) - start >= len("+03") else None
+        offset = None
+        if len(text) - start >= len("+03"):
+            offset = _SIGNED_HOURS.match(text, start)
         return start if offset is None else offset.end()
     match = _ZONE.match(text, start)
     if match is None:

@@ -139,7 +139,9 @@ class EscapeProblem:
         location = self.location
         if not location:
             location = f"{name}:{self.line}" if self.line else name
-        return f"html/template:{location}: {self.text}" if location else f"html/template: {self.text}"
+        if location:
+            return f"html/template:{location}: {self.text}"
+        return f"html/template: {self.text}"
 
 
 @dataclass(frozen=True, slots=True)

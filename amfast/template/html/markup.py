@@ -47,7 +47,9 @@ def rcdata(*values: Value) -> str:
 def quoted(*values: Value) -> str:
     """Escape a value for a quoted attribute. Of safe HTML, only the text is kept."""
     raw, content = printed(values)
-    return stripped(raw).translate(_QUOTING) if content is HTML else html_escaped(raw)
+    if content is HTML:
+        return stripped(raw).translate(_QUOTING)
+    return html_escaped(raw)
 
 
 def unquoted(*values: Value) -> str:

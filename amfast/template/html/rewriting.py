@@ -51,7 +51,9 @@ class _Copier:
         for node in listing.nodes:
             if isinstance(node, IfNode | WithNode | RangeNode):
                 body = yield self.listing(node.body)
-                otherwise = None if node.otherwise is None else (yield self.listing(node.otherwise))
+                otherwise = None
+                if node.otherwise is not None:
+                    otherwise = yield self.listing(node.otherwise)
                 nodes.append(type(node)(node.position, node.pipe, body, otherwise))
             else:
                 nodes.append(self._leaf(node))

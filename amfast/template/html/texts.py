@@ -26,7 +26,7 @@ _START_LENGTHS: Final = {
 def rewritten(context: Context, source: str) -> tuple[Context, str]:
     """Return the context behind a text that starts in ``context``, and what to print of it."""
     reader = ContextReader(source)
-    pieces = _Pieces(source)
+    pieces = _RewrittenText(source)
     at = 0
     while at < len(source):
         after, end = reader.step(context, at)
@@ -65,7 +65,7 @@ def _trace(context: Context, comment: str) -> str:
     return " " if context.state is HtmlState.CSS_BLOCK_COMMENT else ""
 
 
-class _Pieces:
+class _RewrittenText:
     """The rewritten text so far."""
 
     def __init__(self, source: str) -> None:

@@ -59,7 +59,9 @@ def filtered(*values: Value) -> str:
 def escaped(*values: Value) -> str:
     """Percent-encode a value for a query. A URL that is declared safe is only normalized."""
     text, content = printed(values)
-    return normal(text) if content is URL else "".join(map(_ESCAPED.__getitem__, bytes_of(text)))
+    if content is URL:
+        return normal(text)
+    return "".join(map(_ESCAPED.__getitem__, bytes_of(text)))
 
 
 def normalized(*values: Value) -> str:

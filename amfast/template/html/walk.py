@@ -221,7 +221,9 @@ def _start(tree: Tree) -> int:
     first = tree.root.nodes[0]
     if tree.name == tree.parse_name:
         return 0
-    return first.position if isinstance(first, TextNode) else tree.source.rfind("{{", 0, first.position)
+    if isinstance(first, TextNode):
+        return first.position
+    return tree.source.rfind("{{", 0, first.position)
 
 
 def _loop_joined(context: Context, body: Body) -> Context:

@@ -149,7 +149,7 @@ def test_what_python_encodes_as_a_whole_is_what_the_parts_make(labels):
         TypedSlice(alerts, data.PAIRS),
         TypedSlice((), data.PAIRS, nil=True),
     ):
-        writer = gojson._Writer()
+        writer = gojson._GoJsonWriter()
         writer.value(value, value.go_type, 0)
         assert gojson.encode(value) == "".join(writer.parts)
 
