@@ -77,12 +77,16 @@ class ArgumentParser:
                     return list(map(str, several))
             return [word]
         try:
-            matchers = parse_matchers(listed["list"], self.mode, self._warn) if listed["end"] else None
+            matchers = None
+            if listed["end"]:
+                matchers = parse_matchers(listed["list"], self.mode, self._warn)
         except MatcherError as error:
             raise AmfastError(f"{word}: {error}") from None
         if matchers is None or not (matchers or listed["name"]):
             raise AmfastError(f'{word} is no list of matchers: write it like \'{{a="b",c="d"}}\'')
-        named = [Matcher(MatchType.EQUAL, "alertname", listed["name"])] if listed["name"] else []
+        named = []
+        if listed["name"]:
+            named = [Matcher(MatchType.EQUAL, "alertname", listed["name"])]
         return list(map(str, [*named, *matchers]))
 
     def _first(self, word: str) -> Matcher | None:

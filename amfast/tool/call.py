@@ -161,4 +161,6 @@ class Call:
 
     def filters(self, words: Sequence[str]) -> list[tuple[str, str]]:
         """Matchers from the command line, as parameters of the API. Raises AmfastError."""
-        return [("filter", text) for text in self.words.filters(words)] if words else []
+        if not words:
+            return []
+        return [("filter", text) for text in self.words.filters(words)]

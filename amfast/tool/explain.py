@@ -193,7 +193,9 @@ def _what_was_searched(call: Call) -> str:
     covered = None
     with formats.optional():
         covered = HistoryCoverage.from_json(call.api.get("/history", [("limit", "1")]).get("coverage"))
-    return covered.sentence() if covered else "It is not known whether one has fired before."
+    if not covered:
+        return "It is not known whether one has fired before."
+    return covered.sentence()
 
 
 def _lines(answer: Any, output: str) -> Iterator[str]:  # noqa: ANN401 - JSON
@@ -229,7 +231,9 @@ def _details(group: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     by = f", by {_listed(group['matchers'])}" if group["matchers"] else ""
     yield f"  To {group['receiver']['name']}{by}, in the group {formats.labels(group['labels']) or 'of all'}."
     if group["nextFlush"]:
-        last = f"was last due at {group['lastFlush']} and " if group["lastFlush"] else ""
+        last = ""
+        if group["lastFlush"]:
+            last = f"was last due at {group['lastFlush']} and "
         yield f"  This group {last}is due at {group['nextFlush']}."
 
 

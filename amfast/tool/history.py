@@ -169,7 +169,9 @@ def _export(options: HistoryOptions, coverage: CoverageWatch, call: Call) -> Non
     for count, entry in enumerate(entries(options, call, ALERTS_MAX, coverage), 1):
         opening = '{"entries":[' if count == 1 else ","
         call.write(opening + encode_for_html(entry))
-    stated = f',"coverage":{encode_for_html(coverage.of_history.as_json())}' if coverage.of_history else ""
+    stated = ""
+    if coverage.of_history:
+        stated = f',"coverage":{encode_for_html(coverage.of_history.as_json())}'
     # Only an export without filters and without a limit can be replayed in full.
     if options == HistoryOptions(since=options.since, limit=0):
         try:
@@ -280,7 +282,12 @@ def _since(options: HistoryOptions) -> str:
 
 def _kinds_for(events: Sequence[str]) -> list[str]:
     """The kinds of the entries that words may stand for. The node refuses one that it does not know."""
-    kinds = [word.lower() if word.lower() in KINDS else _OTHER_WORDS.get(word, word) for word in events]
+    kinds = []
+    for word in events:
+        if word.lower() in KINDS:
+            kinds.append(word.lower())
+        else:
+            kinds.append(_OTHER_WORDS.get(word, word))
     return list(dict.fromkeys(kinds + [_OTHER_WORDS[word] for word in events if word in _OTHER_WORDS]))
 
 
@@ -360,7 +367,9 @@ def _notified(entry: Mapping[str, Any], qualifier: str) -> str:
 
 
 def _failed(entry: Mapping[str, Any]) -> str:
-    doubt = " (an attempt without an answer may have arrived)" if entry.get("mayHaveArrived") else ""
+    doubt = ""
+    if entry.get("mayHaveArrived"):
+        doubt = " (an attempt without an answer may have arrived)"
     if not (entry["triesAgain"] or entry["attempts"]):
         return f"FAILED     {_whom(entry)}: {entry['error']}{doubt}: {_alerts(entry)}"
     outlook = "tries again" if entry["triesAgain"] else "gave up until the group is next due"
@@ -409,9 +418,8 @@ def _period(silence: Mapping[str, Any], entry: Mapping[str, Any]) -> str:
 
 def _inhibited(entry: Mapping[str, Any]) -> str:
     inhibitor = entry["by"]
-    source = (
-        _single_alert(inhibitor["labels"]) if inhibitor["labels"] else f"the alert {inhibitor['fingerprint']}"
-    )
+    labels = inhibitor["labels"]
+    source = _single_alert(labels) if labels else f"the alert {inhibitor['fingerprint']}"
     rule = f' (rule "{inhibitor["rule"]}")' if inhibitor["rule"] else ""
     return f"inhibited  by {source}{rule}: {_alerts(entry)}"
 

@@ -151,7 +151,9 @@ def _to_retest(options: RetestOptions, call: Call) -> list[str]:
 def _outcome(integration: Mapping[str, str]) -> str:
     if integration["error"]:
         return f"still failing: {integration['error']}"
-    return f"delivered, but {integration['warning']}" if integration["warning"] else "delivered"
+    if integration["warning"]:
+        return f"delivered, but {integration['warning']}"
+    return "delivered"
 
 
 COMMAND: Final = group(

@@ -54,7 +54,9 @@ def read_templates(
     templates = load_templates(config.templates, lambda: gotime.GoTime(0))
     files = [realpath(file) for glob in config.templates for file in globs.expand(glob)]
     absent = [glob for glob in read("").templates if glob.startswith("/") and not globs.expand(glob)]
-    present_texts = set() if present is None else {template.text for template in present.located_templates}
+    present_texts = set()
+    if present is not None:
+        present_texts = {template.text for template in present.located_templates}
     new_templates = [template for template in config.located_templates if template.text not in present_texts]
     added = replace(config, located_templates=tuple(new_templates))
     return LocalTemplates(

@@ -185,7 +185,9 @@ def _change(action: str, done: str, any_id: str, call: Call) -> str:
     if call.common.output == "json":
         return formats.json_line(answer)
     with formats.expected():
-        rest = f"The next is {_span(answer['next'], call)}." if "next" in answer else "It was the last one."
+        rest = "It was the last one."
+        if "next" in answer:
+            rest = f"The next is {_span(answer['next'], call)}."
         return formats.lines([f"{done} the window {_span(answer['window'], call)}. {rest}"])
 
 
@@ -223,7 +225,9 @@ def each_once(silences: Sequence[Any], call: Call) -> tuple[list[Any], str]:
 
 def _lines(series: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
     yield ""
-    of_series = "" if series["silenceID"] == series["id"] else f" of the series {series['id']}"
+    of_series = ""
+    if series["silenceID"] != series["id"]:
+        of_series = f" of the series {series['id']}"
     yield f"{series['silenceID']}{of_series} repeats {series['repeat']} until {series['until']}:"
     for window in series["windows"]:
         yield f"  {_span(window, call)}"

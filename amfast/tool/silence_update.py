@@ -175,7 +175,8 @@ def _update_coming(windows: list[Any], name: str, options: UpdateOptions, call: 
         with formats.optional():
             _warn_of_undone_skips(timed, _changes(timed, options)["endsAt"], call)
     if options.until and updated[-1]["status"]["state"] == "expired":
-        how = "ends with its running window" if updated[0]["status"]["state"] == "active" else "has ended"
+        is_running = updated[0]["status"]["state"] == "active"
+        how = "ends with its running window" if is_running else "has ended"
         message = (
             f"The series {series.origin(windows[0])} {how}, as its next window came after {options.until}."
         )

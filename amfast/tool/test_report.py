@@ -74,7 +74,9 @@ def _sent(notification: SentNotification) -> str:
 
 
 def _alerts(alerts: Sequence[Labels]) -> str:
-    more = f" and {len(alerts) - _ALERTS_SHOWN} more" if len(alerts) > _ALERTS_SHOWN else ""
+    more = ""
+    if len(alerts) > _ALERTS_SHOWN:
+        more = f" and {len(alerts) - _ALERTS_SHOWN} more"
     return ", ".join(map(format_labels, alerts[:_ALERTS_SHOWN])) + more
 
 

@@ -1,6 +1,7 @@
 """Parses the times and durations that people type (docs/tool.md, Times and durations).
 
-The web UI does the same in ``amfast/page/silence_form/typed_times.js``. Both pass the cases of ``tests/vectors/typed_times.json``.
+The web UI does the same in ``amfast/page/silence_form/typed_times.js``.
+Both pass the cases of ``tests/vectors/typed_times.json``.
 """
 
 from __future__ import annotations
@@ -104,7 +105,9 @@ def days_between_occurrences(text: str) -> int:
         return 0
     if not parts["day"]:
         return 1
-    return len(_WEEKDAYS) if any(day.startswith(parts["day"].lower()) for day in _WEEKDAYS) else 0
+    if any(day.startswith(parts["day"].lower()) for day in _WEEKDAYS):
+        return len(_WEEKDAYS)
+    return 0
 
 
 def _refusal(text: str, why: str) -> AmfastError:

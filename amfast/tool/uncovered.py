@@ -67,7 +67,9 @@ def _no_alert_has(matcher: Matcher, suggestion: str) -> str:
 def why_no_receiver(pattern: str, call: Call) -> list[str]:
     """An indented line that names the node's receivers, if a regular expression matches none of them."""
     with formats.optional():
-        names = [receiver["name"] for receiver in call.api.get("/receivers")] if pattern else []
+        names = []
+        if pattern:
+            names = [receiver["name"] for receiver in call.api.get("/receivers")]
         if names and not any(map(Matcher(MatchType.REGEXP, "receiver", pattern).matches, names)):
             message = f"  No receiver matches {pattern}. There are: {', '.join(names)}."
             if pattern in names:

@@ -20,7 +20,9 @@ _CERTIFICATES: Final = "--http.config.file names a file with a tls_config"
 
 def of_error(error: Exception, scheme: str) -> str:
     """The advice for a request that got no answer; empty if there is none."""
-    reason = (error.reason or "") if isinstance(error, ssl.SSLError) else ""
+    reason = ""
+    if isinstance(error, ssl.SSLError):
+        reason = error.reason or ""
     if reason in _NO_TLS:
         return "this port does not speak TLS: write http:// in place of https://"
     if isinstance(error, ssl.CertificateError):
