@@ -86,14 +86,18 @@ def _grpc(config: Tracing, headers: dict[str, str], timeout_s: float, tls: TlsCo
     credentials = grpc.ssl_channel_credentials(
         _pem(tls.ca, tls.ca_file), _pem(tls.key, tls.key_file), _pem(tls.cert, tls.cert_file)
     )
+    channel_options = None
+    if tls.server_name:
+        channel_options = (("grpc.ssl_target_name_override", tls.server_name),)
+    compression = grpc.Compression.Gzip if config.compression else grpc.Compression.NoCompression
     return OTLPSpanExporter(
         config.endpoint,
         insecure=config.insecure,
         credentials=None if config.insecure else credentials,
         headers={name.lower(): value for name, value in headers.items()},
         timeout=timeout_s,
-        compression=grpc.Compression.Gzip if config.compression else grpc.Compression.NoCompression,
-        channel_options=(("grpc.ssl_target_name_override", tls.server_name),) if tls.server_name else None,
+        compression=compression,
+        channel_options=channel_options,
     )
 
 

@@ -64,11 +64,13 @@ class OtelTracer:
         from opentelemetry import context as contexts
         from opentelemetry import trace
 
-        parent = None if caller is None else self._propagator.extract(caller, contexts.Context())
+        parent = None
+        if caller is not None:
+            parent = self._propagator.extract(caller, contexts.Context())
         span = self._tracer.start_span(name, parent, trace.SpanKind[kind.upper()], attributes)
         token = contexts.attach(trace.set_span_in_context(span))
         try:
-            yield _Span(span)
+            yield _ExportedSpan(span)
         finally:
             span.end()
             if not stays:
@@ -85,7 +87,7 @@ class OtelTracer:
         self._provider.shutdown()
 
 
-class _Span:
+class _ExportedSpan:
     def __init__(self, span: OtelSpan) -> None:
         self._span = span
 
