@@ -27,7 +27,7 @@ class Gone(asyncio.CancelledError):
 
 
 @dataclass(slots=True)
-class _File:
+class _VirtualFile:
     data: bytes = b""
     synced: bytes = b""
     since: list[bytes] = field(default_factory=list)
@@ -60,8 +60,8 @@ class VirtualFiles:
 
     def __init__(self, random: Random) -> None:
         self._random = random
-        self.names: dict[str, _File] = {}
-        self._since: list[dict[str, _File]] = [{}]
+        self.names: dict[str, _VirtualFile] = {}
+        self._since: list[dict[str, _VirtualFile]] = [{}]
         """The names in the folder at the last sync, and after each change since."""
 
     def changed(self) -> None:
@@ -86,7 +86,7 @@ class VirtualFiles:
     def copy(self) -> VirtualFiles:
         """Return a copy with the same files, to see what another process would read."""
         duplicate = VirtualFiles(Random(0))  # noqa: S311 - nothing is drawn from it
-        duplicate.names = {name: _File(file.data, file.data) for name, file in self.names.items()}
+        duplicate.names = {name: _VirtualFile(file.data, file.data) for name, file in self.names.items()}
         duplicate.sync()
         return duplicate
 
@@ -105,7 +105,7 @@ class VirtualDisk:
         self._machine = machine
         self._process = process
         self._random = random
-        self._open: dict[int, _File | None] = {}
+        self._open: dict[int, _VirtualFile | None] = {}
         self._opened = 0
 
     # The functions of the module ``os``
@@ -119,7 +119,7 @@ class VirtualDisk:
             if file is None and not flags & os.O_CREAT:
                 raise FileNotFoundError(2, "no such file", str(path))
             if file is None:
-                file = names[path.name] = _File()
+                file = names[path.name] = _VirtualFile()
                 self._machine.changed()
         self._opened += 1
         self._open[self._opened] = file
@@ -185,7 +185,7 @@ class VirtualDisk:
     def reclaim(self, _size: int, /) -> bool:
         return False
 
-    def _file(self, file: int) -> _File:
+    def _file(self, file: int) -> _VirtualFile:
         opened = self._open[file]
         if opened is None:
             raise IsADirectoryError(21, "is a folder")
