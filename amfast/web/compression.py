@@ -69,7 +69,9 @@ def compressing(handler: Handler, coding: str) -> Handler:
 
     def answer(request: WebRequest) -> Response | Awaitable[Response]:
         result = handler(request)
-        return _compressed(result, coding) if isinstance(result, Response) else awaited(result)
+        if isinstance(result, Response):
+            return _compressed(result, coding)
+        return awaited(result)
 
     async def awaited(awaitable: Awaitable[Response]) -> Response:
         return _compressed(await awaitable, coding)
@@ -121,7 +123,8 @@ def _zstd() -> _Packer:
 def _load_zstd() -> Callable[[int], _Packer] | None:
     """Load zstd, which some builds of Python lack."""
     try:
-        library = import_module("compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd")
+        module_name = "compression.zstd" if sys.version_info >= (3, 14) else "backports.zstd"
+        library = import_module(module_name)
     except ImportError:
         return None
     packer: Callable[[int], _Packer] = library.ZstdCompressor

@@ -57,7 +57,9 @@ class HttpMetrics:
         def otherwise(
             result: Response | Awaitable[Response], start_ns: int
         ) -> Response | Awaitable[Response]:
-            return measured(result, start_ns) if isinstance(result, Response) else awaited(result, start_ns)
+            if isinstance(result, Response):
+                return measured(result, start_ns)
+            return awaited(result, start_ns)
 
         return RequestMeter(handler, now_ns, self._duration(label, name, 200), sizes, otherwise)
 

@@ -40,7 +40,9 @@ class RequestLimits:
         def limited(request: WebRequest) -> Response | Awaitable[Response]:
             if request.method != "GET":
                 result = handler(request)
-                return self._bounded(result) if isinstance(result, Response) else self._timed(result)
+                if isinstance(result, Response):
+                    return self._bounded(result)
+                return self._timed(result)
             if is_shared:
                 result = handler(request)
                 return result if isinstance(result, Response) else self._shared(result)

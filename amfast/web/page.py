@@ -104,4 +104,6 @@ def _answer(request: WebRequest, name: str) -> Response | Awaitable[Response]:
         return Response(304, b"", headers)
     answer = Response(200, body, headers)
     coding = coding_for(request.header(b"accept-encoding") or "")
-    return compressing(lambda _request: answer, coding)(request) if coding else answer
+    if not coding:
+        return answer
+    return compressing(lambda _request: answer, coding)(request)

@@ -124,7 +124,9 @@ class Site:
                 return result
             return awaited(request, result)
 
-        return replace(route, handler=handle) if route.permission is Permission.SILENCE else route
+        if route.permission is not Permission.SILENCE:
+            return route
+        return replace(route, handler=handle)
 
     def _find(self, request: WebRequest) -> Handler:
         """Return the handler for all requests that have the same head and likewise have or lack a body."""

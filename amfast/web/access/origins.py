@@ -62,7 +62,8 @@ class AllowedOrigins:
         method = request.header(b"access-control-request-method") or ""
         requested_headers = request.header_values(b"access-control-request-headers")
         headers = [("Vary", _PREFLIGHT_VARY)]
-        allowed = _HEADERS_OF_NAMED if self.names(request.header(b"origin") or "") else _HEADERS
+        is_named_origin = self.names(request.header(b"origin") or "")
+        allowed = _HEADERS_OF_NAMED if is_named_origin else _HEADERS
         if _are_allowed(requested_headers, allowed) and (allowing := self._allowing(request, method)):
             headers += [*allowing, ("Access-Control-Allow-Methods", method)]
             headers += [("Access-Control-Allow-Headers", value) for value in requested_headers]

@@ -91,7 +91,9 @@ class AccessPolicy:
 
     def token_user(self, request: WebRequest) -> str | None:
         scheme, _, token = (request.header(b"authorization") or "").partition(" ")
-        return self.users_by_token.get(token_digest(token.strip())) if scheme.lower() == "bearer" else None
+        if scheme.lower() != "bearer":
+            return None
+        return self.users_by_token.get(token_digest(token.strip()))
 
 
 def _is_proxy(proxy: AccessProxy, user: str | None, address: str) -> bool:

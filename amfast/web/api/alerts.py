@@ -31,7 +31,9 @@ def _refusal(error: ValueError) -> RequestRefused:
     """Translate a parser's error into the API's."""
     if isinstance(error, BodyEmpty):
         return required("alerts")
-    return _invalid(*error.args) if isinstance(error, BodyInvalid) else body_unreadable("alerts", str(error))
+    if isinstance(error, BodyInvalid):
+        return _invalid(*error.args)
+    return body_unreadable("alerts", str(error))
 
 
 class AlertsApi:
@@ -132,7 +134,9 @@ class AlertsApi:
         return response
 
     def _portions(self, selection: AlertFilter, *, in_groups: bool) -> Iterator[Part]:
-        return self._reader.groups(selection) if in_groups else self._reader.alerts(selection)
+        if in_groups:
+            return self._reader.groups(selection)
+        return self._reader.alerts(selection)
 
     def get_summary(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Return a page of the summary of groups, the worst first."""

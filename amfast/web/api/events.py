@@ -69,7 +69,8 @@ class EventsApi:
         self._note_changes()
         self._saved_looks = min(self._saved_looks + 1, SAVED_LOOKS_MAX)
         cost = min(ceil(len(self._feeds) / CLIENTS_PER_LOOK), BUSY_LOOKS_MAX)
-        affordable = (_ALERTS, _SILENCES, _CLUSTER) if self._saved_looks >= cost else (_SILENCES, _CLUSTER)
+        can_afford_alerts = self._saved_looks >= cost
+        affordable = (_ALERTS, _SILENCES, _CLUSTER) if can_afford_alerts else (_SILENCES, _CLUSTER)
         announced = tuple(name for name in affordable if name in self._due)
         self._due.difference_update(announced)
         if _ALERTS in announced:

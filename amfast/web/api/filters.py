@@ -170,7 +170,9 @@ def read_page(params: Params) -> SummaryPage:
     states = frozenset(params.many("state"))
     if not states.issubset(STATES):
         raise BadParameter(f"state must be one of {', '.join(STATES)}")
-    cursor = GroupSortKey(int(match[1]), -int(match[2]), -int(match[3]), match[4]) if match else None
+    cursor = None
+    if match:
+        cursor = GroupSortKey(int(match[1]), -int(match[2]), -int(match[3]), match[4])
     as_incidents = bool(params.many("incidents")) and params.flag("incidents")
     with_heartbeats = not as_incidents or bool(params.last("id"))
     if params.many("heartbeats"):

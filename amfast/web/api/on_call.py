@@ -67,7 +67,9 @@ class OnCallApi:
                 selection, *posted, user, also=also, is_confirmed=is_confirmed, grants=request.grants
             )
             if not acknowledgements:
-                where = "" if selection.takes_receivers is None else " in a route to that receiver"
+                where = ""
+                if selection.takes_receivers is not None:
+                    where = " in a route to that receiver"
                 return json_response(404, f"no such alert fires{where}, so there is nothing to acknowledge")
             return json_response(200, list(map(_acknowledged, acknowledgements)))
 

@@ -51,7 +51,8 @@ class OwnChanges:
 
     async def _answer_after(self, versions: _Versions, handler: Handler, request: WebRequest) -> Response:
         is_read = request.method == "GET"
-        until_us = self._clock.monotonic_us() + (READ_WAIT_S if is_read else CHANGE_WAIT_S) * 1e6
+        wait_s = READ_WAIT_S if is_read else CHANGE_WAIT_S
+        until_us = self._clock.monotonic_us() + wait_s * 1e6
         while versions and self._clock.monotonic_us() < until_us:
             if self._has(versions) and self._silences.are_indexed:
                 break

@@ -223,7 +223,9 @@ class SilencesApi:
 
     def _once_written(self, response: Response) -> Response | Awaitable[Response]:
         """Return the response once the change is on disk. If the disk fails, the change still holds in memory."""
-        return self._after_write(response) if self._store.is_write_pending else response
+        if self._store.is_write_pending:
+            return self._after_write(response)
+        return response
 
     async def _after_write(self, response: Response) -> Response:
         await self._store.wait_written()
@@ -295,7 +297,9 @@ def _portions(silences: Iterable[Silence], now_ns: int) -> Iterator[bytes]:
 def _shown(silence: Silence, now_ns: int) -> bytes:
     times = silence.updated_at_ns, silence.ends_at_ns, silence.starts_at_ns
     updated, ends, starts = format_times_ms([(time_ns, 0) for time_ns in times])
-    notes = b',"annotations":%b' % json_labels(silence.annotations) if silence.annotations else b""
+    notes = b""
+    if silence.annotations:
+        notes = b',"annotations":%b' % json_labels(silence.annotations)
     matchers = b",".join([_shown_matcher(spec) for specs in silence.matcher_sets for spec in specs])
     return (
         b'{"id":%b,"status":{"state":"%b"},"updatedAt":"%b"%b,"comment":%b,"createdBy":%b,"endsAt":"%b",'

@@ -102,7 +102,9 @@ class StatusApi:
     ) -> Response:
         """Each receiver names the members that could not be asked, because the answer has to remain a list."""
         integrations, unasked = await members.integrations()
-        unasked_field = {"unasked": [member.as_json() for member in unasked]} if unasked else {}
+        unasked_field = {}
+        if unasked:
+            unasked_field = {"unasked": [member.as_json() for member in unasked]}
         return json_response(
             200,
             [

@@ -305,7 +305,9 @@ class ServerConnection(RequestReader):
             self._transport.write(head)
             self._written(keep_alive=keep_alive)
             return
-        name = "" if request is None else f"{request.method} {request.target.raw_path}"
+        name = ""
+        if request is not None:
+            name = f"{request.method} {request.target.raw_path}"
 
         def done() -> None:
             self._stream = None

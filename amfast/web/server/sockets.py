@@ -146,7 +146,9 @@ def name_of(sock: socket.socket) -> str:
 def format_address(socket_address: tuple[Any, ...]) -> str:
     """Format an address as ``host:port``."""
     host = str(socket_address[0]).partition("%")[0]
-    return f"[{host}]:{socket_address[1]}" if ":" in host else f"{host}:{socket_address[1]}"
+    if ":" in host:
+        return f"[{host}]:{socket_address[1]}"
+    return f"{host}:{socket_address[1]}"
 
 
 def why(error: OSError) -> str:
