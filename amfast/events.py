@@ -266,7 +266,9 @@ def warning_details(warning: str) -> bytes:
 
 def wait_details(waited_us: int) -> bytes:
     """The details of a notification that has waited in line for long enough to be noticed."""
-    return b',"waitedSeconds":%d' % (waited_us // 1_000_000) if waited_us >= _NOTICED_WAIT_US else b""
+    if waited_us >= _NOTICED_WAIT_US:
+        return b',"waitedSeconds":%d' % (waited_us // 1_000_000)
+    return b""
 
 
 _NOTICED_WAIT_US: Final = 10_000_000

@@ -139,4 +139,6 @@ def _word(text: str) -> str:
 
 def _valid(text: str) -> str:
     """Replace bytes that are no UTF-8, which file names may contain."""
-    return text if text.isascii() else text.encode("utf-8", "surrogatepass").decode("utf-8", "replace")
+    if text.isascii():
+        return text
+    return text.encode("utf-8", "surrogatepass").decode("utf-8", "replace")

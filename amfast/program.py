@@ -49,7 +49,9 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 def _called(name: str) -> Command:
     """The daemon's command line. Under a name that ends in ``alertmanager``, ``--version`` shows Alertmanager's."""
-    return replace(DAEMON, name=name, version=API_VERSION) if name.endswith("alertmanager") else DAEMON
+    if name.endswith("alertmanager"):
+        return replace(DAEMON, name=name, version=API_VERSION)
+    return DAEMON
 
 
 def _for_archive(text: str, name: str) -> str:
@@ -66,7 +68,9 @@ def _run(options: Options, name: str) -> int:
         return process.run(options)
     except AmfastError as error:
         first, *further_lines = str(error).splitlines()
-        err = f"{first} (and {len(further_lines)} more, see above)" if further_lines else first
+        err = first
+        if further_lines:
+            err = f"{first} (and {len(further_lines)} more, see above)"
         log.error("amfast exited with error", extra={"attrs": {"err": err}})  # noqa: TRY400 - no traceback
     except KeyboardInterrupt:
         return _INTERRUPTED
