@@ -364,11 +364,11 @@ def test_no_function_is_too_long_to_see():
     assert long == []
 
 
-def test_a_search_for_a_public_class_finds_one():
+def test_a_search_for_a_class_finds_one():
     names = Counter(
         name
         for path in (*modules(), *PACKAGE.rglob("*.pyx"))
-        for name in re.findall(r"(?m)^(?:cdef )?class ([A-Z]\w*)", path.read_text())
+        for name in re.findall(r"(?m)^(?:cdef )?class (\w+)", path.read_text())
     )
     assert [name for name, count in names.items() if count > 1] == []
 
