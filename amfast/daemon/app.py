@@ -20,6 +20,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from amfast import __branch__, __date__, __revision__
 from amfast.alerts.store import AlertStore
 from amfast.answers.health import Health
 from amfast.answers.status import StatusQueries
@@ -703,4 +704,12 @@ class App:
 
 def _build_info() -> BuildInfo:
     python = f"Python {sys.version.partition(' ')[0]}"
-    return BuildInfo(version=API_VERSION, runtime=python, os=sys.platform, arch=os.uname().machine)
+    return BuildInfo(
+        version=API_VERSION,
+        revision=__revision__,
+        branch=__branch__,
+        build_date=__date__,
+        runtime=python,
+        os=sys.platform,
+        arch=os.uname().machine,
+    )

@@ -19,7 +19,9 @@ from urllib.request import Request, urlopen
 import pytest
 
 from tests.support.sink import PostSink
+from tests.support.started import started
 from tests.support.waiting import PATIENCE_S
+from tests.support.web import ask
 
 CONFIG = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
 LONGEST_S = 180.0
@@ -339,3 +341,13 @@ def _lines_up_to(log: IO[str], text: str) -> str:
     found = next((line for line in log if text in line), "")
     assert found, f"the log ends without {text!r}"
     return found
+
+
+def test_the_status_and_the_metrics_name_the_revision_that_the_program_prints(tmp_path: Path) -> None:
+    program = str(Path(sys.executable).with_name("amfast"))
+    printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout
+    with started(program, tmp_path, CONFIG) as node:
+        build = json.loads(ask(node.port, "GET", "/api/v2/status").body)["versionInfo"]
+        metrics = ask(node.port, "GET", "/metrics").body.decode()
+    assert f"(branch: {build['branch']}, revision: {build['revision']})" in printed
+    assert f'revision="{build["revision"]}"' in metrics

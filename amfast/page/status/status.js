@@ -155,7 +155,7 @@ function softwareOf({ versionInfo, uptime }, { members, absent }) {
     return {
       Version: versionInfo.version,
       Running: `since ${formatTime(new Date(uptime))}`,
-      Built: [versionInfo.revision, versionInfo.buildDate].filter(Boolean).join(", "),
+      Built: [versionInfo.revision.slice(0, 9), versionInfo.buildDate].filter(Boolean).join(", "),
     };
   }
   const versions = [...new Set(members.flatMap(({ report }) => report?.version ?? []))];
