@@ -8,7 +8,7 @@ alertmanager:
     version: v0.34.0
     replicas: 3
     # Prometheus repeats its alerts to a new pod in this time, before the next pod is replaced. Kubernetes before 1.34
-    # does not wait for it, so docs/kubernetes.md says how to replace the pods by hand there.
+    # does not wait for it, so add kube-prometheus-stack-slow.yml there.
     minReadySeconds: 150
     # This list replaces one in your own values.
     additionalArgs:
