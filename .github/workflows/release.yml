@@ -23,9 +23,6 @@ jobs:
       with: {go-version: '1.26', cache: false}
     - uses: mamba-org/setup-micromamba@v2
     - run: git config --global --add safe.directory "$PWD" && .ci/run
-      env:
-        # These tests cannot link Debian's Python into a program. The job `packages` builds and runs the real one.
-        PYTEST_ADDOPTS: --ignore=tests/packaging/test_program.py
 
   sources:
     runs-on: ubuntu-24.04
