@@ -1,0 +1,189 @@
+"""When a lead with a ``min_age`` of one minute is called. Times are seconds after 08:00, and A fires from second 40."""
+
+from contextlib import contextmanager
+
+import pytest
+
+from amfast.notify.log_keys import key_of_readings
+from tests.support.nodes import Nodes
+from tests.unit.notify.test_min_age import OUTAGE, A, B, forecast_s, got
+
+CONFIG = """
+route:
+  receiver: pager
+  group_by: [alertname]
+  group_wait: {wait}
+  group_interval: {interval}
+  repeat_interval: {repeat}
+  routes: [{routes}]
+receivers: [{receivers}]
+inhibit_rules: [{{source_matchers: [alertname=Outage], target_matchers: [alertname=Down]}}]
+time_intervals:
+- {{name: day, time_intervals: [{{times: [{{start_time: "07:00", end_time: "08:02"}}]}}]}}
+- {{name: night, time_intervals: [{{times: [{{start_time: "08:02", end_time: "20:00"}}]}}]}}
+"""
+RECEIVERS = "pager abroad chat first lead"
+NIGHT_S = 120
+
+
+def min_ages(min_age):
+    return f"receivers: {{first: {{min_age: {min_age}}}, lead: {{min_age: {min_age}}}}}"
+
+
+@contextmanager
+def firing(routes="pager lead", *, wait="5s", interval="1h", repeat="4h", min_age="1m", count=1):
+    """``routes`` has the name of a receiver for each route, and the name of its hours behind an ``@``."""
+    listed = ", ".join(
+        f"{{receiver: {name}, continue: true, active_time_intervals: [{hours}]}}"
+        for name, _, hours in (route.partition("@") for route in routes.split())
+    )
+    receivers = ", ".join(
+        f"{{name: {name}, webhook_configs: [{{url: 'http://{name}/'}}]}}" for name in RECEIVERS.split()
+    )
+    config = CONFIG.format(routes=listed, receivers=receivers, wait=wait, interval=interval, repeat=repeat)
+    with Nodes(config, count, RECEIVERS, min_ages(min_age)) as nodes:
+        nodes.until(40)
+        nodes.post(A)
+        yield nodes
+
+
+def test_the_first_alert_waits_for_one_that_follows_within_a_thirtieth_of_the_age():
+    with firing() as nodes:
+        nodes.until(41)
+        nodes.post(B)
+        nodes.until(110)
+        assert got(nodes) == [(101, 2, 0)]
+
+
+def test_a_steady_alert_escalates_on_time_although_the_pager_is_still_in_its_group_wait():
+    with firing(wait="5m") as nodes:
+        nodes.until(110)
+        assert got(nodes) == [(100, 1, 0)]
+
+
+def test_a_further_alert_waits_for_the_first_regular_flush_at_which_it_is_old_enough():
+    with firing(interval="150s") as nodes:
+        nodes.until(150)
+        nodes.post(B)
+        assert forecast_s(nodes, "b") == pytest.approx(345, abs=0.1)
+        nodes.until(350)
+        assert got(nodes) == [(100, 1, 0), (345, 2, 0)]
+
+
+def test_an_escalated_alert_repeats_although_a_reload_has_raised_the_age():
+    with firing(interval="10s", repeat="30s") as nodes:
+        nodes.until(110)
+        nodes.extra = min_ages("1h")
+        nodes.reload()
+        nodes.until(150)
+        assert [counts[1:] for counts in got(nodes)] == [(1, 0), (1, 0)]
+
+
+@pytest.mark.parametrize("mute_s", [20, 70])
+@pytest.mark.parametrize("muted_by", ["silence", "inhibition"])
+def test_a_mute_puts_the_call_off_by_its_length_whether_or_not_a_flush_sees_it(muted_by, mute_s):
+    with firing() as nodes:
+        nodes.until(60)
+        if muted_by == "silence":
+            nodes.silence("host=a", for_s=mute_s)
+        else:
+            nodes.post(OUTAGE, ends_in_s=mute_s)
+        nodes.until(180)
+        assert got(nodes) == [(100 + mute_s, 1, 0)]
+
+
+def test_an_inhibition_around_a_short_silence_is_left_out_as_a_whole_after_a_restart():
+    with firing(interval="10s") as nodes:
+        nodes.post(OUTAGE)
+        nodes.silence("host=a", from_s=10, for_s=10)
+        nodes.until(100)
+        nodes.restart(0)
+        nodes.until(130)
+        nodes.post(OUTAGE, ends_in_s=0)
+        nodes.post(A)
+        nodes.until(200)
+        assert got(nodes) == [(190, 1, 0)]
+
+
+def test_ages_are_logged_only_when_a_mute_begins_or_ends():
+    with firing(interval="10s") as nodes:
+        log = nodes.nodes[0].app.nflog
+        key = key_of_readings('{}/{}:{alertname="Down"}', "lead")
+        nodes.until(60)
+        assert log.peek(key) is None
+        nodes.silence("host=a", for_s=40)
+        nodes.until(70)
+        muted = log.peek(key)
+        nodes.until(99)
+        assert log.peek(key) == muted
+        nodes.until(110)
+        assert log.peek(key) != muted
+
+
+def test_blips_under_an_inhibition_do_not_count_after_a_reload_has_forgotten_it():
+    with firing(interval="20s") as nodes:
+        nodes.until(50)
+        nodes.post(OUTAGE, ends_in_s=50)
+        nodes.until(60)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(101)
+        nodes.reload()
+        nodes.post(A)
+        nodes.until(170)
+        ((called_s, _, _),) = got(nodes)
+        assert called_s >= 150
+
+
+@pytest.mark.parametrize(("count", "earliest_s", "latest_s"), [(1, 820, 840), (2, 500, 520)])
+def test_a_long_downtime_that_ends_in_a_silence_counts_only_if_a_peer_was_up(count, earliest_s, latest_s):
+    with firing(min_age="400s", count=count) as nodes:
+        nodes.silence("host=a", from_s=340, for_s=60)
+        nodes.until(50)
+        nodes.restart(0)
+        nodes.until(60)
+        nodes.crash(0)
+        nodes.until(380)
+        nodes.start(0)
+        nodes.post(A)
+        nodes.until(latest_s + 1)
+        ((called_s, _, _),) = got(nodes)
+        assert called_s >= earliest_s
+
+
+def test_an_alert_does_not_age_before_the_hours_of_its_only_lead():
+    with firing("pager lead@night", interval="10s") as nodes:
+        nodes.until(200)
+        assert got(nodes) == [(NIGHT_S + 60, 1, 0)]
+
+
+@pytest.mark.parametrize("relief", ["lead", "first"])
+def test_an_alert_keeps_its_age_at_the_change_of_shifts(relief):
+    with firing(f"pager {relief}@day lead@night", min_age="90s") as nodes:
+        nodes.until(140)
+        assert got(nodes) == [(130, 1, 0)]
+
+
+@pytest.mark.parametrize(
+    ("pagers", "wait_s"),
+    [
+        ("pager", 0),
+        ("pager chat@day", 0),
+        ("pager chat@night", 0),
+        ("pager@night", 60),
+        ("pager@day abroad@night", 60),
+        ("chat pager@day abroad@night", 60),
+    ],
+)
+def test_the_next_lead_is_called_at_the_change_unless_a_pager_is_swapped_then(pagers, wait_s):
+    with firing(f"{pagers} first@day lead@night") as nodes:
+        nodes.until(NIGHT_S + 70)
+        assert (got(nodes, "first"), got(nodes)) == ([(100, 1, 0)], [(NIGHT_S + wait_s, 1, 0)])
+
+
+def test_a_young_alert_does_not_keep_the_next_lead_from_being_called_on_time_after_a_swap():
+    with firing("pager@day abroad@night first@day lead@night") as nodes:
+        nodes.until(80)
+        nodes.post(B, {**B, "host": "muted"})
+        nodes.silence("host=muted", for_s=1000)
+        nodes.until(150)
+        assert got(nodes) == [(140, 1, 0)]

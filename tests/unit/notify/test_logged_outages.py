@@ -1,0 +1,368 @@
+"""What the notification log says of a failing integration, after successes, reloads and a cut-off network."""
+
+from contextlib import closing
+
+import pytest
+
+from amfast.config.load import loads
+from amfast.model.pace import Destination
+from amfast.model.timestamp import NS
+from amfast.notify import failure_log
+from amfast.notify.attempts import Attempt, carried_over, note_changes
+from amfast.notify.failing import (
+    failing,
+    note_abandoned,
+    note_ended_in_line,
+    note_overdue,
+    outage_of,
+    untried_outage,
+)
+from amfast.notify.failure_log import end_outage, logged_outage, outage_since_ns
+from amfast.notify.log_keys import key_of_addresses, log_key
+from amfast.notify.outage import Outage
+from amfast.notify.outage_changes import excuse_unreached, follow_configuration, follow_moves
+from amfast.runtime.slices import exhaust
+from tests.support.alerts import at
+from tests.support.virtual import VirtualClock, VirtualLoop
+from tests.unit.notify.test_nflog import HOUR_NS, build
+
+NAME = ("pager", "webhook", 0)
+GROUP = "{}:{}"
+KEY = log_key(GROUP, *NAME)
+HOOK = "{url: 'http://pager/'}"
+EDITED = "{url: 'http://pager/', send_resolved: false}"
+ELSEWHERE = "{url: 'http://elsewhere/'}"
+DAY_S = 86_400
+
+
+class SetClock(VirtualClock):
+    """A clock that stands at the second which the test sets."""
+
+    now_s = 0
+
+    def now_ns(self):
+        return at(self.now_s).ns
+
+    def monotonic_us(self):
+        return self.us_at(self.now_s)
+
+
+class Node:
+    """The log and the integrations of one node. Each step takes a second."""
+
+    def __init__(self, clock, name):
+        self.clock = clock
+        self.log = build(clock)
+        self.log.sign_as(name)
+        self.receivers = {}
+        self.reload(pager=HOOK)
+
+    @property
+    def attempts(self):
+        return self.receivers["pager"][0][1]
+
+    def tick(self):
+        self.clock.now_s += 1
+        return self.clock.now_ns()
+
+    def reload(self, **hooks):
+        now_ns = self.tick()
+        listed = ", ".join(f"{{name: {name}, webhook_configs: [{text}]}}" for name, text in hooks.items())
+        config = loads(f"route: {{receiver: {next(iter(hooks))}}}\nreceivers: [{listed}]", "am.yml")
+        earlier, self.receivers = self.receivers, {}
+        for receiver in config.receivers:
+            before = earlier.get(receiver.name, ())
+            integrations = self.receivers[receiver.name] = carried_over(receiver.integrations, before)
+            note_changes(integrations, before, now_ns)
+            follow_configuration(self.log, receiver.name, integrations, before)
+        exhaust(follow_moves(self.log, self.receivers, now_ns))
+
+    def attempt(self, **fields):
+        """Make an attempt that fails."""
+        self.tick()
+        attempt = Attempt(**{"is_unreached": False, **fields})
+        self.attempts.begin(GROUP, attempt, self.clock.monotonic_us())
+        self.attempts.fail(GROUP, attempt, "broken", None)
+        return attempt
+
+    def begin_outage(self, *, is_unreached=False, **fields):
+        """Fail in a way that only the log remembers, and return the time."""
+        outage = outage_of(self.attempts, KEY, self.attempt(is_unreached=is_unreached))
+        now_ns = self.clock.now_ns()
+        outage = outage._replace(**{"since_ns": now_ns, "down_ns": now_ns, **fields})
+        note_overdue(self.log, NAME, self.attempts, outage, now_ns)
+        self.attempts.mark_done(GROUP)
+        return now_ns
+
+    def abandon(self, attempt):
+        self.tick()
+        self.attempts.mark_done(GROUP)
+        note_abandoned(self.log, NAME, self.attempts, Destination("webhook", b""), KEY, attempt, self.clock)
+
+    def deliver_another_group(self):
+        self.tick()
+        end_outage(self.log, KEY)
+
+    def record(self, firing, key=KEY):
+        self.tick()
+        self.log.record(key, firing, (), HOUR_NS)
+
+    def rejoin(self, cut_off_ns=0):
+        self.tick()
+        excuse_unreached(self.log, "pager", self.receivers["pager"], cut_off_ns)
+
+    def failing(self):
+        return failing(self.log, NAME, self.attempts, self.clock)
+
+    def state(self, receiver="pager"):
+        name, attempts = (receiver, "webhook", 0), self.receivers[receiver][0][1]
+        if untried_outage(self.log, name, attempts):
+            return "untried"
+        return "failing" if failing(self.log, name, attempts, self.clock) else "well"
+
+
+@pytest.fixture
+def node():
+    with closing(VirtualLoop()) as loop:
+        yield Node(SetClock(loop), "here")
+
+
+@pytest.fixture
+def peer(node):
+    return Node(node.clock, "there")
+
+
+@pytest.mark.parametrize("fails_again", [False, True])
+@pytest.mark.parametrize("overdue_ns", [0, at(-60).ns])
+def test_an_integration_is_failing_since_its_first_notification_was_overdue(node, overdue_ns, fails_again):
+    began_ns = node.begin_outage(overdue_ns=overdue_ns)
+    if fails_again:
+        node.attempt()
+    assert node.failing()[:2] == (overdue_ns or began_ns, "broken")
+
+
+def test_the_time_of_a_fallback_counts_from_the_first_failure_that_is_no_refusal(node):
+    refused_ns = node.begin_outage(down_ns=0)
+    assert outage_since_ns(node.log, KEY) is None
+    down_ns = node.begin_outage()
+    node.begin_outage()
+    assert (node.failing().since_ns, outage_since_ns(node.log, KEY)) == (refused_ns, down_ns)
+
+
+@pytest.mark.parametrize(
+    ("hook", "firing", "state"), [(HOOK, [], "well"), (EDITED, [1], "well"), (EDITED, [], "failing")]
+)
+def test_only_an_entry_that_stands_for_a_message_makes_a_failure_good(node, hook, firing, state):
+    node.reload(pager=hook)
+    attempt = node.attempt()
+    node.record(firing)
+    assert node.state() == state
+    node.abandon(attempt)
+    assert node.state() == state
+
+
+def test_an_outage_that_is_renewed_outlasts_the_retention_and_is_seldom_written(node):
+    failure_log.renew_outage(node.log, KEY, node.tick())
+    began_ns = node.begin_outage()
+    changes = []
+    node.log.on_change = changes.append
+    for _ in range(30):
+        node.clock.now_s += DAY_S
+        node.log.collect_garbage()
+        failure_log.renew_outage(node.log, KEY, node.clock.now_ns())
+    assert node.failing().since_ns == began_ns
+    assert len(changes) <= 15
+
+
+def test_an_outage_that_is_over_keeps_its_error_for_the_group_that_began_it(node):
+    assert failure_log.error_before_end(node.log, KEY, 0) == ""
+    began_ns = node.begin_outage()
+    node.deliver_another_group()
+    assert failure_log.error_before_end(node.log, KEY, began_ns - NS) == "broken"
+    assert failure_log.error_before_end(node.log, KEY, began_ns + NS) == ""
+    assert failure_log.error_before_end(node.log, log_key("other", *NAME), 0) == ""
+
+
+def test_no_other_entry_is_taken_for_an_outage(node):
+    node.record([], key_of_addresses("0c2d15ff", "webhook"))
+    node.record([1], log_key(GROUP, "network (outage)", "webhook", 0))
+    assert [failure_log.outage_of_entry(entry) for entry in node.log.entries()] == [None, None]
+
+
+@pytest.mark.parametrize("is_failing", [False, True])
+def test_a_page_that_ended_in_line_gives_a_warning_unless_the_integration_is_failing(node, is_failing):
+    if is_failing:
+        node.begin_outage()
+    note_ended_in_line(node.log, KEY, node.attempts, node.tick())
+    assert (node.attempts.doubt is None) is is_failing
+
+
+# A notification that is given up
+
+
+@pytest.mark.parametrize(
+    ("cause", "state"),
+    [({}, "failing"), ({"outage": Outage()}, "well"), ({"is_misdirected": True}, "well")],
+    ids=["message", "service", "address"],
+)
+def test_a_later_delivery_mends_a_lost_page_unless_its_message_was_at_fault(node, cause, state):
+    node.begin_outage()
+    lost = []
+    attempt = node.attempt(on_abandoned=lambda: lost.append(GROUP), is_unreached=True, **cause)
+    node.deliver_another_group()
+    node.abandon(attempt)
+    assert (node.state(), lost) == (state, [GROUP])
+
+
+def test_an_earlier_delivery_mends_no_lost_page(node):
+    node.begin_outage()
+    node.deliver_another_group()
+    node.abandon(node.attempt(is_misdirected=True))
+    assert node.state() == "failing"
+
+
+def test_a_page_is_not_lost_if_a_peer_has_delivered_and_then_logged_the_end_of_its_group(node, peer):
+    node.reload(pager=EDITED)
+    node.begin_outage()
+    attempt = node.attempt()
+    peer.log.merge(node.log.marshal())
+    peer.deliver_another_group()
+    peer.record([])
+    node.log.merge(peer.log.marshal())
+    node.abandon(attempt)
+    assert node.state() == "well"
+
+
+# A node that was cut off
+
+
+@pytest.mark.parametrize(
+    ("first_unreached", "last_unreached", "cut_off_s", "state"),
+    [
+        (True, True, 0, "untried"),
+        (True, False, 0, "failing"),
+        (False, True, 0, "failing"),
+        (True, True, 3, "failing"),
+    ],
+)
+def test_only_an_outage_without_any_answer_that_began_in_the_cut_is_set_aside(
+    node, first_unreached, last_unreached, cut_off_s, state
+):
+    began_ns = node.begin_outage(is_unreached=first_unreached)
+    node.begin_outage(is_unreached=last_unreached)
+    node.rejoin(began_ns + cut_off_s * NS)
+    assert node.state() == state
+
+
+def test_a_cut_does_not_reset_the_time_of_a_fallback(node):
+    began_ns = node.begin_outage(is_unreached=True)
+    node.rejoin()
+    assert outage_since_ns(node.log, KEY) == began_ns
+    node.begin_outage()
+    assert (node.state(), outage_since_ns(node.log, KEY)) == ("failing", began_ns)
+
+
+def test_a_node_does_not_excuse_the_outage_of_a_peer(node, peer):
+    peer.begin_outage(is_unreached=True)
+    node.log.merge(peer.log.marshal())
+    node.begin_outage(is_unreached=True)
+    node.rejoin()
+    assert node.state() == "failing"
+
+
+@pytest.mark.parametrize(("has_failed", "state"), [(False, "untried"), (True, "failing")])
+def test_an_excused_outage_still_holds_at_a_peer_that_has_failed_too(node, peer, has_failed, state):
+    node.begin_outage(is_unreached=True)
+    if has_failed:
+        peer.begin_outage()
+    node.rejoin()
+    peer.log.merge(node.log.marshal())
+    assert peer.state() == state
+
+
+@pytest.mark.parametrize(("is_unreached", "state"), [(True, "untried"), (False, "failing")])
+def test_giving_up_an_attempt_of_the_cut_counts_only_if_the_service_answered_it(node, is_unreached, state):
+    attempt = node.attempt(is_unreached=is_unreached)
+    node.begin_outage(is_unreached=True)
+    node.rejoin()
+    node.abandon(attempt)
+    assert node.state() == state
+
+
+# Reloads
+
+
+def test_new_settings_stop_the_time_of_a_fallback_and_the_old_ones_are_still_failing(node, peer):
+    node.begin_outage()
+    node.reload(pager=EDITED)
+    peer.log.merge(node.log.marshal())
+    assert (node.state(), peer.state(), outage_since_ns(node.log, KEY)) == ("untried", "failing", None)
+
+
+@pytest.mark.parametrize(("hook", "state"), [(HOOK, "failing"), (EDITED, "untried"), (ELSEWHERE, "well")])
+def test_an_outage_follows_its_settings_or_its_address_to_another_receiver(node, hook, state):
+    node.begin_outage()
+    node.reload(renamed=hook)
+    assert node.state("renamed") == state
+
+
+def test_an_integration_that_takes_the_place_of_one_that_has_moved_is_well(node):
+    node.begin_outage()
+    node.reload(pager=ELSEWHERE, renamed=HOOK)
+    assert (node.state(), node.state("renamed")) == ("well", "failing")
+    assert logged_outage(node.log, log_key(GROUP, "renamed", "webhook", 0)).set_aside is None
+
+
+def test_an_integration_that_keeps_the_failed_address_stays_untried_beside_a_copy(node):
+    node.begin_outage()
+    node.reload(pager=EDITED, copy=HOOK)
+    assert (node.state(), node.state("copy")) == ("untried", "failing")
+
+
+def test_a_new_address_stays_untried_when_its_receiver_is_renamed(node):
+    node.begin_outage()
+    node.reload(pager=ELSEWHERE)
+    node.reload(renamed=ELSEWHERE)
+    assert node.state("renamed") == "untried"
+
+
+def test_two_failing_integrations_that_swap_their_receivers_are_both_still_failing(node):
+    node.begin_outage()
+    node.reload(pager=ELSEWHERE, other=HOOK)
+    node.begin_outage()
+    node.reload(pager=HOOK, other=ELSEWHERE)
+    assert (node.state(), node.state("other")) == ("failing", "failing")
+
+
+def test_an_integration_that_has_delivered_inherits_no_outage_from_a_removed_one(node):
+    node.reload(pager=HOOK, other=HOOK)
+    node.record([1], log_key(GROUP, "other", "webhook", 0))
+    node.begin_outage()
+    node.reload(other=HOOK)
+    assert node.state("other") == "well"
+
+
+@pytest.mark.parametrize(("firing", "state"), [([1], "well"), ([], "failing")])
+def test_a_later_page_in_the_log_ends_an_outage_when_the_configuration_is_loaded(node, firing, state):
+    node.begin_outage()
+    node.record(firing)
+    node.reload(pager=HOOK)
+    assert node.state() == state
+
+
+# The failure of one group
+
+
+def failed_and_undelivered(node):
+    return failure_log.failed_alerts(node.log, KEY), failure_log.undelivered_alerts(node.log, KEY)
+
+
+@pytest.mark.parametrize(("over", "failed"), [((), (1, 2)), ((1, 3), (1, 2)), ((1, 2, 3), ())])
+def test_a_failure_ends_with_its_last_alert_and_they_stay_undelivered_until_a_success(node, over, failed):
+    failure_log.forget_failure(node.log, KEY, over)
+    assert failed_and_undelivered(node) == ((), ())
+    failure_log.record_failure(node.log, KEY, node.tick(), (1, 2))
+    failure_log.forget_failure(node.log, KEY, over)
+    assert failed_and_undelivered(node) == (failed, (1, 2))
+    node.record([1, 2])
+    assert failed_and_undelivered(node) == ((), ())
