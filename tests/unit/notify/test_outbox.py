@@ -1,0 +1,313 @@
+"""What the outboxes of a cluster tell each other through the notification log, and what they forget."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+
+import pytest
+
+from amfast.model.pace import UNPACED, Destination, Pace, Rate
+from amfast.notify import rate_log
+from amfast.notify.failure_log import LoggedOutage, end_outage, write_outage
+from amfast.notify.nflog import NotificationLog
+from amfast.notify.outbox import Outbox, TurnWithoutOutage
+from amfast.notify.receiver_data import with_texts
+from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.small_cluster import Cluster, Hook
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.test_ranks import KEY, due_with
+from tests.unit.notify.test_turns import CRITICAL, DOWN, WARNING, Sender, paced
+
+
+class Member(Sender):
+    """The outbox and the log of a node with one destination."""
+
+    def __init__(self, clock: VirtualClock, name: str, pace: Pace = UNPACED, stored: bytes = b"") -> None:
+        super().__init__(clock, pace)
+        self.log = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
+        self.log.sign_as(name)
+        self.log.load(stored)
+        self.outbox = Outbox(clock, self.log, random.Random(name), lambda: self.peer_wait_s)
+        self.destination = Destination("webhook", b"chat", pace)
+        self.outbox.on_reload({KEY[1:]: (self.destination, False)})
+        self.queue = self.outbox.queue(self.destination)
+
+    def send(self) -> None:
+        self.deliver(self.begin())
+        self.outbox.report_use(self.destination, is_delivered=True)
+
+    def meet_many_destinations(self) -> None:
+        for number in range(1100):
+            self.outbox.queue(Destination("webhook", b"%d" % number))
+
+
+def pair(clock: VirtualClock, pace: Pace = UNPACED) -> tuple[Member, Member]:
+    """Two members. The second gets the entries of the first at once."""
+    first, second = Member(clock, "first", pace), Member(clock, "second", pace)
+    first.log.on_change = second.log.merge
+    return first, second
+
+
+def test_a_restart_remembers_how_much_of_a_rate_is_used() -> None:
+    async def main(clock: VirtualClock) -> None:
+        before = Member(clock, "first", paced(1, 60))
+        before.send()
+        await clock.sleep(20)
+        after = Member(clock, "first", paced(1, 60), stored=before.log.marshal())
+        assert await after.turn_s(after.wait()) == 60
+
+    run_virtual(main)
+
+
+def test_a_peer_knows_of_each_attempt_before_it_is_made_and_the_first_does_not_wait_for_that() -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock, paced(10, 60))
+        first.begin()
+        await first.outbox.report_attempt(first.destination)
+        assert clock.elapsed_s == 0
+        first.begin()
+        await first.outbox.report_attempt(first.destination)
+        assert second.fill() == 6
+
+    run_virtual(main)
+
+
+def test_a_peer_learns_of_a_burst_in_two_reports() -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock, paced(10, 60))
+        reports = []
+        second.log.peer_watchers.append(reports.append)
+        for _ in range(5):
+            first.send()
+        await clock.sleep(1)
+        assert (len(reports), second.fill()) == (2, 3)
+
+    run_virtual(main)
+
+
+def test_nothing_is_reported_without_a_rate_or_a_backlog() -> None:
+    async def main(clock: VirtualClock) -> None:
+        member = Member(clock, "first")
+        await member.outbox.report_attempt(member.destination)
+        member.send()
+        await clock.sleep(1)
+        assert not member.log.marshal()
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("is_delivered", "in_line", "at_peer", "turn_s"),
+    [
+        (True, WARNING, WARNING, 16),
+        (True, WARNING, CRITICAL, 1),
+        (True, CRITICAL, CRITICAL, 16),
+        (False, CRITICAL, CRITICAL, 1),
+    ],
+)
+def test_a_peer_leaves_a_backlog_to_a_node_that_delivers_it(is_delivered, in_line, at_peer, turn_s) -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock, Pace(at_once=1))
+        second.peer_wait_s = 15
+        attempt = first.begin()
+        first.wait(reserves=in_line)
+        await clock.sleep(1)
+        first.queue.end(attempt, is_counted=is_delivered)
+        first.outbox.report_use(first.destination, is_delivered=is_delivered)
+        assert await second.turn_s(second.wait(reserves=at_peer)) == turn_s
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("answer_s", "at_once"), [(1, 7), (20, 1)])
+def test_when_a_node_hangs_its_peer_sends_one_at_a_time_until_it_gets_a_quick_answer(
+    answer_s, at_once
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock, paced(10, 300))
+        first.fill()
+        await first.outbox.report_attempt(first.destination)
+        attempt = second.wait()
+        assert 10 <= await second.turn_s(attempt) < 11
+        assert second.fill() == 0
+        await clock.sleep(answer_s)
+        second.deliver(attempt)
+        assert second.fill() == at_once
+
+    run_virtual(main)
+
+
+def test_each_message_counts_once_whether_or_not_its_sender_reports_its_use_of_the_rate() -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock, paced(10, 60))
+        first.send()
+        first.log.record(KEY, {1}, (), HOUR_NS)
+        go_log = NotificationLog(clock=clock, retention_ns=HOUR_NS)
+        go_log.on_change = second.log.merge
+        for group_key in (b"a", b"b", b"c"):
+            go_log.record(KEY._replace(group_key=group_key), {1}, (), HOUR_NS)
+        assert second.fill() == 4
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("firing", "send_resolved", "is_over"), [((1,), False, True), ((), True, True), ((), False, False)]
+)
+def test_the_entry_of_a_peer_ends_an_outage_only_if_a_message_was_sent_for_it(
+    firing, send_resolved, is_over
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock)
+        second.outbox.on_reload({KEY[1:]: (second.destination, send_resolved)})
+        second.fail(second.begin(), DOWN)
+        outage = second.queue.outage
+        first.log.record(KEY, firing, (2,), HOUR_NS)
+        assert outage.is_over == is_over
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("behind_s", "counted_s"), [(0, 300), (30, 300), (200, 100)])
+def test_a_message_counts_for_a_whole_window_if_the_clock_of_its_sender_is_up_to_two_minutes_behind(
+    behind_s, counted_s
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        slow_clock = VirtualClock(asyncio.get_running_loop())
+        slow_clock.skew_ns = -behind_s * 10**9
+        first, second = Member(slow_clock, "first", paced(1, 300)), Member(clock, "second", paced(1, 300))
+        await clock.sleep(60)
+        first.send()
+        second.log.merge(first.log.marshal())
+        assert await second.turn_s(second.wait()) == 60 + counted_s
+
+    run_virtual(main)
+
+
+def test_a_long_report_is_small_and_has_the_latest_arrivals_exactly_and_none_too_early() -> None:
+    async def main(clock: VirtualClock) -> None:
+        member = Member(clock, "first")
+        arrivals_us = [clock.us_at(second) for second in range(-1000, 0)]
+        use = rate_log.RateUse(arrivals_us, 0, 0, Rate(1000, 3600))
+        rate_log.record_use(member.log, clock, member.destination, 1, use, 3600 * 10**6)
+        (entry,) = member.log.entries()
+        read = rate_log.read_use(entry, clock, is_news=True)
+        assert len(member.log.marshal()) < 1400
+        assert read.announced == use.announced
+        assert read.arrivals_us[-50:] == pytest.approx(arrivals_us[-50:], abs=1000)
+        assert all(read_us >= true_us for read_us, true_us in zip(read.arrivals_us, arrivals_us, strict=True))
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("texts", [{"messages": "5"}, {"messages": "0", "seconds": "60"}])
+def test_half_of_an_announced_rate_is_ignored(texts) -> None:
+    async def main(clock: VirtualClock) -> None:
+        log = Member(clock, "first").log
+        log.record(KEY, (), (), HOUR_NS, with_texts(b"", texts))
+        assert rate_log.read_use(log.peek(KEY), clock, is_news=True).announced is None
+
+    run_virtual(main)
+
+
+def test_what_a_peer_has_delivered_while_an_attempt_hung_is_not_owed() -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock)
+        due = due_with("critical", "warning")
+        delivered, owed = due.firing
+        first.log.record(KEY, {delivered}, (), HOUR_NS)
+        second.outbox.note(flush_at(clock.now_ns()), due)
+        assert second.log.unannounced.of(KEY) == {owed}
+
+    run_virtual(main)
+
+
+def test_an_alert_that_fires_again_is_owed_although_the_last_message_had_it_as_resolved() -> None:
+    async def main(clock: VirtualClock) -> None:
+        member, due = Member(clock, "first"), due_with("critical")
+        member.log.record(KEY, (), due.firing, HOUR_NS)
+        member.outbox.note(flush_at(clock.now_ns()), due._replace(entry=member.log.peek(KEY)))
+        assert member.log.unannounced.of(KEY) == set(due.firing)
+
+    run_virtual(main)
+
+
+def test_the_page_of_a_peer_ends_a_wait_and_is_told_to_the_fallback() -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = pair(clock)
+        paged = []
+        second.outbox.on_peer_page = {"team": paged.append}
+        due = due_with("critical")
+        for receiver in ("team", "sms"):
+            second.outbox.note(flush_at(clock.now_ns()), due._replace(key=KEY._replace(receiver=receiver)))
+        first.log.record(KEY, due.firing, (), HOUR_NS)
+        assert paged == ["{}:{}"]
+        assert [key.receiver for key in second.outbox.waiting] == ["sms"]
+
+    run_virtual(main)
+
+
+def test_an_older_outage_brings_the_turn_of_a_fallback_forward_only_while_it_lasts() -> None:
+    async def main(clock: VirtualClock) -> None:
+        member, pager = Member(clock, "first"), KEY._replace(receiver="pager")
+        write_outage(member.log, pager, LoggedOutage(clock.now_ns(), clock.now_ns(), send_resolved=True))
+        waiting = member.outbox.note(flush_at(clock.now_ns()), due_with("critical"))
+        waiting.first_turn_us = clock.us_at(10)
+        waiting.without_outage = TurnWithoutOutage(pager, clock.us_at(300))
+        assert member.outbox.held_until_us(KEY) == clock.us_at(10)
+        end_outage(member.log, pager)
+        assert member.outbox.held_until_us(KEY) == clock.us_at(300)
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("use", "per_s", "after_s", "is_kept"),
+    [
+        (Member.send, 60, 7200, False),
+        (Member.send, 60, 600, True),
+        (Member.send, 86_400, 7200, True),
+        (Member.begin, 60, 7200, True),
+        (lambda member: member.wait(until_s=9000), 60, 7200, True),
+    ],
+    ids=["idle", "used lately", "within its window", "under way", "waiting"],
+)
+def test_among_many_destinations_only_idle_ones_are_forgotten(use, per_s, after_s, is_kept) -> None:
+    async def main(clock: VirtualClock) -> None:
+        member = Member(clock, "first", paced(1, per_s))
+        use(member)
+        await clock.sleep(after_s)
+        member.meet_many_destinations()
+        assert (member.outbox.queue(member.destination) is member.queue) == is_kept
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("days", "is_kept"), [(1, True), (3, False)])
+def test_a_notification_that_nobody_sends_keeps_its_place_for_two_days(days, is_kept) -> None:
+    async def main(clock: VirtualClock) -> None:
+        member = Member(clock, "first")
+        member.outbox.note(flush_at(clock.now_ns()), due_with("critical"))
+        await clock.sleep(days * 86_400)
+        member.meet_many_destinations()
+        assert (KEY in member.outbox.waiting) == is_kept
+
+    run_virtual(main)
+
+
+def test_two_routes_with_one_entry_in_the_log_send_one_message_and_leave_nothing_behind() -> None:
+    text = """
+route: {receiver: team, group_by: [i], group_wait: 0s, routes: [{continue: true}, {}]}
+receivers: [{name: team, webhook_configs: [{url: 'http://chat/'}]}]
+"""
+
+    async def main(clock: VirtualClock) -> None:
+        chat = Hook()
+        async with Cluster(clock, text, {"chat": chat}, extra="receivers: {team: {pace: 1/15s}}") as cluster:
+            cluster.post({"i": "a"}, {"i": "b"})
+            await clock.sleep(100)
+            assert sorted(chat.texts) == ["firing a", "firing b"]
+            assert not cluster.nodes[0].context.outbox.sending
+
+    run_virtual(main)

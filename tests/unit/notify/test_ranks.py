@@ -1,0 +1,73 @@
+"""Which of the notifications that wait for one destination goes first."""
+
+from __future__ import annotations
+
+import pytest
+
+from amfast._ext.codec.pb import EntryFields
+from amfast.model.pace import Pace
+from amfast.notify.dedup import FIRST, REPEAT, SOME_RESOLVED, Due
+from amfast.notify.log_keys import LogKey
+from amfast.notify.urgency import News, news_of, order_in_line, ranking
+from amfast.runtime.slices import completed
+from tests.support.alerts import alert
+from tests.support.flush_alerts import flushed_alerts
+from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.test_turns import Sender
+
+KEY = LogKey(b"{}:{}", "team", "webhook", 0)
+
+
+def due_with(*severities: str) -> Due:
+    """The first notification of a group with an alert for each severity."""
+    alerts = flushed_alerts(*(alert(job=str(job), severity=name) for job, name in enumerate(severities)))
+    return Due(KEY, None, alerts, tuple(alerts.hashes), (), FIRST, alerts)
+
+
+def rank_of_new(*severities: str) -> int:
+    return completed(ranking(due_with(*severities)))
+
+
+def rank_of_reminder(severity: str) -> int:
+    due = due_with(severity)
+    return completed(ranking(due._replace(reason=REPEAT, reminders=frozenset(due.firing))))
+
+
+def test_the_worst_new_alert_gives_a_notification_its_rank() -> None:
+    assert rank_of_new("info", "critical", "warning") == rank_of_new("critical") < rank_of_new("warning")
+
+
+def test_the_end_of_an_acknowledgement_follows_a_new_alert_of_its_severity() -> None:
+    assert rank_of_new("warning") < rank_of_reminder("warning")
+
+
+@pytest.mark.parametrize(("severity", "reserves"), [("critical", 0.5), ("warning", 1)])
+def test_the_end_of_an_acknowledgement_gets_half_of_the_reserve_if_it_is_critical(severity, reserves) -> None:
+    assert order_in_line(rank_of_reminder(severity), 0, is_reminder=True)[1] == reserves
+
+
+@pytest.mark.parametrize(
+    ("was_other_notified", "is_repeat_due", "news"),
+    [(False, False, News.MISSED), (False, True, News.REPEATED), (True, False, News.RESOLVED)],
+)
+def test_an_alert_that_ended_in_line_goes_last_unless_its_message_has_more_to_say(
+    was_other_notified, is_repeat_due, news
+) -> None:
+    alerts = flushed_alerts(alert(job="a"), *(alert(job=job, starts=-9, ends=-1) for job in "bc"))
+    firing, missed, other = alerts.hashes
+    notified = (firing, other) if was_other_notified else (firing,)
+    entry = EntryFields(*KEY, 1, notified, (), b"", b"", 2)
+    due = Due(KEY, entry, alerts, (firing,), (missed, other), SOME_RESOLVED, alerts)
+    assert news_of(due._replace(missed=frozenset({missed}), is_repeat_due=is_repeat_due))[0] is news
+
+
+def test_the_best_rank_and_the_longest_wait_take_turns() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, Pace(at_once=1))
+        risen = [sender.wait(rank=3, order_us=clock.us_at(-600)) for _ in range(2)]
+        best = [sender.wait(rank=1) for _ in range(2)]
+        for ticket in (best[0], risen[0], best[1], risen[1]):
+            assert await sender.turn_s(ticket) == 0
+            sender.deliver(ticket)
+
+    run_virtual(main)

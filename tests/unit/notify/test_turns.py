@@ -1,0 +1,535 @@
+"""When the queue of a destination gives a turn, by the rules of docs/development/delivery.md."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from amfast.model.notification import NotifyError
+from amfast.model.pace import UNPACED, Pace, Rate
+from amfast.notify.destination_queue import DestinationQueue, Traffic
+from amfast.notify.line import Ticket
+from tests.support.virtual import VirtualClock, run_virtual
+
+DOWN = NotifyError("503", retry=True, reason="serverError")
+NO_ANSWER = NotifyError("no answer", retry=True, is_unanswered=True)
+CRITICAL, WARNING, REPEAT = 0, 1, 1.5
+"""The reserves that such notifications leave."""
+
+
+def too_many(after_s: float = 0) -> NotifyError:
+    return NotifyError("429", retry=True, reason="rateLimited", after_s=after_s)
+
+
+def paced(messages: int, per_s: float) -> Pace:
+    return Pace((Rate(messages, per_s),))
+
+
+class Sender:
+    """Asks a queue for turns, and tells it how the attempts have ended."""
+
+    def __init__(self, clock: VirtualClock, pace: Pace = UNPACED, peer_wait_s: float = 0) -> None:
+        self.clock = clock
+        self.pace = pace
+        self.peer_wait_s = peer_wait_s
+        self.queue = DestinationQueue(Traffic(clock, lambda: self.peer_wait_s))
+        self.turns: dict[Ticket, asyncio.Task[bool]] = {}
+
+    def ticket(self, **fields) -> Ticket:
+        """A ticket for an alert that has just begun to fire, unless the fields say otherwise."""
+        times = dict.fromkeys(("order_us", "since_us", "news_us"), self.clock.monotonic_us())
+        return Ticket(self.pace, **times | fields)
+
+    def begin(self, **fields) -> Ticket:
+        ticket = self.ticket(**fields)
+        assert self.queue.begin_at_once(ticket)
+        return ticket
+
+    def wait(self, until_s: float = 0, **fields) -> Ticket:
+        """Ask for a turn after a back-off that lasts ``until_s``."""
+        ticket = self.ticket(**fields)
+        self.turns[ticket] = asyncio.create_task(self.queue.turn(ticket, self.clock.us_at(until_s)))
+        return ticket
+
+    async def turn_s(self, ticket: Ticket) -> float:
+        """Wait for the turn of a ticket, and give its time."""
+        assert await asyncio.wait_for(self.turns[ticket], 1000)
+        return round((ticket.began_us - self.clock.us_at(0)) / 1e6, 2)
+
+    def deliver(self, ticket: Ticket) -> None:
+        self.queue.end(ticket, is_counted=True)
+        self.queue.on_delivered(ticket)
+
+    def fail(self, ticket: Ticket, error: NotifyError) -> bool:
+        is_counted = error.is_unanswered and self.queue.counts_unanswered(ticket)
+        self.queue.end(ticket, is_counted=is_counted, is_unanswered=error.is_unanswered)
+        return self.queue.on_failed(error, ticket)
+
+    def fill(self) -> int:
+        """Begin up to ten attempts, and give the number of those that need not wait."""
+        return sum(self.queue.begin_at_once(self.ticket()) for _ in range(10))
+
+
+# Rates
+
+
+def test_a_critical_alert_passes_a_warning_that_waits_for_the_next_window() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, paced(2, 60))
+        sender.deliver(sender.begin())
+        warning = sender.wait()
+        critical = sender.wait(until_s=5, reserves=CRITICAL)
+        assert await sender.turn_s(critical) == 5
+        assert await sender.turn_s(warning) >= 60
+
+    run_virtual(main)
+
+
+def test_the_retries_of_a_critical_alert_do_not_open_the_reserve_to_a_warning() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, paced(2, 60))
+        sender.deliver(sender.begin())
+        for failures in range(12):
+            sender.fail(sender.begin(reserves=CRITICAL, failures=failures), DOWN)
+        await clock.sleep(5)
+        assert await sender.turn_s(sender.wait(order_us=clock.us_at(0))) == 60
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("pace", "answer_s", "next_s"),
+    [
+        (paced(1, 10), 0.1, 10.1),
+        (paced(1, 10), 3, 13),
+        (Pace(after_refusal=Rate(1, 10)), 0.1, 10.1),
+        (Pace(after_refusal=Rate(1, 10)), 3, 10.5),
+    ],
+)
+def test_only_a_rate_in_advance_counts_from_a_slow_answer(pace, answer_s, next_s) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, pace)
+        sender.fail(sender.begin(), too_many())
+        first, second = sender.wait(), sender.wait()
+        first_s = await sender.turn_s(first)
+        await clock.sleep(answer_s)
+        sender.deliver(first)
+        assert await sender.turn_s(second) == pytest.approx(first_s + next_s)
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("is_taken", "turn_s"), [(True, 64.5), (False, 5)])
+def test_receivers_share_the_rate_of_their_service_and_get_back_what_another_has_not_used(
+    is_taken, turn_s
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        pace = Pace(of_service=(Rate(1, 60),))
+        first, second = Sender(clock, pace), Sender(clock, pace)
+        first.queue.service = second.queue.service = Sender(clock).queue
+        attempt, waiting = first.begin(), second.wait()
+        await clock.sleep(4.5)
+        if is_taken:
+            first.deliver(attempt)
+        else:
+            first.fail(attempt, DOWN)
+        assert await second.turn_s(waiting) == turn_s
+
+    run_virtual(main)
+
+
+def test_a_destination_is_limited_if_it_has_a_rate_or_has_refused_a_message() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        assert sender.queue.is_limited(paced(1, 60))
+        assert sender.queue.is_limited(Pace(of_service=(Rate(1, 60),)))
+        assert not sender.queue.is_limited(UNPACED)
+        sender.fail(sender.begin(), too_many())
+        await sender.turn_s(sender.wait())
+        assert sender.queue.is_limited(UNPACED)
+
+    run_virtual(main)
+
+
+# Attempts without an answer
+
+
+@pytest.mark.parametrize(("per_s", "counted"), [(60, 2), (3600, 1)])
+def test_two_dropped_connections_count_against_a_rate_and_one_against_a_slow_rate(per_s, counted) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, paced(30, per_s))
+        for _ in range(4):
+            sender.fail(sender.begin(), NO_ANSWER)
+        assert len(sender.queue.arrivals_for_peers(is_hanging=False)) == counted
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("reserves", "news_s", "turn_s"),
+    [(WARNING, 0, 30), (WARNING, 5, 30), (CRITICAL, 0, 30), (CRITICAL, 5, 5)],
+)
+def test_without_answers_all_but_new_critical_alerts_keep_to_a_third_of_the_rate(
+    reserves, news_s, turn_s
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, paced(3, 30))
+        sender.fail(sender.begin(), NO_ANSWER)
+        await clock.sleep(5)
+        ticket = sender.wait(reserves=reserves, news_us=clock.us_at(news_s))
+        assert turn_s <= await sender.turn_s(ticket) < turn_s + 1
+
+    run_virtual(main)
+
+
+def test_a_node_hangs_ten_seconds_after_its_first_attempt_or_its_last_answer() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        first = sender.begin()
+        await clock.sleep(3)
+        second = sender.begin()
+        assert sender.queue.hangs_from_us() == clock.us_at(10)
+        sender.deliver(first)
+        assert sender.queue.hangs_from_us() == clock.us_at(13)
+        sender.deliver(second)
+        assert not sender.queue.hangs_from_us()
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("error", "is_overtaken", "failures"), [(NO_ANSWER, True, 0), (NO_ANSWER, False, 1), (DOWN, True, 1)]
+)
+def test_a_timeout_shows_no_outage_if_a_later_attempt_has_succeeded(error, is_overtaken, failures) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        slow = sender.begin()
+        await clock.sleep(10)
+        if is_overtaken:
+            sender.deliver(sender.begin())
+        sender.fail(slow, error)
+        assert sender.queue.outage.failures == failures
+
+    run_virtual(main)
+
+
+# Outages
+
+
+def test_a_destination_that_is_down_is_tried_every_ten_seconds_with_the_most_urgent_notification() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        sender.fail(sender.begin(), DOWN)
+        may_have_arrived = sender.wait(until_s=60, reserves=CRITICAL)
+        warning = sender.wait(until_s=60, may_probe=True)
+        critical = sender.wait(until_s=60, may_probe=True, reserves=CRITICAL)
+        assert [await sender.turn_s(ticket) for ticket in (critical, warning, may_have_arrived)] == [
+            10,
+            20,
+            60,
+        ]
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("is_failing", [True, False])
+def test_the_first_in_line_gives_way_to_one_with_fewer_failures_only_while_the_destination_fails(
+    is_failing,
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, Pace(at_once=1))
+        if is_failing:
+            sender.fail(sender.begin(), DOWN)
+        first = sender.wait(reserves=CRITICAL, failures=3)
+        warning, critical = sender.wait(), sender.wait(reserves=CRITICAL)
+        assert await sender.turn_s(critical if is_failing else first) == 0
+        assert not warning.began_us
+
+    run_virtual(main)
+
+
+def test_a_success_ends_only_the_back_offs_that_began_in_the_outage() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        before = sender.wait(until_s=60)
+        await clock.sleep(5)
+        sender.fail(sender.begin(), DOWN)
+        during = sender.wait(until_s=60)
+        await clock.sleep(1)
+        sender.deliver(sender.begin())
+        await sender.turns[during]
+        assert clock.elapsed_s == 6
+        assert await sender.turn_s(before) == 60
+
+    run_virtual(main)
+
+
+def test_after_an_outage_a_repeat_does_not_take_the_room_of_an_alert_that_is_about_to_line_up_again() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, paced(1, 60))
+        sender.fail(sender.begin(), DOWN)
+        held = sender.wait(until_s=60, reserves=CRITICAL, failures=1)
+        await clock.sleep(1)
+        sender.queue.on_working()
+        assert not await sender.turns[held]
+        sender.wait(reserves=REPEAT)
+        await clock.sleep(0.1)
+        assert await sender.turn_s(sender.wait(reserves=CRITICAL)) < 2
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("delivered_s", "is_over"), [(4, False), (6, True)])
+def test_the_report_of_a_peer_ends_an_outage_if_it_has_delivered_since(delivered_s, is_over) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        await clock.sleep(5)
+        sender.fail(sender.begin(), DOWN)
+        outage = sender.queue.outage
+        await clock.sleep(2)
+        sender.queue.on_peer_backlog(clock.us_at(delivered_s), 0)
+        assert outage.is_over == is_over
+
+    run_virtual(main)
+
+
+# Pauses
+
+
+def test_a_pause_without_a_named_time_doubles_up_to_ten_seconds() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        turns_s = []
+        for _ in range(7):
+            ticket = sender.wait()
+            turns_s.append(await sender.turn_s(ticket))
+            sender.fail(ticket, too_many())
+            assert ticket.was_first_after_pause == (len(turns_s) > 1)
+        assert turns_s == [0, 1, 3, 7, 15, 25, 35]
+
+    run_virtual(main)
+
+
+def test_two_refusals_with_a_named_time_make_one_pause_that_begins_with_the_first() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        attempts = sender.begin(), sender.begin()
+        assert [sender.fail(attempt, too_many(20)) for attempt in attempts] == [True, False]
+        assert await sender.turn_s(sender.wait()) == 20
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("successes", "at_once"), [(0, 3), (8, 4)])
+def test_after_a_refusal_as_many_go_at_once_as_were_taken_and_one_more_after_ten_successes(
+    successes, at_once
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        refused, *taken = (sender.begin() for _ in range(4))
+        sender.fail(refused, too_many())
+        sender.wait(until_s=60)
+        await clock.sleep(1)
+        for attempt in taken:
+            sender.deliver(attempt)
+        for _ in range(successes):
+            sender.deliver(sender.begin())
+        assert sender.fill() == at_once
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("has_waiting", "after_s", "at_once"), [(False, 5, 10), (False, 1.5, 1), (True, 5, 1)]
+)
+def test_a_refusal_is_forgotten_when_nothing_has_waited_for_a_while(has_waiting, after_s, at_once) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        sender.fail(sender.begin(), too_many())
+        if has_waiting:
+            sender.wait(until_s=60)
+        await clock.sleep(after_s)
+        assert sender.fill() == at_once
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("pace", "reserves", "pause_s", "turn_s"),
+    [
+        (UNPACED, CRITICAL, 30, 5.5),
+        (UNPACED, WARNING, 30, 30),
+        (UNPACED, WARNING, 300, 5.5),
+        (paced(10, 1), CRITICAL, 30, 30),
+        (paced(10, 1), CRITICAL, 300, 5.5),
+        (paced(10, 1), WARNING, 300, 300),
+        (Pace(after_refusal=Rate(10, 1)), CRITICAL, 30, 30),
+        (Pace(of_service=(Rate(10, 1),)), CRITICAL, 30, 30),
+    ],
+)
+def test_a_new_alert_tries_a_pause_that_may_not_be_meant_for_it(pace, reserves, pause_s, turn_s) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, pace)
+        sender.fail(sender.begin(), too_many(pause_s))
+        refused = sender.wait(refusals=1)
+        sender.turns[refused].add_done_callback(lambda turn: turn.cancelled() or sender.deliver(refused))
+        await clock.sleep(5.5)
+        assert await sender.turn_s(sender.wait(reserves=reserves)) == turn_s
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [{"until_s": 200}, {"refusals": 1}, {"news_us": VirtualClock.us_at(0)}],
+    ids=["backs off", "refused", "old"],
+)
+def test_a_warning_that_is_not_new_or_may_not_be_sent_yet_does_not_try_a_long_pause(fields) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        sender.fail(sender.begin(), too_many(300))
+        sender.wait(refusals=1)
+        await clock.sleep(5)
+        warning = sender.wait(**fields)
+        await clock.sleep(60)
+        assert not warning.began_us
+
+    run_virtual(main)
+
+
+def test_new_warnings_try_a_long_pause_twice_a_minute_and_a_success_ends_it() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        sender.fail(sender.begin(), too_many(300))
+        refused, muted = sender.wait(refusals=1), sender.wait(refusals=1)
+        await clock.sleep(5)
+        first = sender.wait()
+        assert await sender.turn_s(first) == 5
+        sender.fail(first, too_many(300))
+        await clock.sleep(5)
+        second = sender.wait()
+        await clock.sleep(5)
+        sender.queue.wake(muted)
+        assert await sender.turn_s(second) == 35
+        sender.deliver(second)
+        assert await sender.turn_s(refused) == 35
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("is_answered", "earliest_s", "latest_s"), [(True, 0.5, 0.5), (False, 1, 2)])
+def test_within_a_pause_a_critical_alert_waits_only_briefly_for_the_answer_to_another(
+    is_answered, earliest_s, latest_s
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        refused, *taken = (sender.begin() for _ in range(4))
+        sender.fail(refused, too_many(30))
+        for attempt in taken:
+            sender.deliver(attempt)
+        first = sender.wait(reserves=CRITICAL)
+        assert await sender.turn_s(first) == 0
+        await clock.sleep(0.5)
+        if is_answered:
+            sender.fail(first, too_many(30))
+        assert earliest_s <= await sender.turn_s(sender.wait(reserves=CRITICAL)) <= latest_s
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("refusals", "named_s", "other", "turn_s"),
+    [(1, 0, {}, 0), (0, 0, {}, 1), (1, 5, {}, 5), (1, 0, {"refusals": 2}, 1)],
+)
+def test_another_notification_is_tried_at_once_if_one_is_refused_again_without_a_named_time(
+    refusals, named_s, other, turn_s
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        sender.fail(sender.begin(refusals=refusals), too_many(named_s))
+        backing_off = sender.wait(until_s=60)
+        assert await sender.turn_s(sender.wait(**other)) == turn_s
+        assert not backing_off.began_us
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("after_s", "refusals", "is_tried"), [(5, 1, False), (5, 0, True), (31, 1, True)])
+def test_after_a_refused_trial_the_next_waits_half_a_minute_unless_it_was_refused_less_often(
+    after_s, refusals, is_tried
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock)
+        sender.fail(sender.begin(refusals=2), too_many())
+        trial = sender.wait(refusals=1)
+        assert await sender.turn_s(trial) == 0
+        sender.fail(trial, too_many())
+        await clock.sleep(after_s)
+        sender.fail(sender.begin(refusals=3), too_many())
+        assert (await sender.turn_s(sender.wait(refusals=refusals)) == after_s) == is_tried
+
+    run_virtual(main)
+
+
+# Peers
+
+
+@pytest.mark.parametrize(
+    ("has_critical", "reserves", "turn_s"), [(False, WARNING, 15), (False, CRITICAL, 0), (True, CRITICAL, 15)]
+)
+def test_the_backlog_of_a_peer_holds_back_a_critical_alert_only_if_it_has_one(
+    has_critical, reserves, turn_s
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, peer_wait_s=15)
+        sender.queue.on_peer_backlog(clock.us_at(0), clock.us_at(0) if has_critical else 0)
+        assert await sender.turn_s(sender.wait(reserves=reserves)) == turn_s
+
+    run_virtual(main)
+
+
+def test_a_node_that_becomes_the_first_ends_its_peer_wait_within_a_second() -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, peer_wait_s=15)
+        sender.queue.on_peer_backlog(clock.us_at(0), 0)
+        ticket = sender.wait()
+        await clock.sleep(3.5)
+        sender.peer_wait_s = 0
+        assert 3.5 <= await sender.turn_s(ticket) <= 4.5
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("per_s", "has_peer_sent", "turn_s"), [(2, False, 2), (2, True, 17), (60, False, 75)]
+)
+def test_only_the_node_that_works_off_the_line_goes_on_without_a_peer_wait(
+    per_s, has_peer_sent, turn_s
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, paced(1, per_s), peer_wait_s=15)
+        sender.deliver(sender.begin())
+        await clock.sleep(1)
+        if has_peer_sent:
+            sender.queue.on_peer_backlog(clock.us_at(1), 0)
+        assert await sender.turn_s(sender.wait()) == turn_s
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(
+    ("backlog_s", "reserves", "turn_s"), [(1, REPEAT, 75), (1, WARNING, 60), (-600, REPEAT, 60)]
+)
+def test_a_node_whose_new_alert_has_passed_the_repeats_of_a_peer_leaves_those_to_the_peer(
+    backlog_s, reserves, turn_s
+) -> None:
+    async def main(clock: VirtualClock) -> None:
+        sender = Sender(clock, paced(10, 60), peer_wait_s=15)
+        await clock.sleep(58)
+        sender.queue.window.set_peer(("first", 1), [clock.us_at(0)] * 7, 0)
+        sender.queue.on_peer_backlog(clock.us_at(backlog_s), 0)
+        sender.deliver(sender.begin())
+        assert await sender.turn_s(sender.wait(reserves=reserves)) == turn_s
+
+    run_virtual(main)
