@@ -296,7 +296,7 @@ def test_a_notification_that_nobody_sends_keeps_its_place_for_two_days(days, is_
     run_virtual(main)
 
 
-def test_two_routes_with_one_entry_in_the_log_send_one_message_and_leave_nothing_behind() -> None:
+def test_two_routes_with_one_entry_in_the_log_send_one_message_and_end_without_an_error(caplog) -> None:
     text = """
 route: {receiver: team, group_by: [i], group_wait: 0s, routes: [{continue: true}, {}]}
 receivers: [{name: team, webhook_configs: [{url: 'http://chat/'}]}]
@@ -309,5 +309,6 @@ receivers: [{name: team, webhook_configs: [{url: 'http://chat/'}]}]
             await clock.sleep(100)
             assert sorted(chat.texts) == ["firing a", "firing b"]
             assert not cluster.nodes[0].context.outbox.sending
+            assert not [record for record in caplog.records if record.levelname == "ERROR"]
 
     run_virtual(main)
