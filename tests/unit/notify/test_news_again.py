@@ -1,0 +1,312 @@
+"""When an alert that an integration has got is news to it again: new incidents, relapses and reminders."""
+
+import pytest
+
+from amfast._ext.codec.pb import decode_entries
+from amfast.model.notification import NotifyError
+from amfast.model.timestamp import NS
+from amfast.notify.acknowledged import reminders
+from amfast.notify.dedup import ALL_RESOLVED, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
+from amfast.notify.relapses import unlogged_ends
+from tests.support.alerts import alert, at
+from tests.support.deliveries import ESCALATION, KEY, Team, hashes, team_with
+from tests.support.flush_alerts import OneGroup
+
+RENAMED = '{}/{team="db"}:{}'
+
+
+def begin_next_incident(team: Team) -> None:
+    team.pass_s(1000)
+    team.began_s = team.clock.elapsed_s
+
+
+# New incidents
+
+
+@pytest.mark.parametrize(
+    ("send_resolved", "is_on_call", "to_pager", "to_fallback"),
+    [(True, False, 2, 2), (False, False, 1, 1), (False, True, 2, 1)],
+)
+def test_a_new_incident_whose_last_was_never_resolved_pages_with_resolutions_or_if_somebody_is_on_call(
+    send_resolved, is_on_call, to_pager, to_fallback
+):
+    with team_with(
+        send_resolved=send_resolved, fallback_resolves=send_resolved, is_on_call=lambda _labels: is_on_call
+    ) as team:
+        for _ in range(2):
+            team.deliver("a")
+            team.deliver("a", to=team.stand_in)
+            begin_next_incident(team)
+        assert (team.pager.messages, team.sms.messages) == (["a"] * to_pager, ["a"] * to_fallback)
+        assert not team.pager.notifications[-1].known_firing
+
+
+def test_a_late_alert_with_an_old_start_is_a_new_incident_only_to_a_fallback():
+    with team_with(fallback_resolves=True) as team:
+        team.deliver("a")
+        group = OneGroup()
+        group.post(alert(i="a", ends=20))
+        group.post(alert(i="a"), now_ns=at(1000).ns)
+        alerts, entry = group.snapshot(at(1010).ns).alerts(), team.nflog.peek(KEY)
+        assert team.first.new_incidents(alerts, entry) == hashes("")
+        assert team.stand_in.new_incidents(alerts, entry) == hashes("a")
+
+
+def test_an_alert_that_is_news_again_beside_a_known_one_continues_the_incident_of_their_group():
+    with team_with(fallback_resolves=False) as team:
+        team.deliver("a b", to=team.stand_in)
+        team.deliver("a b", to=team.stand_in, fired_again=hashes("a"))
+        assert team.sms.notifications[-1].reason == MORE_FIRING
+
+
+def test_in_its_first_minutes_a_process_takes_no_alert_for_a_new_incident():
+    with team_with() as team:
+        team.deliver("a")
+        team.pass_s(60)
+        team.began_s = team.clock.elapsed_s
+        team.deliver("a")
+        assert team.pager.messages == ["a"]
+
+
+def test_a_fallback_without_resolutions_gets_again_what_has_fired_again_at_the_pager():
+    with team_with(fallback_resolves=False) as team:
+        team.deliver("a", to=team.stand_in)
+        team.deliver("a", to=team.stand_in, fired_again=hashes("a"))
+        assert team.sms.messages == ["a", "a"]
+
+
+@pytest.mark.parametrize(
+    ("settings", "is_told"),
+    [
+        ({}, True),
+        ({"send_resolved": False}, False),
+        ({"min_age_ns": 600 * NS}, False),
+        ({"fallback_resolves": True}, False),
+    ],
+)
+def test_a_resolution_vouches_for_the_next_incident_only_where_that_is_sent_in_any_case(settings, is_told):
+    with team_with(**settings) as team:
+        for alerts in ("a", "-a"):
+            team.deliver(alerts, to=team.stand_in if team.pipeline.fallback else team.first)
+        starts = dict.fromkeys(hashes("a"), (at(1000).ns, at(1000).ns))
+        assert bool(list(team.pipeline.told_of("{}:{}", "team", starts))) == is_told
+
+
+# Acknowledgements
+
+
+def test_an_acknowledged_alert_is_no_reason_for_a_message():
+    with team_with() as team:
+        team.deliver("a")
+        team.deliver("a", acknowledged="b")
+        assert team.pager.messages == ["a"]
+
+
+def test_nobody_is_reminded_of_an_alert_that_is_muted_when_its_acknowledgement_ends():
+    with team_with() as team:
+        flush, _ = team.flush("a", silenced="b", released="ab")
+        assert reminders(flush, at(0).ns) == hashes("a")
+
+
+def test_an_acknowledgement_that_ends_while_a_message_lists_it_is_still_reminded_of():
+    with team_with() as team:
+        team.pager.during = lambda _notification: team.clock.sleep(5)
+        team.deliver("a", acknowledged="b")
+        ends_ns = dict.fromkeys(hashes("b"), team.clock.now_ns() - NS)
+        flush, alerts = team.flush("a b", released="b")
+        flush = flush._replace(acknowledged=flush.acknowledged._replace(ends_ns=ends_ns))
+        team.run(team.first.deliver(flush, alerts, flush.group.renew, 0))
+        assert team.pager.messages == ["a b", "a b"]
+
+
+@pytest.mark.parametrize(
+    ("route_labels", "is_next_incident", "relapses"),
+    [({}, True, ["a"]), (ESCALATION, False, ["a"]), (ESCALATION, True, [])],
+)
+def test_an_acknowledged_relapse_always_pages_but_escalates_only_within_its_incident(
+    route_labels, is_next_incident, relapses
+):
+    with team_with() as team:
+        for alerts in ("a", "-a"):
+            team.deliver(alerts, route_labels=route_labels)
+        if is_next_incident:
+            begin_next_incident(team)
+        team.deliver(acknowledged="a", route_labels=route_labels)
+        assert team.pager.messages == ["a", "-a", *relapses]
+
+
+def test_an_acknowledged_relapse_pages_although_other_recoveries_and_an_hour_lie_between():
+    with team_with() as team:
+        team.deliver("a b")
+        team.deliver(acknowledged="-a b")
+        team.pass_s(3600)
+        team.deliver(acknowledged="-b")
+        team.deliver(acknowledged="a")
+        assert team.pager.messages == ["a b", "-a b", "-b", "a"]
+
+
+def test_a_fallback_leaves_an_acknowledged_relapse_to_a_pager_that_has_got_the_resolution_too():
+    with team_with(fallback_resolves=True) as team:
+        for delivery in (team.first, team.stand_in):
+            team.deliver("a", to=delivery)
+            team.deliver("-a", to=delivery)
+        team.deliver(acknowledged="a", to=team.stand_in)
+        assert team.sms.messages == ["a", "-a"]
+
+
+def test_without_resolutions_the_next_outage_pages_beside_an_acknowledged_alert():
+    with team_with(send_resolved=False) as team:
+        for alerts in ("-b", "b", "-b", "b"):
+            team.deliver(alerts, acknowledged="a")
+        assert team.pager.messages == ["b a", "b a"]
+
+
+def test_a_short_silence_beside_an_acknowledged_alert_makes_no_copy():
+    with team_with() as team:
+        team.deliver("a b -c")
+        team.deliver("-c", acknowledged="a", silenced="b")
+        team.deliver("b", acknowledged="a")
+        assert team.pager.messages == ["a b -c"]
+
+
+# Renamed groups
+
+
+def test_a_renamed_group_resolves_an_acknowledged_alert_that_the_old_one_has_notified():
+    with team_with() as team:
+        team.deliver("a")
+        team.deliver(acknowledged="-a", group_key=RENAMED, number=1)
+        assert team.pager.messages == ["a", "-a"]
+
+
+def test_a_renamed_group_pages_for_the_relapse_of_an_alert_that_the_last_entry_no_longer_has():
+    with team_with() as team:
+        team.deliver("a")
+        team.deliver(acknowledged="-a")
+        team.deliver("b")
+        team.deliver(acknowledged="a", group_key=RENAMED, number=1)
+        assert team.pager.messages == ["a", "-a", "b", "a"]
+
+
+def test_a_group_that_has_its_own_entry_inherits_nothing():
+    with team_with() as team:
+        team.deliver("a")
+        team.deliver("b", group_key=RENAMED)
+        team.deliver("b", acknowledged="-a", group_key=RENAMED, number=1)
+        assert team.pager.messages == ["a", "b"]
+
+
+def test_a_renamed_group_that_has_inherited_relapses_keeps_them_when_it_begins_anew():
+    with team_with() as team:
+        team.deliver("a b")
+        team.deliver("-a -b")
+        team.deliver(acknowledged="-a -b", group_key=RENAMED, number=1)
+        team.deliver(acknowledged="-a", group_key=RENAMED, number=1)
+        team.deliver(acknowledged="b", group_key=RENAMED, number=2)
+        assert team.pager.messages == ["a b", "-a -b", "b"]
+
+
+# Resolutions that the entry does not show
+
+
+def test_a_pager_without_resolutions_gets_only_the_first_relapse_of_what_its_fallback_has_resolved():
+    with team_with(send_resolved=False, fallback_resolves=True) as team:
+        team.deliver("a", to=team.stand_in)
+        team.deliver("-a", to=team.stand_in)
+        for alerts in ("a", "a", "-a", "a"):
+            team.deliver(acknowledged=alerts)
+        assert team.pager.messages == ["a"]
+
+
+def test_that_relapse_is_not_sent_again_if_alertmanager_has_sent_it():
+    with team_with(send_resolved=False, fallback_resolves=True) as team:
+        team.deliver("a", to=team.stand_in)
+        team.deliver("-a", to=team.stand_in)
+        team.pass_s(10)
+        team.hear_from_peer("a", writer="")
+        team.deliver("a")
+        assert team.pager.messages == []
+
+
+def lose_the_answer(team: Team, alerts: str) -> None:
+    team.pager.errors = [NotifyError("no answer", retry=False, is_unanswered=True)]
+    with pytest.raises(NotifyError):
+        team.deliver(alerts)
+
+
+def test_an_alert_pages_again_after_a_resolution_that_may_have_arrived():
+    with team_with() as team:
+        lose_the_answer(team, "a -b")
+        team.deliver("a")
+        lose_the_answer(team, "-a")
+        team.deliver("a")
+        assert team.pager.messages == ["a", "a"]
+
+
+def test_such_an_end_says_nothing_of_an_entry_that_lacks_the_alert():
+    with team_with() as team:
+        team.deliver("a")
+        lose_the_answer(team, "-a")
+        entry = team.nflog.peek(KEY)
+        assert unlogged_ends(team.nflog, entry) == hashes("a")
+        assert unlogged_ends(team.nflog, entry._replace(firing=())) == hashes("")
+
+
+@pytest.mark.parametrize(
+    ("writer", "firing", "corrections"), [("", "", ["a"]), ("", "c", []), ("peer", "", [])]
+)
+def test_only_alertmanager_is_corrected_and_only_if_it_calls_a_group_with_an_acknowledged_alert_resolved(
+    writer, firing, corrections
+):
+    with team_with() as team:
+        team.deliver("a b")
+        team.pass_s(10)
+        team.hear_from_peer(firing, "b", writer=writer)
+        team.deliver(acknowledged="a")
+        assert team.pager.messages == ["a b", *corrections]
+        (shared,) = decode_entries(team.nflog.marshal())
+        assert set(shared.firing) == hashes(firing), "Alertmanager must find nothing to resolve again"
+
+
+# What kind of news a message is
+
+
+def due_after(team: Team, logged: str, text: str, reason: str, **fields) -> Due:
+    team.deliver(logged)
+    alerts = team.alerts(text)
+    return Due(KEY, team.nflog.peek(KEY), alerts, alerts.firing, alerts.resolved, reason, alerts, **fields)
+
+
+@pytest.mark.parametrize(
+    ("alerts", "reason", "released", "expected"),
+    [("a", REPEAT, "a", True), ("a", REPEAT, "", False), ("a b", MORE_FIRING, "a", False)],
+)
+def test_a_message_is_only_a_reminder_if_an_acknowledgement_has_ended_and_no_alert_is_new(
+    alerts, reason, released, expected
+):
+    with team_with() as team:
+        assert due_after(team, "a", alerts, reason, reminders=hashes(released)).is_only_reminder == expected
+
+
+@pytest.mark.parametrize(
+    ("alerts", "reason", "fields", "expected"),
+    [
+        ("-a -b", ALL_RESOLVED, {}, True),
+        ("a -b", SOME_RESOLVED, {}, True),
+        ("a -b", SOME_RESOLVED, {"is_repeat_due": True}, False),
+        ("a -b", SOME_RESOLVED, {"missed": hashes("b")}, False),
+        ("a b -c", SOME_RESOLVED, {}, False),
+        ("a -b c", MORE_FIRING, {}, False),
+    ],
+)
+def test_a_message_has_only_resolutions_if_all_its_news_is_the_end_of_notified_alerts(
+    alerts, reason, fields, expected
+):
+    with team_with() as team:
+        assert due_after(team, "a b", alerts, reason, **fields).has_only_resolutions == expected
+
+
+def test_a_resolution_is_not_known_if_its_alert_has_fired_and_ended_unannounced_since():
+    with team_with() as team:
+        due = due_after(team, "a -b -c", "a -b -c", SOME_RESOLVED, missed=hashes("b"))
+        assert set(due.known_resolved()) == hashes("c")
