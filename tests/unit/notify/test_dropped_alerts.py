@@ -19,6 +19,7 @@ from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
 from tests.support.deliveries import hashes
 from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.nodes import Nodes
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.test_pipeline import FakeIntegration, MutedIf, Node
 
@@ -88,3 +89,16 @@ def test_a_trace_shows_which_stage_has_dropped_alerts_and_which_flush_had_news()
     (dropping,) = (span.attributes for span in spans if "alerting.suppressed.reason" in span.attributes)
     assert (dropping["alerting.suppressed.reason"], dropping["alerting.alerts.muted.count"]) == ("silence", 1)
     assert [len(span.events) for span in spans if span.name == "notify.DedupStage.Exec"] == [1, 0]
+
+
+def test_a_min_age_holds_a_young_alert_back_although_no_other_stage_has_anything_to_do():
+    config = """
+    route: {receiver: page, group_wait: 1s, group_interval: 10s}
+    receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
+    """
+    with Nodes(config, extra="receivers: {page: {min_age: 1m}}") as nodes:
+        nodes.post({"alertname": "Down"})
+        nodes.pass_s(55)
+        assert nodes.notified == []
+        nodes.pass_s(30)
+        assert len(nodes.notified) == 1
