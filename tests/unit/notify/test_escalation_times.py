@@ -187,3 +187,30 @@ def test_a_young_alert_does_not_keep_the_next_lead_from_being_called_on_time_aft
         nodes.silence("host=muted", for_s=1000)
         nodes.until(150)
         assert got(nodes) == [(140, 1, 0)]
+
+
+def test_an_alert_that_has_ended_before_a_swap_does_not_disturb_the_call_for_another():
+    with firing("pager@day abroad@night first@day lead@night") as nodes:
+        nodes.post(B, ends_in_s=70)
+        nodes.until(NIGHT_S + 70)
+        assert got(nodes) == [(NIGHT_S + 60, 1, 0)]
+
+
+def test_the_next_lead_does_not_count_an_inhibition_of_the_last_shift_that_a_reload_has_forgotten():
+    with firing("pager first@day lead@night", interval="10s", min_age="90s") as nodes:
+        nodes.post(OUTAGE, ends_in_s=30)
+        nodes.until(100)
+        nodes.reload()
+        nodes.until(170)
+        assert got(nodes) == [(160, 1, 0)]
+
+
+def test_an_alert_that_comes_of_age_in_a_gap_beside_a_young_one_escalates_after_group_wait():
+    with firing() as nodes:
+        nodes.until(90)
+        nodes.post(B)
+        nodes.post(A, ends_in_s=0)
+        nodes.until(110)
+        nodes.post(A)
+        nodes.until(120)
+        assert got(nodes) == [(115, 1, 0)]

@@ -3,6 +3,8 @@
 import pytest
 
 from amfast.notify.fallback import notified_and_owner
+from tests.support.alert_side import post
+from tests.support.alerts import alert
 from tests.support.services.base import as_text
 from tests.support.virtual import run_virtual
 from tests.unit.notify.test_fallback import CONFIG, DOWN, REFUSED, A, B, Site
@@ -22,13 +24,13 @@ async def until(site, time_s):
     await site.clock.sleep(time_s - site.clock.elapsed_s)
 
 
-async def first_outage(site):
-    """Have A reach the fallback, and by second 250 also the pager, which works again."""
-    site.post(A)
+async def first_outage(site, *others):
+    """Have A and other alerts reach the fallback, and by second 250 also the pager, which works again."""
+    site.post(A, *others)
     await until(site, 130)
     site.pager.outage = None
     await until(site, 250)
-    assert site.pager.texts == site.sms.texts == ["firing a"]
+    assert len(site.pager.arrived) == len(site.sms.arrived) == 1
 
 
 def test_only_the_entry_of_a_fallbacks_notification_names_two_receivers():
@@ -37,12 +39,14 @@ def test_only_the_entry_of_a_fallbacks_notification_names_two_receivers():
         assert notified_and_owner(name) == (name, name)
 
 
-@pytest.mark.parametrize(("sms_outage", "lines"), [(None, 1), (REFUSED, 0)])
+@pytest.mark.parametrize(("sms_outage", "lines"), [(None, 1), (REFUSED, 0), (DOWN, 0)])
 def test_the_log_says_that_the_fallback_was_notified_only_when_it_was(sms_outage, lines, caplog):
     async def main(clock):
-        async with Site(clock, interval="1m") as site:
+        async with Site(clock) as site:
             site.sms.outage = sms_outage
             site.post(A)
+            await until(site, 130)
+            site.pager.outage = None
             await until(site, 300)
 
     run_virtual(main)
@@ -119,17 +123,15 @@ def test_the_end_of_an_alert_that_the_fallback_never_got_brings_no_new_alert_for
     run_virtual(main)
 
 
-def test_blips_between_two_flushes_page_nobody_once_the_pager_has_caught_up():
+def test_blips_between_flushes_page_nobody_once_the_pager_has_caught_up():
     async def main(clock):
         async with Site(clock, interval="1m") as site:
             await first_outage(site)
-            for _ in range(6):
-                site.post(B)
-                await clock.sleep(30)
-                site.post(B, is_resolved=True)
-                await clock.sleep(30)
-            alerts = [alert for arrival in site.pager.arrived for alert in arrival.message["alerts"]]
-            assert {alert["labels"]["i"] for alert in alerts if alert["status"] == "firing"} == {"a"}
+            for starts_s in range(250, 600, 60):
+                post(site.nodes[0].store, alert(starts=starts_s, ends=starts_s + 30, **B))
+                await clock.sleep(60)
+            paged = [sent for arrival in site.pager.arrived for sent in arrival.message["alerts"]]
+            assert {sent["labels"]["i"] for sent in paged if sent["status"] == "firing"} == {"a"}
 
     run_virtual(main)
 
@@ -189,5 +191,67 @@ def test_an_alert_that_never_arrived_is_not_owed_once_any_node_has_paged_its_rel
             site.nodes[-1].post(A, is_resolved=True)
             await until(site, 250)
             assert (site.pager.texts[0], site.sms.texts) == ("firing a", [])
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("outage", [DOWN, REFUSED], ids=["down", "refused"])
+def test_the_fallback_gets_the_relapse_of_an_alert_whose_resolution_the_pager_has_missed(outage):
+    async def main(clock):
+        async with Site(clock) as site:
+            await first_outage(site)
+            site.pager.outage = outage
+            site.post(A, is_resolved=True)
+            await until(site, 320)
+            site.post(A)
+            await until(site, 610)
+            assert site.sms.texts == ["firing a", "resolved a", "firing a"]
+
+    run_virtual(main)
+
+
+def test_a_resolution_that_the_fallback_has_just_got_does_not_put_off_a_new_alert():
+    async def main(clock):
+        async with Site(clock) as site:
+            await first_outage(site, C)
+            site.pager.outage = DOWN
+            site.post(B)
+            site.post(C, is_resolved=True)
+            await until(site, 421)
+            assert "b" in site.sms.texts[-1].split()
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("others", [(), (C,)], ids=["alone", "beside one that fires on"])
+def test_a_resolution_that_the_fallback_has_just_got_does_not_put_off_what_never_arrived(others):
+    async def main(clock):
+        async with Site(clock) as site:
+            await first_outage(site, {"i": "steady"})
+            site.pager.outage = DOWN
+            site.post(A, is_resolved=True)
+            await until(site, 301)
+            site.post(B, *others)
+            await until(site, 330)
+            site.post(B, is_resolved=True)
+            await until(site, 430)
+            assert "b" in site.sms.texts[-1].split()
+
+    run_virtual(main)
+
+
+def test_a_fallback_without_resolutions_gets_a_relapse_as_its_very_first_message():
+    async def main(clock):
+        config = CONFIG.replace("sms/'", "sms/', send_resolved: false")
+        async with Site(clock, interval="1m", config=config) as site:
+            site.pager.outage = None
+            site.post(A)
+            await until(site, 30)
+            site.post(A, is_resolved=True)
+            await until(site, 70)
+            site.pager.outage = DOWN
+            site.post(A)
+            await until(site, 200)
+            assert timeline(site.sms) == [(190, "firing a")]
 
     run_virtual(main)
