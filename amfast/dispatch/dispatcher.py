@@ -288,6 +288,7 @@ class Dispatcher:
         for group in self._groups:
             if (predecessor := predecessors.get(group.identity)) is not None:
                 group.succeed(predecessor, at_once=is_rerouted)
+                await group.catch_up(predecessor.rows)
             await self._clock.pause()
         await in_steps(emptying(predecessors), self._clock.pause)
 

@@ -38,6 +38,7 @@ from amfast.dispatch.group_timer import GroupTimer, GroupTiming
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock
+from amfast.runtime.slices import batches
 
 _LOOK_SPACING_NS: Final = 1_000_000_000
 """In a storm, new alerts make an escalated group go through its rows only this often."""
@@ -203,7 +204,7 @@ class GroupSchedule:
         waited_us = clock.monotonic_us() + group_wait_ns // 1000
         if awaited is Awaited.NEW_LIFE:
             self._await(Awaited.NONE)
-            if self.due_us is not None and not self.is_halted:
+            if self.due_us is not None:
                 self.timer.set_phase(waited_us)
         elif self._is_awaited(alert, has_joined=has_joined):
             is_only_reason = awaited in (Awaited.RELAPSE, Awaited.SUCCESSOR) and not self.timer.is_asked_for
@@ -218,6 +219,22 @@ class GroupSchedule:
             self._flush_when_old_enough(alert, now_ns, group_wait_ns)
         elif self.escalation.in_gap and alert_hash(alert.labels) in self.escalation.in_gap:
             self._move_flushes_to(waited_us)
+
+    async def catch_up(self, old_rows: GroupRows) -> None:
+        """At a reload, look at the alerts that may have come before the group knew which ones it awaits."""
+        clock = self._shared.context.clock
+        now_us = clock.monotonic_us()
+        if self.rows.on_alert is None or self.due_us is None or self.due_us <= now_us:
+            return
+        flushed_ns = clock.now_ns() - (now_us - (self.flushed_us or now_us)) * 1000
+        has_nothing_fired = self._awaited in (Awaited.NEW_LIFE, Awaited.SUCCESSOR)
+        known_rows = {alert.row for alert in old_rows.stored()}
+        for alerts in batches(self.rows.stored()):
+            for alert in alerts:
+                has_joined = alert.row not in known_rows
+                if has_joined or has_nothing_fired or alert.starts_at_ns > flushed_ns:
+                    self._on_alert(alert, has_joined)
+            await clock.pause()
 
     def _is_awaited(self, alert: StoredAlert, *, has_joined: bool) -> bool:
         if self._awaited is Awaited.MISSED and self.flushed_us is not None:
@@ -271,7 +288,7 @@ class GroupSchedule:
         clock = self._shared.context.clock
         notified_ns = shared.pipeline.notified_ns(self.key, self.rows.receiver)
         rested_us = clock.monotonic_us() + (notified_ns - clock.now_ns()) // 1000 + shared.interval_us
-        if self.due_us is not None and rested_us <= time_us < self.due_us and not self.is_halted:
+        if self.due_us is not None and rested_us <= time_us < self.due_us:
             self.timer.set_phase(time_us)
 
     def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, paged_ns: int) -> None:

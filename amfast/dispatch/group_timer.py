@@ -73,6 +73,9 @@ class GroupTimer:
         self._phase_us = old._phase_us
         if keeps_asked:
             self._asked_us = old._asked_us
+        elif old._asked_us is not None:
+            # What was asked for after the old timer had stopped is not in its due time.
+            self.ask_for(old._asked_us)
         self.due_us = max(due_us, self._timing.not_before_us)
 
     def set_phase(self, phase_us: int) -> None:
