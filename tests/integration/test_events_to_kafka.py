@@ -41,8 +41,8 @@ async def recording(broker: Broker, **changed: Any) -> tuple[Recorder, Callable[
     await recorder.start(EventRecorder(kafka_outputs=(output,)))
 
     def say(text: str) -> None:
-        assert seam.record is not None
-        seam.record(Started(text, ""))
+        assert seam.to_recorder is not None
+        seam.to_recorder(Started(text, ""))
 
     return recorder, say
 
