@@ -53,13 +53,10 @@ def test_a_group_that_only_owes_a_resolution_pages_a_new_alert_after_group_wait(
     run_virtual(main)
 
 
-@pytest.mark.parametrize("step", STEPS)
-@pytest.mark.parametrize("beside", [[], ["steady"]])
-@pytest.mark.parametrize("is_crowded", [False, True])
-def test_an_alert_that_ended_unsent_is_paged_soon_when_it_fires_again(
-    step, beside, is_crowded, monkeypatch
-) -> None:
-    async def main(clock: VirtualClock) -> None:
+def next_page_s(monkeypatch, beside: list[str], **alerts_by_step) -> int:
+    """An alert ends while its first notification fails. A reload follows at 100 s, and the regular flush at 330 s."""
+
+    async def main(clock: VirtualClock) -> int:
         pager = Hook(lambda: clock.elapsed_s)
         async with Cluster(clock, CONFIG, {"pager": pager}) as cluster:
             store = cluster.nodes[0].store
@@ -70,10 +67,24 @@ def test_an_alert_that_ended_unsent_is_paged_soon_when_it_fires_again(
             await clock.sleep(5)
             del pager.answer
             await clock.sleep(64)
-            posts = {"succeed": alert(i="db", k="over", ends=90)} if is_crowded else {}
-            posts[step] = alert(i="db", k="flapping", starts=100)
-            await reload_with_posts(cluster, monkeypatch, **posts)
+            await reload_with_posts(cluster, monkeypatch, **alerts_by_step)
             await clock.sleep(300)
-        assert next(round(message.at_s) for message in pager.arrived if message.at_s >= 100) <= 130
+        return next(round(message.at_s) for message in pager.arrived if message.at_s >= 100)
 
-    run_virtual(main)
+    return run_virtual(main)
+
+
+@pytest.mark.parametrize("step", STEPS)
+@pytest.mark.parametrize(("beside", "starts_s"), [([], 100), ([], 0), (["steady"], 100)])
+@pytest.mark.parametrize("does_group_grow", [False, True])
+def test_an_alert_that_ended_unsent_is_paged_soon_when_it_fires_again(
+    step, beside, starts_s, does_group_grow, monkeypatch
+) -> None:
+    posts = {"succeed": alert(i="db", k="over", ends=90)} if does_group_grow else {}
+    posts[step] = alert(i="db", k="flapping", starts=starts_s)
+    assert next_page_s(monkeypatch, beside, **posts) == 130
+
+
+@pytest.mark.parametrize("step", STEPS)
+def test_an_alert_that_nobody_awaits_keeps_to_group_interval(step, monkeypatch) -> None:
+    assert next_page_s(monkeypatch, ["steady"], **{step: alert(i="db", k="new", starts=100)}) == 330
