@@ -37,6 +37,7 @@ from amfast.notify.missed import (
     CUT,
     ENDED_IN_LINE,
     Missed,
+    reason_without_attempt,
     refused_for_good,
     sort_out,
     still_owed,
@@ -305,7 +306,8 @@ class Delivery(IntegrationLedger):
         )
         # Only the first node warns, because a later one seldom delivers the page that would end the warning.
         if missed.lost and is_unwanted and not self.context.cluster_wait_s():
-            note_ended_in_line(self.context.nflog, key, self.attempts, missed.since_ns)
+            reason = reason_without_attempt(self.context, key)
+            note_ended_in_line(self.context.nflog, key, self.attempts, missed.since_ns, reason)
         if missed.lost and self.on_lost is not None:
             self.on_lost(flush, missed)
         return missed.to_send

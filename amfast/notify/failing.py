@@ -30,7 +30,6 @@ from amfast.notify.failure_log import (
     write_outage,
 )
 from amfast.notify.log_keys import IntegrationName, Key, key_of_integration, log_key
-from amfast.notify.missed import WAITED_FOR_TURN
 from amfast.notify.nflog import NotificationLog
 from amfast.runtime.clock import Clock
 
@@ -174,10 +173,12 @@ def note_abandoned(
     note_overdue(nflog, name, attempts, outage._replace(since_ns=began_ns, overdue_ns=overdue_ns), now_ns)
 
 
-def note_ended_in_line(nflog: NotificationLog, key: Key, attempts: Attempts, since_ns: int) -> None:
+def note_ended_in_line(
+    nflog: NotificationLog, key: Key, attempts: Attempts, since_ns: int, reason: str
+) -> None:
     """Have the health warn of a page that was lost although its integration is not failing."""
     if logged_outage(nflog, key) is None:
-        outage = outage_of(attempts, key, Attempt(error=WAITED_FOR_TURN))
+        outage = outage_of(attempts, key, Attempt(error=reason))
         words = "never got an alert that ended while it waited, and has had no page since"
         attempts.doubt = Doubt(words, outage._replace(since_ns=since_ns))
 

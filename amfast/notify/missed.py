@@ -36,7 +36,8 @@ NEVER_CONFIRMED: Final = "never arrived as far as the node knows, and the alerts
 """The same after an attempt without an answer."""
 WAITED_FOR_TURN: Final = "it waited for its turn"
 WAITED_FOR_PEERS: Final = "the node waited for its peers, and none of them notified"
-"""One of these two stands in place of an error if an alert was lost although its service has not failed."""
+WAITED_EARLIER: Final = "the node no longer knows why it waited"
+"""One of these three stands in place of an error if an alert was lost, and no failure of its service is known."""
 ENDED_IN_LINE: Final = ", with alerts that ended while it waited"
 """The history has this after the reason of a notification, and explain looks for it."""
 AS_FALLBACK: Final = ", as the fallback of "
@@ -85,7 +86,7 @@ def sort_out(
             unannounced = unannounced - (ended - lost)
             ended = lost
         elif waited_us > DAY_US or not can_send:
-            cause = outage or NotifyError(_reason_without_attempt(context, key), retry=False)
+            cause = outage or NotifyError(reason_without_attempt(context, key), retry=False)
         if cause is not None and lost != ended:
             _report(context, key, flush, ended - lost, cause)
             if cause.retry:
@@ -144,13 +145,16 @@ def still_waiting(context: DeliveryContext, key: Key, alerts: Alerts) -> Missed:
     return Missed(key, _NOTHING, ended, since_ns, _spans(alerts, ended))
 
 
-def _reason_without_attempt(context: DeliveryContext, key: Key) -> str:
+def reason_without_attempt(context: DeliveryContext, key: Key) -> str:
     """After a restart, or at a node whose turn has not come, only the log knows that the service has failed."""
     outage = logged_outage(context.nflog, key)
     if outage is not None and outage.error and not outage.set_aside:
         return outage.error
     waiting = context.outbox.waiting.get(key)
-    was_never_queued = waiting is not None and not (waiting.queued_us or waiting.was_owed_before)
+    if waiting is None:
+        # The alerts are owed from before a restart, and an outage may have ended since.
+        return WAITED_EARLIER
+    was_never_queued = not (waiting.queued_us or waiting.was_owed_before)
     if context.cluster_wait_s() and was_never_queued:
         return WAITED_FOR_PEERS
     return WAITED_FOR_TURN
@@ -163,7 +167,7 @@ def _is_left_to_first_member(context: DeliveryContext, key: Key) -> bool:
     at 100 s. An alert that fires from 90 s to 110 s is then a blip that a single node would not notify either. If the
     first node did owe it, that node reports the loss.
     """
-    if _reason_without_attempt(context, key) != WAITED_FOR_PEERS:
+    if reason_without_attempt(context, key) != WAITED_FOR_PEERS:
         return False
     return context.has_first_member_flushed(context.outbox.waiting[key].since_us)
 

@@ -193,7 +193,7 @@ def test_no_other_entry_is_taken_for_an_outage(node):
 def test_a_page_that_ended_in_line_gives_a_warning_unless_the_integration_is_failing(node, is_failing):
     if is_failing:
         node.begin_outage()
-    note_ended_in_line(node.log, KEY, node.attempts, node.tick())
+    note_ended_in_line(node.log, KEY, node.attempts, node.tick(), "it waited for its turn")
     assert (node.attempts.doubt is None) is is_failing
 
 

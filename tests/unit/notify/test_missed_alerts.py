@@ -160,6 +160,14 @@ def test_a_page_that_ends_in_line_is_lost_at_any_node(peer_wait_s):
         assert losses(node) == [f"{NEVER_ARRIVED}: {WAITED_FOR_TURN}"]
 
 
+def test_a_page_that_was_owed_before_a_restart_is_not_said_to_have_waited_in_line():
+    with OneIntegration("pagerduty") as node:
+        node.nflog.unannounced.keep(node.key, hashes(A), None)
+        node.flush(ended(A, 0), until_s=5)
+        (loss,) = losses(node)
+        assert loss.endswith("the node no longer knows why it waited")
+
+
 @pytest.mark.parametrize(
     ("mute", "has_fallback", "is_owed"),
     [
