@@ -108,6 +108,8 @@ class Dispatcher:
         """Finds the groups of alerts for which that takes long."""
         self._thread = SearchThread(clock)
         self._is_running = False
+        self._firing_at_halt: dict[Group, dict[int, bool]] = {}
+        """What the groups that await alerts have last seen; see :meth:`Group.catch_up`."""
         self.loaded = asyncio.Event()
         """Set once the alerts that were stored before have their groups."""
 
@@ -288,7 +290,8 @@ class Dispatcher:
         for group in self._groups:
             if (predecessor := predecessors.get(group.identity)) is not None:
                 group.succeed(predecessor, at_once=is_rerouted)
-                await group.catch_up(predecessor.rows)
+                if (was_firing := old._firing_at_halt.pop(predecessor, None)) is not None:
+                    await group.catch_up(was_firing)
             await self._clock.pause()
         await in_steps(emptying(predecessors), self._clock.pause)
 
@@ -319,6 +322,14 @@ class Dispatcher:
             for _, group in latest:
                 group.cut_off()
             await asyncio.wait([task for task, _ in latest])
+        if is_reload:
+            await self._note_firing()
+
+    async def _note_firing(self) -> None:
+        for group in self._groups:
+            if group.rows.on_alert is not None:
+                self._firing_at_halt[group] = group.firing_by_row()
+            await self._clock.pause()
 
     async def stop(self) -> None:
         """Halt, and release the alerts."""
@@ -331,6 +342,7 @@ class Dispatcher:
         leaving = self._groups.clear()
         self.loaded.set()  # A request that waits for these groups finds those of the next dispatcher.
         for group in groups:
+            self._firing_at_halt.pop(group, None)
             await group.let_go()
             await self._clock.pause()
         for steps in (leaving, *map(emptying, self._cancelled)):

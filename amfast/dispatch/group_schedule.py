@@ -10,7 +10,7 @@ ends (``daemon/brief_mutes.py``). All reach ``GroupTimer.ask_for``, which keeps 
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final, Protocol
 
@@ -220,20 +220,28 @@ class GroupSchedule:
         elif self.escalation.in_gap and alert_hash(alert.labels) in self.escalation.in_gap:
             self._move_flushes_to(waited_us)
 
-    async def catch_up(self, old_rows: GroupRows) -> None:
-        """At a reload, look at the alerts that may have come before the group knew which ones it awaits."""
+    def firing_by_row(self) -> dict[int, bool]:
+        """Whether each alert of the group fires now."""
+        now_ns = self._shared.context.clock.now_ns()
+        return {alert.row: alert.ends_at_ns > now_ns for alert in self.rows.stored()}
+
+    async def catch_up(self, was_firing: Mapping[int, bool]) -> None:
+        """At a reload, look at the alerts that have begun to fire since the predecessor's :meth:`firing_by_row`.
+
+        They have come before this group knew which ones it awaits.
+        """
         clock = self._shared.context.clock
-        now_us = clock.monotonic_us()
-        if self.rows.on_alert is None or self.due_us is None or self.due_us <= now_us:
+        if self.due_us is None or self.due_us <= clock.monotonic_us():
             return
-        flushed_ns = clock.now_ns() - (now_us - (self.flushed_us or now_us)) * 1000
-        has_nothing_fired = self._awaited in (Awaited.NEW_LIFE, Awaited.SUCCESSOR)
-        known_rows = {alert.row for alert in old_rows.stored()}
         for alerts in batches(self.rows.stored()):
+            now_ns = clock.now_ns()
             for alert in alerts:
-                has_joined = alert.row not in known_rows
-                if has_joined or has_nothing_fired or alert.starts_at_ns > flushed_ns:
-                    self._on_alert(alert, has_joined)
+                if not was_firing.get(alert.row):
+                    self._on_alert(alert, alert.row not in was_firing)
+                elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
+                    # The predecessor's timer for this blip does nothing any more.
+                    left_ns = max(alert.starts_at_ns + self.pager.group_wait_ns - now_ns, 0)
+                    clock.call_later(left_ns / 1e9, partial(self._flush_if_still_firing, alert))
             await clock.pause()
 
     def _is_awaited(self, alert: StoredAlert, *, has_joined: bool) -> bool:

@@ -75,7 +75,8 @@ def next_page_s(monkeypatch, beside: list[str], **alerts_by_step) -> int:
 
 
 @pytest.mark.parametrize("step", STEPS)
-@pytest.mark.parametrize(("beside", "starts_s"), [([], 100), ([], 0), (["steady"], 100)])
+@pytest.mark.parametrize("beside", [[], ["steady"]])
+@pytest.mark.parametrize("starts_s", [0, 100])
 @pytest.mark.parametrize("does_group_grow", [False, True])
 def test_an_alert_that_ended_unsent_is_paged_soon_when_it_fires_again(
     step, beside, starts_s, does_group_grow, monkeypatch

@@ -111,6 +111,23 @@ def test_a_lead_with_a_long_interval_is_called_on_time_for_the_next_outage_only(
         assert paged_s(nodes, "lead", 270) == expected
 
 
+def test_a_reload_does_not_call_the_lead_for_an_alert_that_was_left_to_the_next_interval():
+    with outage(ends_s=300) as nodes:
+        fire(nodes, "b", 250)
+        nodes.until(320)
+        nodes.reload()
+        assert paged_s(nodes, "lead", 400) == [145]
+
+
+def test_a_blip_is_paged_out_of_turn_although_a_reload_comes_within_its_group_wait():
+    with outage() as nodes:
+        for span_s in ((60, 80), (110, 130), (160, 180)):
+            fire(nodes, "x", *span_s)
+        nodes.until(162)
+        nodes.reload()
+        assert [second for second in paged_s(nodes, "pager", 199) if second % 50] == [165]
+
+
 def test_an_escalated_alert_that_flaps_does_not_call_the_lead_out_of_turn():
     with outage("50s", ends_s=147) as nodes:
         fire(nodes, "young", 146)
