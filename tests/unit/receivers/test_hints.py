@@ -20,6 +20,9 @@ from amfast.model.suspects import RequestSuspect
 from amfast.receivers import hints
 from amfast.receivers.factory import build
 from amfast.receivers.mail.pool import SmtpPool
+from amfast.receivers.requests import Request
+from amfast.receivers.sender import Messenger
+from amfast.receivers.texts import Texts
 from tests.support.alerts import alert
 from tests.support.every_kind import entry
 from tests.support.http import GivenHttp, at_once, notify
@@ -143,3 +146,33 @@ def test_a_robot_gets_a_hint_unless_it_gives_its_own(kind: str) -> None:
         (integration,) = build(receiver, GivenHttp([answer]), SmtpPool(), renderer(), at_once)
         with pytest.raises(NotifyError, match=f"{re.escape(end)}$"):
             notify(integration, alert(alertname="X"))
+
+
+FAILING_TEMPLATE = "{{ index .Alerts 7 }}"
+
+
+@pytest.mark.parametrize(
+    ("kind", "keys", "key", "end"),
+    [
+        ("webhook", "url: 'http://h.invalid'", "payload", "out of range: 7"),
+        ("rocketchat", "token: s3cret, token_id: my-id", "channel", "(see channel, and who may post there)"),
+    ],
+)
+def test_a_failing_template_that_no_default_replaces_names_its_key(
+    kind: str, keys: str, key: str, end: str
+) -> None:
+    error = error_of(kind, Answer(200, b"", {}), f"{keys}, {key}: '{FAILING_TEMPLATE}'")
+    assert error.startswith(f"{key}: ")
+    assert error.endswith(end)
+
+
+@pytest.mark.parametrize("render", [Texts.text, Texts.html])
+def test_a_failing_template_of_a_kind_without_fallback_points_to_check_config(render) -> None:
+    class WithoutFallback(Messenger):
+        def request(self, texts: Texts) -> Request:
+            return Request("http://h.invalid", render(texts, FAILING_TEMPLATE).encode())
+
+    config = BLOCKS["webhook"]()
+    integration = hints.Hinted(WithoutFallback(config, 0, GivenHttp(), renderer(), at_once), config)
+    with pytest.raises(NotifyError, match=r"\(amfast-tool check-config names the key and the line\)$"):
+        notify(integration, alert(alertname="X"))
