@@ -448,11 +448,16 @@ def test_an_error_is_printable_and_of_bounded_length() -> None:
     assert lines[-1] == "am.yml: and 950 more"
 
 
-def test_a_bomb_of_aliases_is_refused() -> None:
+@pytest.mark.timeout(30)
+def test_a_bomb_of_aliases_is_refused_without_being_expanded(monkeypatch: pytest.MonkeyPatch) -> None:
     bomb = ["a0: &a0 [x, x, x, x, x, x, x, x, x, x]"]
     bomb += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 12)]
     (line,) = errors("\n".join(bomb))
-    assert "aliases counted" in line
+    assert line.endswith("more than 1000000 values, aliases counted")
+    # Counting to this limit value by value would take hours.
+    monkeypatch.setattr(compose, "NODES_MAX", 10**12)
+    (line,) = errors("\n".join(bomb))
+    assert line.endswith(f"more than {10**12} values, aliases counted")
 
 
 @pytest.mark.parametrize("opening", ["[", "{a: ", "- ", "? "])

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from amfast.template.errors import TemplateError
-from amfast.template.html import escape
+from amfast.template.html import escape, tags, texts, walk
 from amfast.template.parser import parse
 from amfast.template.templates import Templates
 from tests.support.html_values import VALUES, plain
@@ -165,12 +165,46 @@ CALLING_TWO = (
         CALLING_THEMSELVES,
     ],
 )
-def test_entangled_templates_are_escaped_within_the_limit_of_work(bomb):
+def test_entangled_templates_are_escaped_with_little_work(bomb, monkeypatch):
+    """Walking each of 14 nested loops twice would take over 16,000 steps, which the real limit allows."""
+    monkeypatch.setattr(walk, "WORK_MAX", 12_000)
     assert escaping_error(bomb) == ""
 
 
+@pytest.mark.timeout(60)
 def test_templates_that_exceed_the_limit_of_work_are_refused():
+    """Without the limit, the walk would follow trillions of calls."""
     assert "too entangled to be escaped" in escaping_error(CALLING_TWO)
+
+
+class RationedText(str):  # noqa: SLOT000 - it keeps a count
+    """A text that fails the test once ten times its length has been copied or searched for an end tag."""
+
+    characters_read = 0
+
+    def charge(self, characters):
+        self.characters_read += characters
+        if self.characters_read > 10 * len(self):
+            pytest.fail("the text is read over and over")
+
+    def __getitem__(self, span):
+        piece = super().__getitem__(span)
+        self.charge(len(piece))
+        return piece
+
+
+@pytest.fixture
+def rationed_reading(monkeypatch):
+    """Count what is read, because copying and searching are too fast for a timeout to notice quadratic work."""
+    find_end_tag = tags.find_end_tag
+
+    def charged_search(element, source, start, end):
+        position = find_end_tag(element, source, start, end)
+        source.charge(position - start)
+        return position
+
+    monkeypatch.setattr(tags, "find_end_tag", charged_search)
+    monkeypatch.setattr(walk, "rewritten", lambda context, text: texts.rewritten(context, RationedText(text)))
 
 
 @pytest.mark.timeout(60)
@@ -188,6 +222,7 @@ def test_templates_that_exceed_the_limit_of_work_are_refused():
         "{{if .T}}{{else}}{{end}}\n" * 3_000,
     ],
 )
+@pytest.mark.usefixtures("rationed_reading")
 def test_very_long_texts_are_escaped(text):
     assert escaping_error(text) == ""
 
@@ -196,16 +231,18 @@ def test_very_long_texts_are_escaped(text):
 @pytest.mark.parametrize(
     ("start", "piece"), [("<script>", "</scrip"), ("<style>", "a{b:url( "), ("", "<!--")]
 )
+@pytest.mark.usefixtures("rationed_reading")
 def test_very_long_texts_that_stay_open_are_refused(start, piece):
     assert "ends in a non-text context" in escaping_error(start + piece * 30_000)
 
 
-@pytest.mark.timeout(60)
+@pytest.mark.timeout(20)
 @pytest.mark.parametrize("context", ESCAPERS["contexts"])
 @pytest.mark.parametrize("piece", ["<", "\\", "\\3", "-", " ", "a,", "x ", "&", "%", "<a b='", "é", "\udcff"])
 def test_very_long_values_are_rendered(context, piece):
+    """A pattern that starts over at each character would need 80 billion steps, far beyond the timeout."""
     template = ESCAPERS["contexts"][context]["template"]
-    assert not rendered(template, piece * (100_000 // len(piece)) + "!").startswith("error: ")
+    assert not rendered(template, piece * (400_000 // len(piece)) + "!").startswith("error: ")
 
 
 # Whatever the values are.

@@ -153,8 +153,17 @@ def test_millions_of_labels_or_alerts_are_refused_before_they_take_memory() -> N
     assert "holds more than 250000 alerts" in refusal("[" + ",".join(["{}"] * 250_001) + "]").message
 
 
+@pytest.mark.timeout(30)
 def test_a_number_of_any_length_is_passed_over() -> None:
-    assert parse('[{"labels":{"a":"b"},"x":' + "9" * 1_000_000 + "}]").alerts
+    """Computing the value of so many digits would take many minutes."""
+    assert parse('[{"labels":{"a":"b"},"x":' + "9" * 20_000_000 + "}]").alerts
+
+
+@pytest.mark.parametrize("neighbour", [b'"a"', rb'"\u0061"'])
+@pytest.mark.parametrize("digits", [1, 1_000_000])
+def test_the_value_of_a_number_is_never_computed(digits: int, neighbour: bytes) -> None:
+    """That would take quadratic time. A body with an escape has a decoder of its own."""
+    assert json_in.first_value(b"[%b,%b]" % (b"9" * digits, neighbour)) == [0, "a"]
 
 
 @pytest.mark.parametrize(
@@ -393,7 +402,7 @@ def test_no_target_and_no_uri_breaks_anything(raw: bytes) -> None:
     Params(text)
 
 
-@pytest.mark.timeout(60)
+@pytest.mark.timeout(30)
 @pytest.mark.parametrize(
     ("start", "piece", "is_uri"),
     [
@@ -407,7 +416,8 @@ def test_no_target_and_no_uri_breaks_anything(raw: bytes) -> None:
     ],
 )
 def test_the_checks_of_texts_get_through_very_long_ones(start: str, piece: str, is_uri: bool) -> None:
-    text = start + piece * 200_000
+    """A pattern that starts over at each character would need 500 billion steps, far beyond the timeout."""
+    text = start + piece * (1_000_000 // len(piece))
     assert is_request_uri(text) == is_uri
     assert not is_uuid(text)
     assert not accepts_json(text)
