@@ -192,7 +192,7 @@ class Group(GroupSchedule):
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
         is_same_age = old._shared.pipeline.min_age_ns == self._shared.pipeline.min_age_ns
-        is_unchanged = is_same_age and not at_once and len(old.rows) == len(self.rows)
+        is_unchanged = is_same_age and not at_once
         self.timer.succeed(old.timer, due_us, keeps_asked=is_unchanged)
 
     def resume(self, due_us: int, *, may_have_ended: bool = False) -> None:

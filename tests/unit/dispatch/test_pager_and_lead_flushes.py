@@ -119,6 +119,14 @@ def test_a_reload_does_not_call_the_lead_for_an_alert_that_was_left_to_the_next_
         assert paged_s(nodes, "lead", 400) == [145]
 
 
+def test_a_reload_does_not_call_the_lead_early_because_the_group_has_lately_lost_an_alert():
+    with outage("50s") as nodes:
+        fire(nodes, "over", 46, 60)
+        nodes.until(210)
+        nodes.reload()
+        assert [second for second in paged_s(nodes, "lead", 260) if second > 200] == [250]
+
+
 def test_a_blip_is_paged_out_of_turn_although_a_reload_comes_within_its_group_wait():
     with outage() as nodes:
         for span_s in ((60, 80), (110, 130), (160, 180)):
