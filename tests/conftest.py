@@ -4,6 +4,7 @@ No test depends on how long something takes, as the machine may be busy.
 """
 
 import gc
+import logging
 from collections.abc import Generator
 from dataclasses import replace
 from pathlib import Path
@@ -48,6 +49,16 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(
         key=lambda item: (item.path != longest, item.path.is_relative_to(unit) and item.path not in slow)
     )
+
+
+@pytest.fixture(autouse=True)
+def log_levels_are_restored():
+    """A command that a test runs in this process sets them, which would hide log lines from later tests."""
+    levels = {logger: logger.level for logger in (logging.getLogger(), logging.getLogger("amfast"))}
+    yield
+    for logger, level in levels.items():
+        if logger.level != level:
+            logger.setLevel(level)
 
 
 @pytest.fixture

@@ -60,7 +60,7 @@ def test_a_node_that_leaves_for_good_waits_just_until_its_peer_has_its_last_repe
 
 
 def test_a_node_waits_for_its_only_peer_until_the_settle_timeout_and_then_names_it(world, caplog):
-    caplog.set_level(logging.INFO)
+    caplog.set_level(logging.INFO, "amfast")
     start(world, 1)
     world.nodes[1].app.peer.requests.handle(KIND, nonsense)
     start(world, 0)
@@ -71,7 +71,7 @@ def test_a_node_waits_for_its_only_peer_until_the_settle_timeout_and_then_names_
 
 
 def test_each_peer_that_shares_is_logged_once_and_one_that_does_not_causes_no_warning(world, flags, caplog):
-    caplog.set_level(logging.INFO)
+    caplog.set_level(logging.INFO, "amfast")
     flags[2] = {"cluster_share_alerts": False}
     start(world)
     named = [line.attrs["peer"] for line in caplog.records if line.msg == "Sharing alerts with a peer"]
