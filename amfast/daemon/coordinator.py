@@ -344,6 +344,9 @@ class Coordinator:
         This runs in a thread, as there may be mebibytes of matchers.
         """
         root = build_routes(config.route)
+        if self._in_force is not None and self._in_force.config.inhibit_rules == config.inhibit_rules:
+            # It remembers the inhibitions that have ended, which do not count towards an escalation.
+            return root, RouteCache(root), self._in_force.inhibitor
         inhibitor = Inhibitor(
             config.inhibit_rules, self._parts.clock, StoredAlert.report_again, self._late_inhibitions.add
         )
@@ -427,7 +430,7 @@ class Coordinator:
         while self._leaving:
             await self._leaving[-1].let_go()
             self._leaving.pop()
-        if previous is not None and previous is not new:
+        if previous is not None and previous.inhibitor is not new.inhibitor:
             await in_steps(previous.inhibitor.let_go(), parts.clock.pause)
         await dispatcher.record_all()
         if timers:

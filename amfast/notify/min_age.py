@@ -40,7 +40,7 @@ class MinAge(Stage):
     _context: DeliveryContext
     _min_age_ns: int
     _built_ns: int
-    """The start or the last reload. The node has forgotten the inhibitions that ended before it."""
+    """The start or the last reload. The node may have forgotten the inhibitions that ended before it."""
 
     def in_pipeline(self, context: DeliveryContext, min_age_ns: int) -> Stage | None:
         if not min_age_ns:
@@ -288,8 +288,8 @@ class MinAge(Stage):
                 reading = saved.get(alerts.hashes[position])
                 if reading is None or reading.at_ns < began_ns:
                     reading = Reading(began_ns)
-                elif reading.is_muted:
-                    # The last flush would have noted an earlier end of the mute.
+                elif reading.is_muted and alerts.starts_ns(position, 1)[0] <= flushed_ns:
+                    # The last flush had the alert, and would have noted an earlier end of the mute.
                     reading = Reading(max(reading.at_ns, flushed_ns), reading.age_ns, is_muted=True)
                 earlier[position] = reading
             await self._context.clock.pause()

@@ -23,6 +23,7 @@ route:
 receivers:
 - {name: pager, webhook_configs: [{url: "http://pager/"}]}
 - {name: lead, webhook_configs: [{url: "http://lead/"}]}
+inhibit_rules: [{source_matchers: [host=switch], target_matchers: [host=a]}]
 """
 
 
@@ -125,6 +126,24 @@ def test_a_reload_does_not_call_the_lead_early_because_the_group_has_lately_lost
         nodes.until(210)
         nodes.reload()
         assert [second for second in paged_s(nodes, "lead", 260) if second > 200] == [250]
+
+
+@pytest.mark.parametrize("inhibited_s", [(46, 66), (60, 80)], ids=["at a flush", "between flushes"])
+def test_an_inhibition_that_has_ended_before_a_reload_puts_the_lead_off_by_its_length(inhibited_s):
+    with outage("50s") as nodes:
+        fire(nodes, "switch", *inhibited_s)
+        nodes.until(90)
+        nodes.reload()
+        assert paged_s(nodes, "lead", 199) == [165]
+
+
+def test_a_silence_that_ends_while_its_alert_is_out_of_the_group_puts_the_lead_off_by_its_length():
+    with outage("50s", ends_s=70) as nodes:
+        nodes.until(48)
+        nodes.silence("host=a", for_s=60)
+        fire(nodes, "b", 90, 170)
+        fire(nodes, "a", 160)
+        assert paged_s(nodes, "lead", 240) == [205]
 
 
 def test_a_blip_is_paged_out_of_turn_although_a_reload_comes_within_its_group_wait():
