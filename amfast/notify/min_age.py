@@ -215,8 +215,8 @@ class MinAge(Stage):
         key = key_of_readings(flush.group_key, flush.receiver)
         saved = ages.read_readings(nflog, key)
         alerts = background.alerts
-        earlier = await self._earlier_readings(flush, background, saved)
         known_since_ns = max(self._built_ns, now_ns - _SILENCES_KNOWN_NS)
+        earlier = await self._earlier_readings(flush, background, saved, known_since_ns)
         since_ns = min((reading.at_ns for reading in earlier.values()), default=now_ns)
         since_ns = min(since_ns, known_since_ns) if saved else since_ns
         muters = self._muters
@@ -272,7 +272,7 @@ class MinAge(Stage):
         return over
 
     async def _earlier_readings(
-        self, flush: Flush, background: Background, saved: Mapping[int, Reading]
+        self, flush: Flush, background: Background, saved: Mapping[int, Reading], known_since_ns: int
     ) -> dict[int, Reading]:
         """By the position of each alert that has yet to escalate, what was known of its age before this flush."""
         alerts = background.alerts
@@ -288,9 +288,12 @@ class MinAge(Stage):
                 reading = saved.get(alerts.hashes[position])
                 if reading is None or reading.at_ns < began_ns:
                     reading = Reading(began_ns)
-                elif reading.is_muted and alerts.starts_ns(position, 1)[0] <= flushed_ns:
-                    # The last flush had the alert, and would have noted an earlier end of the mute.
-                    reading = Reading(max(reading.at_ns, flushed_ns), reading.age_ns, is_muted=True)
+                elif reading.is_muted:
+                    # A flush that had the alert would have noted an earlier end of the mute. That is also the best
+                    # guess if the node may have forgotten a mute since the reading.
+                    was_flushed = alerts.starts_ns(position, 1)[0] <= flushed_ns
+                    if was_flushed or reading.at_ns <= known_since_ns:
+                        reading = Reading(max(reading.at_ns, flushed_ns), reading.age_ns, is_muted=True)
                 earlier[position] = reading
             await self._context.clock.pause()
         return earlier

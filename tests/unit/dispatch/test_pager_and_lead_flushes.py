@@ -146,6 +146,18 @@ def test_a_silence_that_ends_while_its_alert_is_out_of_the_group_puts_the_lead_o
         assert paged_s(nodes, "lead", 240) == [205]
 
 
+def test_an_inhibition_that_new_rules_have_forgotten_does_not_age_an_alert_that_fires_again():
+    with outage("50s", ends_s=255) as nodes:
+        fire(nodes, "switch", 45, 280)
+        nodes.silence("host=a", for_s=10)
+        nodes.until(210)
+        nodes.config = nodes.config.replace("inhibit_rules: [", "inhibit_rules: [{source_matchers: [x=y]}, ")
+        nodes.reload()
+        fire(nodes, "a", 260)
+        nodes.until(399)
+        assert next(second for second, firing, _ in got(nodes, "lead") if second >= 300 and firing) == 380
+
+
 def test_a_blip_is_paged_out_of_turn_although_a_reload_comes_within_its_group_wait():
     with outage() as nodes:
         for span_s in ((60, 80), (110, 130), (160, 180)):
