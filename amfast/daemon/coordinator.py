@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -33,6 +33,7 @@ from amfast.model.metric import Family, single
 from amfast.model.notification import WITH_ONE_INCIDENT, Notification
 from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
+from amfast.mute.in_force import may_end_mutes
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.attempts import TrackedIntegration, carried_over, note_changes
@@ -333,6 +334,9 @@ class Coordinator:
         enforce_access()
         if old is not None and old.config.hash_of_both != config.hash_of_both:
             await self.follow_moves(began_ns)
+            may_have_news = may_end_mutes(old.config, config) or _has_new_integrations(old.config, config)
+            if may_have_news and self._parts.queries.dispatcher is not None:
+                await self._parts.queries.dispatcher.flush_all()
         self._warn(new, findings)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
@@ -700,3 +704,15 @@ def _render_labels(
         data = yield from seen.data_in_steps(notification, route_labels_rendered=False)
         labels, failed = templates.route_labels(data)
     return labels, [f"{name}: {brief(error)}" for name, error in failed.items()]
+
+
+def _has_new_integrations(old: Config, new: Config) -> bool:
+    """Whether a receiver of both configurations has more integrations of some kind in the new one."""
+    old_kinds, new_kinds = (
+        {
+            receiver.name: Counter(integration.kind for integration in receiver.integrations)
+            for receiver in config.receivers
+        }
+        for config in (old, new)
+    )
+    return any(new_kinds[name] - old_kinds[name] for name in old_kinds.keys() & new_kinds.keys())

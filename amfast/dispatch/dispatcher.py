@@ -295,6 +295,13 @@ class Dispatcher:
             await self._clock.pause()
         await in_steps(emptying(predecessors), self._clock.pause)
 
+    async def flush_all(self) -> None:
+        """Flush the groups out of turn, except for those that are being flushed or wait for their first flush."""
+        for group in self._groups:
+            if group.flushed_us is not None and not group.is_flushing:
+                group.flush_by(self._clock.monotonic_us())
+            await self._clock.pause()
+
     async def halt(self, *, is_reload: bool = False, end_waits: Callable[[], None] = lambda: None) -> None:
         """Flush no more. Attempts get a moment to be answered; then their flushes are cut off, to be made again.
 
