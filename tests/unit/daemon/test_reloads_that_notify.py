@@ -38,3 +38,20 @@ def test_what_a_reload_makes_due_does_not_wait_for_group_interval(old, new, aler
             nodes.pass_s(wait_s)
             (sent,) = nodes.notified[1:]
             assert alertname in sent.group
+
+
+def test_a_group_that_has_not_been_flushed_since_a_restart_is_flushed_at_the_reload_too():
+    with Nodes(CONFIG, 1) as nodes:
+        alerts = {"alertname": "Switch"}, {"alertname": "Host"}
+        nodes.post(*alerts)
+        nodes.pass_s(10)
+        nodes.loop.at(nodes.loop.now_us, nodes.nodes[0].stop, lambda: None)
+        nodes.pass_s(3)
+        nodes.start(0)
+        nodes.post(*alerts)
+        nodes.pass_s(30)
+        assert len(nodes.notified) == 1
+        nodes.config = CONFIG.replace("alertname=Host", "alertname=Other")
+        nodes.reload()
+        nodes.pass_s(2)
+        assert "Host" in nodes.notified[-1].group
