@@ -484,7 +484,12 @@ def test_a_route_to_a_receiver_that_is_not_there_is_no_configuration() -> None:
     run_virtual(main)
 
 
-def test_whatever_is_null_in_a_configuration_that_is_taken_the_node_takes_alerts_with_it() -> None:
+def test_whatever_is_null_in_a_configuration_that_is_taken_the_node_takes_alerts_with_it(monkeypatch) -> None:
+    async def take_mail(*_arguments) -> dict:
+        """Some of the reloads notify, and the mail server that these configurations name does not exist."""
+        return {}
+
+    monkeypatch.setattr(SmtpPool, "send", take_mail)
     texts = {place: text for text, (_, place) in with_nulls().items()}
 
     async def main(clock: VirtualClock) -> None:
