@@ -152,7 +152,9 @@ class App:
         self._server = self._web.server(self._answer, self._permission_of, rng)
         self._installation = self._build_installation(environment)
         self._missed = MissedNews(self._nflog)
-        saved = parts.saved_alerts(self._store, self._nflog, self.timers, self.sharing, self._missed, clock)
+        saved = parts.saved_alerts(
+            self._store, self._nflog, self.timers, self._timers_hash, self.sharing, self._missed, clock
+        )
         self._folder = parts.data_folder(
             options, clock, environment, self._nflog, self._silences, saved, history_store
         )
@@ -239,7 +241,7 @@ class App:
         )
         self.health = self._build_health(self._coordinator)
         self._site = self._build_site(self._coordinator, url)
-        await self._coordinator.apply(config, restored.timers)
+        await self._coordinator.start(config, restored.timers, restored.config_hash)
         await self._answers.note_restored()
         await self._follow_failures(self._coordinator)
         self.health.serve()
@@ -334,7 +336,7 @@ class App:
                 restored = from_files
             self._is_up = True
         self._coordinator = coordinator = Coordinator(adapt(self._coordinator_parts(url, restored)))
-        await coordinator.apply(config, restored.timers)
+        await coordinator.start(config, restored.timers, restored.config_hash)
         return coordinator, Watchers(
             coordinator, self._store, self._queries, None, self._clock, url, is_replay=True
         )
@@ -416,6 +418,9 @@ class App:
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns of its next flush."""
         return iter(()) if self._coordinator is None else self._coordinator.timers()
+
+    def _timers_hash(self) -> int:
+        return 0 if self._coordinator is None else self._coordinator.timers_hash
 
     def _check_silence(self, silence: Silence, old: Silence | None) -> None:
         if self._coordinator is not None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -17,6 +17,7 @@ from amfast.config.integration_digests import service_digest
 from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import Tracing as TracingConfig
 from amfast.config.types import Config, Receiver
+from amfast.daemon.config_changes import may_make_due
 from amfast.daemon.config_warnings import Findings, examine
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.flush import Flush
@@ -33,7 +34,6 @@ from amfast.model.metric import Family, single
 from amfast.model.notification import WITH_ONE_INCIDENT, Notification
 from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
-from amfast.mute.in_force import may_end_mutes
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.attempts import TrackedIntegration, carried_over, note_changes
@@ -130,6 +130,8 @@ class Coordinator:
         self._late_inhibitions = WorkQueue(parts.clock)
         """Finds out whether alerts with large labels inhibit others."""
         self._is_halted = False
+        self.timers_hash = 0
+        """The hash of the configuration that :meth:`timers` follow. It changes only at the end of a reload."""
         self._leaving: list[Dispatcher] = []
         """Halted dispatchers whose groups the present one has not taken over yet, the latest last."""
         self._succeeded = False
@@ -312,6 +314,15 @@ class Coordinator:
         if self._parts.queries.dispatcher is not None:
             await self._parts.queries.dispatcher.stop()
 
+    async def start(self, config: Config, timers: Mapping[GroupName, int], timers_hash: int) -> None:
+        """Put the first configuration in force, with what the last process saved: see :attr:`timers_hash`.
+
+        That process's configuration is not at hand to compare, so any change may have made a notification due.
+        """
+        await self.apply(config, timers)
+        if timers and timers_hash != config.hash_of_both and self._parts.queries.dispatcher is not None:
+            await self._parts.queries.dispatcher.flush_all()
+
     async def apply(self, config: Config, timers: Mapping[GroupName, int] | None = None) -> None:
         """Put a configuration in force. ``timers`` are the next flushes that the last process saved.
 
@@ -334,9 +345,9 @@ class Coordinator:
         enforce_access()
         if old is not None and old.config.hash_of_both != config.hash_of_both:
             await self.follow_moves(began_ns)
-            may_have_news = may_end_mutes(old.config, config) or _has_new_integrations(old.config, config)
-            if may_have_news and self._parts.queries.dispatcher is not None:
+            if may_make_due(old.config, config) and self._parts.queries.dispatcher is not None:
                 await self._parts.queries.dispatcher.flush_all()
+        self.timers_hash = config.hash_of_both
         self._warn(new, findings)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
@@ -704,15 +715,3 @@ def _render_labels(
         data = yield from seen.data_in_steps(notification, route_labels_rendered=False)
         labels, failed = templates.route_labels(data)
     return labels, [f"{name}: {brief(error)}" for name, error in failed.items()]
-
-
-def _has_new_integrations(old: Config, new: Config) -> bool:
-    """Whether a receiver of both configurations has more integrations of some kind in the new one."""
-    old_kinds, new_kinds = (
-        {
-            receiver.name: Counter(integration.kind for integration in receiver.integrations)
-            for receiver in config.receivers
-        }
-        for config in (old, new)
-    )
-    return any(new_kinds[name] - old_kinds[name] for name in old_kinds.keys() & new_kinds.keys())

@@ -143,11 +143,12 @@ def saved_alerts(
     store: AlertStore,
     nflog: NotificationLog,
     timers: Callable[[], Iterator[tuple[GroupName, int]]],
+    config_hash: Callable[[], int],
     sharing: Sharing | None,
     missed: MissedNews,
     clock: Clock,
 ) -> Contents:
-    """What the file of alerts holds. ``timers`` gives the next flushes of all groups."""
+    """What the file of alerts holds. ``timers`` gives the next flushes of all groups, under ``config_hash``."""
     contents = Contents(store.dump, store.restore, timers, nflog.pending_rows, nflog.restore_pending)
     contents = replace(
         contents,
@@ -157,6 +158,7 @@ def saved_alerts(
         limit=store.limit,
         take_limit=store.restore_limit,
         notified=lambda: missed.notified(store.table, clock.now_ns()),
+        config_hash=config_hash,
         doubted=missed.doubted_ns.items,
         latest_debt=lambda: nflog.unannounced.additions if nflog.unannounced else 0,
     )

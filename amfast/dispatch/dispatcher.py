@@ -298,12 +298,8 @@ class Dispatcher:
     async def flush_all(self) -> None:
         """Flush the groups out of turn, except for those that are being flushed or wait for their first flush."""
         for group in self._groups:
-            now_us = self._clock.monotonic_us()
-            # A group that a restart has restored does not know whether the last process has flushed it.
-            is_due_soon = (group.due_us or 0) <= now_us + group.pager.group_wait_ns // 1000
-            may_be_in_group_wait = group.flushed_us is None and is_due_soon
-            if not may_be_in_group_wait and not group.is_flushing:
-                group.flush_by(now_us)
+            if not group.is_flushing and not group.is_in_group_wait():
+                group.flush_by(self._clock.monotonic_us())
             await self._clock.pause()
 
     async def halt(self, *, is_reload: bool = False, end_waits: Callable[[], None] = lambda: None) -> None:

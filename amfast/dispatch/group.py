@@ -188,7 +188,7 @@ class Group(GroupSchedule):
         self._undelivered, self._fired = old._undelivered, old._fired
         awaited = Awaited.NONE if old._awaited is Awaited.EXTRA_FLUSH else old._awaited
         self._await(awaited)
-        if at_once and self.flushed_us is not None:
+        if at_once and not old.is_in_group_wait():
             due_us = min(due_us, self._shared.context.clock.monotonic_us())
         # The alerts have asked for flushes when they joined anew. Those would bring notifications forward.
         is_same_age = old._shared.pipeline.min_age_ns == self._shared.pipeline.min_age_ns
@@ -228,6 +228,15 @@ class Group(GroupSchedule):
             if self._shared.ended:
                 self._blips = self._shared.ended.pop(self.key, self._blips)
                 self._await(self._awaited)
+
+    def is_in_group_wait(self) -> bool:
+        """Whether the group waits for its first flush. After a restart, only its timer and its alerts can tell."""
+        clock = self._shared.context.clock
+        wait_ns = self.pager.group_wait_ns
+        if self.flushed_us is not None or (self.due_us or 0) > clock.monotonic_us() + wait_ns // 1000:
+            return False
+        waited_since_ns = clock.now_ns() - wait_ns
+        return all(alert.starts_at_ns > waited_since_ns for alert in self.rows.stored())
 
     def next_due_us(self) -> int | None:
         """When a successor has to flush. A flush that is under way, was cut off or has failed is made again."""

@@ -3,7 +3,8 @@
 The file has a header line, then frames. The first byte of a frame gives its kind: ``M`` has the time of writing, ``P``
 earlier downtimes, ``R`` some rows of the alert table, ``G`` the next flushes of some groups, ``O`` muted alerts whose
 resolved notifications are pending, ``S`` the times of some resolutions, ``K`` the limit per alertname, ``I`` some
-incidents, ``N`` alerts that were notified, ``D`` alerts against which the log has spoken. The empty ``E`` is the end.
+incidents, ``N`` alerts that were notified, ``D`` alerts against which the log has spoken, ``C`` the hash of the
+configuration. The empty ``E`` is the end.
 """
 
 from __future__ import annotations
@@ -84,6 +85,8 @@ class Contents:
     """This yields hashes of alerts, each with the time of an entry that speaks against it."""
     latest_debt: Callable[[], int] = int
     """This changes when a further alert has to wait for its first notification, and is 0 while none waits."""
+    config_hash: Callable[[], int] = int
+    """This returns the hash of the configuration under which the timers were set, or 0 if there is none."""
 
 
 @dataclass(slots=True)
@@ -96,6 +99,8 @@ class Restored:
     """No process was running between these wall times. Each downtime lasts from a write to the next start."""
     alerts: int = 0
     timers: dict[GroupName, int] = field(default_factory=dict)
+    config_hash: int = 0
+    """The timers were set under the configuration with this hash. It is 0 if the file does not say."""
     notified: dict[_StoredKey, list[int]] = field(default_factory=dict)
     doubted_ns: dict[int, int] = field(default_factory=dict)
     has_incidents: bool = False
@@ -199,7 +204,7 @@ class AlertsFile:
         elif not restored.saved_at_ns:
             raise ValueError("when it was written is lost")
         elif kind == b"K":
-            self._contents.take_limit(_limit_of(_read_json(body)))
+            self._contents.take_limit(_positive_of(_read_json(body), "limit"))
         elif kind == b"R":
             count, lost = self._contents.take_rows(body, restored.saved_at_ns)
             restored.alerts += count
@@ -213,11 +218,13 @@ class AlertsFile:
         elif kind == b"E":
             restored.is_complete = True
         else:
-            self._take_list(kind, body, restored)
+            self._take_json(kind, body, restored)
 
-    def _take_list(self, kind: bytes, body: bytes, restored: Restored) -> None:
+    def _take_json(self, kind: bytes, body: bytes, restored: Restored) -> None:
         if kind == b"P":
             restored.pauses += map(_pause_of, _read_list(body))
+        elif kind == b"C":
+            restored.config_hash = _positive_of(_read_json(body), "hash")
         elif kind == b"G":
             _take_timers(_read_list(body), restored.timers)
         elif kind == b"O":
@@ -345,6 +352,9 @@ class AlertsFile:
         yield from (b"R" + rows for rows in _slices(self._contents.rows))
         yield from (b"I" + records for records in _slices(self._contents.incidents))
         yield from (b"S" + records for records in _slices(self._contents.resolutions) if records)
+        # The hash comes before the timers, so that a reload in between does not give old timers a new hash.
+        if config_hash := self._contents.config_hash():
+            yield b"C" + json.dumps(config_hash).encode()
         # With an interval of centuries, a flush may be due after the last time that the format has.
         timers = (
             [key, values, min(due_ns, TIMES_END_NS - 1)] for (key, values), due_ns in self._contents.timers()
@@ -420,9 +430,9 @@ def _pause_of(row: object) -> tuple[int, int]:
     raise ValueError(f"{row!r:.40} is no pause")
 
 
-def _limit_of(value: object) -> int:
+def _positive_of(value: object, meaning: str) -> int:
     if not isinstance(value, int) or value < 1:
-        raise ValueError(f"{value!r:.40} is no limit")
+        raise ValueError(f"{value!r:.40} is no {meaning}")
     return value
 
 
