@@ -260,7 +260,7 @@ class Delivery(IntegrationLedger):
                 note_unsent_ends(nflog, entry, flush, firing)
             return None
         if not restored.allows(reason, alerts):
-            if reminded and self.context.clock.now_ns() < restored.doubted_until_ns:
+            if self.context.clock.now_ns() < restored.doubted_until_ns:
                 # The page is due, and lacks only the first report of its alerts since the start.
                 flush.group.flush_by(self.context.clock.monotonic_us() + LOOK_AGAIN_US)
             return None

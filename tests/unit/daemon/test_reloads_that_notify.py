@@ -173,3 +173,23 @@ def test_an_alert_that_a_reload_moves_into_an_existing_group_is_sent_at_once(is_
         nodes.reload()
         nodes.pass_s(2)
         assert len(nodes.notified) == 3
+
+
+@pytest.mark.parametrize("is_sent_again", [True, False])
+@pytest.mark.parametrize(
+    ("interval", "stop_s"), [("4h", 130), ("2m", 298)], ids=["by a shorter interval", "during the stop"]
+)
+def test_a_repeat_that_is_due_at_a_start_waits_only_for_the_sender(interval, stop_s, is_sent_again):
+    config = CONFIG.replace("group_wait: 1s", "group_wait: 1s\n  repeat_interval: INTERVAL")
+    with Nodes(config.replace("INTERVAL", interval), 1) as nodes:
+        for began_s in (0, stop_s / 2):
+            nodes.post({"alertname": "Switch"}, ends_in_s=240, began_s=began_s)
+            nodes.pass_s(stop_s / 2)
+        nodes.config = config.replace("INTERVAL", "2m")
+        nodes.restart(0)
+        nodes.pass_s(30)
+        assert len(nodes.notified) == 1
+        if is_sent_again:
+            nodes.post({"alertname": "Switch"}, ends_in_s=240, began_s=stop_s + 31)
+        nodes.pass_s(11)
+        assert len(nodes.notified) == 1 + is_sent_again

@@ -94,10 +94,8 @@ def test_after_a_long_stop_an_alert_counts_by_its_own_end_and_not_by_the_time_th
     assert set(alerts.hashes) == hashes("b")
 
 
-@pytest.mark.parametrize(("released", "looks_again"), [("", False), ("a", True)])
-def test_a_repeat_waits_for_prometheus_and_only_a_reminder_has_the_group_look_again_soon(
-    released, looks_again
-):
+@pytest.mark.parametrize("released", ["", "a"])
+def test_a_repeat_or_a_reminder_waits_for_prometheus_and_has_the_group_look_again_soon(released):
     with team_with(restored=down((20, 30))) as team:
         team.deliver("a")
         team.pass_s(20)
@@ -105,7 +103,7 @@ def test_a_repeat_waits_for_prometheus_and_only_a_reminder_has_the_group_look_ag
         alerts = from_disk(alert(i="a", starts=-60, ends=250)).snapshot(flush.now_ns).alerts()
         team.run(team.first.deliver(flush, alerts, flush.group.renew, 0))
         assert team.pager.messages == ["a"]
-        assert (flush.group.flush_by_us is not None) == looks_again
+        assert flush.group.flush_by_us is not None
 
 
 def test_a_stop_saves_which_lasting_alerts_were_notified():
