@@ -43,6 +43,8 @@ class DiskChecker:
         """For each node, the alerts that its next process must know."""
         self._timers: dict[int, dict[GroupName, int]] = {}
         """For each node that was stopped in order, when its groups were due."""
+        self._config_texts: dict[int, tuple[str, str]] = {}
+        """For each such node, the configuration that it had."""
         world.end_watchers.append(self.on_end)
         world.loss_watchers.append(self.on_loss)
         world.stopped_watchers.append(self.on_stopped)
@@ -85,6 +87,7 @@ class DiskChecker:
         """Expect all alerts and these group timers of the next process, after an orderly stop."""
         self._alerts[node.index] = set(self._firing[node.index])
         self._timers[node.index] = timers
+        self._config_texts[node.index] = node.config_texts
 
     def on_loss(self, node: ContractNode, loss: Loss) -> None:
         """Check what a new process would read from a disk after a crash."""
@@ -134,7 +137,12 @@ class DiskChecker:
         runs_us = self._world.now_us - node.started_us
         ready_ns = now_ns + round(promises.start_delay_s * 10**9) - runs_us * 1000
         longest_ns = now_ns + round(max(promises.group_wait_s, promises.group_interval_s) * 10**9)
+        has_other_config = node.config_texts != self._config_texts.get(node.index)
         for name, due_ns in before.items():
+            # Another configuration adds a flush. The group then names the regular time before, so its phase stays.
+            earlier_s = (due_ns - timers.get(name, 0)) / 10**9
+            if has_other_config and abs(earlier_s - promises.group_interval_s) <= _CLOSE_S:
+                continue
             # Groups that were due while no process ran are flushed at once. A clock that was set makes no group wait
             # longer.
             is_comparable = now_ns < due_ns < longest_ns and name in timers

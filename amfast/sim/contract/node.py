@@ -64,6 +64,8 @@ class ContractNode:
         self.lives = 0
         self.started_us = 0
         """When the process began."""
+        self.config_texts = ("", "")
+        """The two files of the configuration, as this machine has last read them."""
         self._context = context
         self._port = port
         self._apps: list[App] = []
@@ -160,8 +162,8 @@ class ContractNode:
         _extra_path: str | Path,
         _expand_env: bool,
     ) -> Config:
-        context = self._context
-        return loads(context.config(), str(path), mode, template_problem, extra=context.extra())
+        text, extra = self.config_texts = self._context.config(), self._context.extra()
+        return loads(text, str(path), mode, template_problem, extra=extra)
 
     def clients(self, process: VirtualProcess) -> tuple[Http, MailClient | None]:
         """Return the clients through which a process reaches receivers."""

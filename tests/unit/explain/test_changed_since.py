@@ -190,6 +190,8 @@ def test_an_inhibition_is_not_said_to_have_outlasted_a_reload_that_may_have_remo
 ) -> None:
     nodes.post(PAGE, {"alertname": "RackDown"})
     nodes.pass_s(400)
+    # Without a silence, the reload would notify the alert, and there would be no doubt.
+    nodes.silence("instance=a", for_s=3600)
     nodes.config = CONFIG.replace("alertname=RackDown", "alertname=Other")
     nodes.reload()
     nodes.pass_s(100)

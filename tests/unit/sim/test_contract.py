@@ -349,6 +349,11 @@ def test_timers_that_begin_anew_after_a_restart_are_noticed(monkeypatch):
     assert "has moved the timer of" in found("upgrades", 102)
 
 
+def test_a_flush_after_a_restart_with_the_same_configuration_is_noticed(monkeypatch):
+    monkeypatch.setattr("amfast.daemon.app.App._timers_hash", lambda _app: 0)
+    assert "has moved the timer of" in found("upgrades", 102)
+
+
 def test_alerts_that_are_not_shared_behind_a_balancer_are_noticed(monkeypatch):
     monkeypatch.setattr(Policy, "objection", lambda _policy, _fields: "it is broken")
     assert ", which is wrong since" in found("balancer", 101, nodes=2)
