@@ -211,8 +211,14 @@ class RepeatedNotifications:
             resolutions = resolutions & fired
         has_new_resolution = not resolutions <= last.resolved
         is_repeat_due = notification.time_us - last.time_us >= repeat_us
+        has_new_incident = any(
+            rule.fingerprint in notification.firing and rule.returned_s * MILLION > last.time_us
+            for sender in self._world.senders
+            for rule in sender.rules
+        )
         return (
             has_new_firing
+            or has_new_incident
             or resolves_group
             or has_new_resolution
             or is_repeat_due

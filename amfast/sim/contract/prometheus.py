@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from math import floor
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
+from amfast.model.incident import QUIET_S
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import Time, format_nano
 from amfast.sim.clock import MILLION
@@ -32,6 +33,8 @@ class Rule:
     has_fired: bool = False
     sent_s: float = -1e9
     fired_s: float = 0.0
+    returned_s: float = 0.0
+    """At this time the alert last fired again after so long a pause that a new incident began."""
 
     def __post_init__(self) -> None:
         self.fingerprint = f"{label_fingerprint(make_labels(self.labels)):016x}"
@@ -62,6 +65,8 @@ class Prometheus:
         for rule in self.rules:
             holds = rule.holds(now_s)
             if holds != rule.fires:
+                if holds and rule.has_fired and round(now_s - rule.changed_s) >= QUIET_S:
+                    rule.returned_s = now_s
                 rule.fires = holds
                 rule.changed_s = now_s
                 rule.has_fired = True
