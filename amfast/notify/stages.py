@@ -2,6 +2,9 @@
 
 The daemon, explain, replay and the simulator all run :data:`STAGES`. A new stage is a class here and an entry there.
 Alertmanager's stages are in docs/development/alertmanager/notify.md, Pipeline.
+
+For a receiver without integrations, such as ``null``, the alerts have labels but no hashes or other texts. Only
+``annotate`` is left out then, so the other methods of a stage have to mind ``Alerts.has_texts``.
 """
 
 from __future__ import annotations
@@ -88,9 +91,10 @@ class _IntervalStage(Stage):
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         muting = self._muting(flush, flush.now_ns)
-        if muting and flush.first_now_ns and not self._muting(flush, flush.first_now_ns):
+        may_stop_page = muting and alerts.has_texts
+        if may_stop_page and flush.first_now_ns and not self._muting(flush, flush.first_now_ns):
             return alerts.without(_begun_after(alerts, flush.first_now_ns))
-        if muting and (awaited := flush.awaited) is not None and not flush.has_twin_on_duty:
+        if may_stop_page and (awaited := flush.awaited) is not None and not flush.has_twin_on_duty:
             quiet = self._muters.intervals.muted_spans(flush.shifts, awaited.since_ns, flush.now_ns)
             quiet_since_ns = quiet[0].since_ns if quiet else flush.now_ns
             later = _begun_after(alerts, quiet_since_ns)
@@ -247,7 +251,7 @@ class AwaitInhibitors(Stage):
         return flush._replace(maybe_inhibited=held)
 
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
-        if self._cold_start is None or not self._cold_start.may_concern(alerts):
+        if self._cold_start is None or not alerts.has_texts or not self._cold_start.may_concern(alerts):
             return True
         return not self._muters.inhibitions.may_mute(alerts)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import logging
 from collections.abc import Callable, Coroutine, Mapping
 from pathlib import Path
 from random import Random
@@ -19,6 +20,7 @@ from amfast.sim.contract.receiver import ReceivedNotification, SimReceiver
 from amfast.sim.digest import Digest
 from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
+from amfast.virtual.defects import Defects
 from amfast.virtual.loop import START_NS, VirtualLoop, WallClock
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.api_calls import get
@@ -56,6 +58,7 @@ class Nodes:
         network = self._network = SimNetwork(self.loop, 1, LinkQuality())
         self.receivers = {name: self._receiver(name) for name in receivers.split()}
         self._failures: list[str] = []
+        self._defects = Defects()
         context = ContractContext(
             self.loop,
             Promises(nodes, **{"settle_timeout_s": 10.0, "peer_timeout_s": 15.0, **promises}),
@@ -115,6 +118,7 @@ class Nodes:
         return receiver
 
     def __enter__(self) -> Self:
+        logging.getLogger("amfast").addHandler(self._defects)
         for node in self.nodes:
             self.loop.at(self.loop.now_us, node.start)
         self.pass_s(SETTLED_S)
@@ -128,7 +132,10 @@ class Nodes:
         failures = self.loop.failures()
         self.loop.close()
         asyncio.set_event_loop(None)
+        logging.getLogger("amfast").removeHandler(self._defects)
         assert failures == []
+        # A flush only logs an unexpected exception, which no test would notice.
+        assert [line for line in self._defects.lines if "Flush failed" in line] == []
 
     @property
     def now_s(self) -> float:
