@@ -347,7 +347,8 @@ class ContractWorld:
         """End all processes and close the event loop."""
         for node in self.nodes:
             node.crash()
-        self.loop.call_soon(self.loop.stop)
+        # A cancelled task may start another while it unwinds, so one turn of the loop is not enough.
+        self.loop.after(1, self.loop.stop)
         self.loop.run_forever()
         self.loop.close()
         for node in self.nodes:
