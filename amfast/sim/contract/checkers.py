@@ -211,14 +211,22 @@ class RepeatedNotifications:
             resolutions = resolutions & fired
         has_new_resolution = not resolutions <= last.resolved
         is_repeat_due = notification.time_us - last.time_us >= repeat_us
+        rules = [rule for sender in self._world.senders for rule in sender.rules]
         has_new_incident = any(
             rule.fingerprint in notification.firing and rule.returned_s * MILLION > last.time_us
-            for sender in self._world.senders
-            for rule in sender.rules
+            for rule in rules
+        )
+        # An alert that ends while its first notification waits is sent as resolved (``notify/missed.py``).
+        has_unheard_firing = any(
+            rule.fingerprint in notification.resolved
+            and not rule.fires
+            and rule.fired_s * MILLION > last.time_us
+            for rule in rules
         )
         return (
             has_new_firing
             or has_new_incident
+            or has_unheard_firing
             or resolves_group
             or has_new_resolution
             or is_repeat_due

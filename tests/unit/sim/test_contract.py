@@ -35,6 +35,7 @@ pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
 ONCE_FAILED = {
+    "the only message of an alert that ended in a peer wait was taken for a copy": ("partitions", 1, None),
     "a new incident was taken for a copy, as a silence had hidden the last end": ("blackouts", 87003, None),
     "entries that had replaced one of a fast clock seemed to have crossed": ("balancer", 40680, None),
     "a copy expired before the resolution came, and its end lay ahead on a slow clock": (
