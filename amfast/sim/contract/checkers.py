@@ -217,9 +217,12 @@ class RepeatedNotifications:
             for rule in rules
         )
         # An alert that ends while its first notification waits is sent as resolved (``notify/missed.py``).
+        # One that was shorter than group_wait has had no notification to wait for.
+        shortest_s = self._world.promises.group_wait_s - self._world.promises.transit_s
         has_unheard_firing = any(
             rule.fingerprint in notification.resolved
             and not rule.fires
+            and rule.changed_s - rule.fired_s >= shortest_s
             and rule.fired_s * MILLION > last.time_us
             for rule in rules
         )
