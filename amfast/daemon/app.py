@@ -48,6 +48,7 @@ from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
 from amfast.daemon.retest import Retests
 from amfast.daemon.web_access import WebAccess
+from amfast.dispatch.group import Group
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
 from amfast.matching.matcher import Matcher
@@ -414,6 +415,11 @@ class App:
             delay=Span(started_ns, started_ns + int(self._options.dispatch_start_delay_s * NS)),
         )
         return await explainer.answer(explainer_parts, matchers, limit, at_ns)
+
+    def groups(self) -> Iterator[Group]:
+        """The aggregation groups under the present configuration."""
+        dispatcher = self._queries.dispatcher
+        return iter(()) if dispatcher is None else dispatcher.groups()
 
     def timers(self) -> Iterator[tuple[GroupName, int]]:
         """The name of each group, and the wall time in ns of its next flush."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
+from amfast.model.group_name import GroupName
 from amfast.notify.nflog import COLLISION_NS
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
@@ -147,10 +148,17 @@ class RepeatedNotifications:
         """This is the latest time that a clock has shown while it was ahead."""
         self._unconfirmed_us: dict[str, int] = {}
         """When each receiver last accepted a notification without confirming it."""
+        self._flushes_us: dict[tuple[int, GroupName], int | None] = {}
+        """For each node and group, when its last flush began, by the node's monotonic clock."""
+        self._flushed_firing_us: dict[tuple[str, str], int] = {}
+        """For each group key and fingerprint, when a flush of any node last found the alert firing."""
         world.notification_watchers.append(self.on_notification)
 
     def poll(self) -> None:
-        """Note which receivers do not confirm, whether any node runs, and how far a clock is ahead."""
+        """Note which receivers do not confirm, which nodes run and flush, and how far a clock is ahead."""
+        for node in self._world.nodes:
+            if node.serving:
+                self._note_flushes(node)
         if (ahead_ns := max(node.wall.wrong_ns for node in self._world.nodes)) > COLLISION_NS:
             self._ahead_us = max(self._ahead_us, self._world.now_us + ahead_ns // 1000)
         if not any(node.serving for node in self._world.nodes):
@@ -159,6 +167,17 @@ class RepeatedNotifications:
             late = receiver.mode == "late" and receiver.late_s >= self._world.promises.answer_s
             if late or receiver.mode in UNCONFIRMED:
                 self._unconfirmed_us[receiver.name] = self._world.now_us
+
+    def _note_flushes(self, node: ContractNode) -> None:
+        for group in node.app.groups():
+            key = node.index, group.identity
+            if group.flushed_us in (None, self._flushes_us.get(key)):
+                continue
+            self._flushes_us[key] = group.flushed_us
+            earliest_flush_ns = node.now_ns() - _POLLED_S * 10**9
+            for alert in group.rows.stored():
+                if alert.ends_at_ns > earliest_flush_ns:
+                    self._flushed_firing_us[group.key, f"{alert.fingerprint:016x}"] = self._world.now_us
 
     def on_notification(self, notification: ReceivedNotification) -> None:
         """Count a notification as a new reason or as a duplicate, and check the number of duplicates."""
@@ -217,13 +236,15 @@ class RepeatedNotifications:
             for rule in rules
         )
         # An alert that ends while its first notification waits is sent as resolved (``notify/missed.py``).
-        # One that was shorter than group_wait has had no notification to wait for.
+        # It has had none to wait for if it was shorter than group_wait, or fell between the flushes of all nodes.
         shortest_s = self._world.promises.group_wait_s - self._world.promises.transit_s
         has_unheard_firing = any(
             rule.fingerprint in notification.resolved
             and not rule.fires
             and rule.changed_s - rule.fired_s >= shortest_s
             and rule.fired_s * MILLION > last.time_us
+            and self._flushed_firing_us.get((notification.group, rule.fingerprint), 0)
+            > rule.fired_s * MILLION
             for rule in rules
         )
         return (

@@ -24,6 +24,7 @@ from amfast.sim.clock import MILLION
 from amfast.sim.contract.balancer import Balancer
 from amfast.sim.contract.checkers import RepeatedNotifications
 from amfast.sim.contract.faults import FAULTS, NAMES
+from amfast.sim.contract.prometheus import Prometheus, Rule
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.receiver import ReceivedNotification
 from amfast.sim.contract.run import run
@@ -240,6 +241,23 @@ def test_an_alert_on_which_colliding_nodes_contradicted_each_other_may_be_notifi
         )
     world.close()
     assert found.count == violations
+
+
+def test_a_second_resolution_is_a_copy_if_no_flush_found_the_alert_firing_in_between():
+    world, violations = ContractWorld(Promises(3), 1), Violations()
+    for index in range(3):
+        world.troubles.end("node", index)
+    blip = Rule({"alertname": "Blip"}, lambda _time_s: False, fired_s=2100, changed_s=2200)
+    world.senders.append(Prometheus(0, (blip,), evaluation_s=15, resend_s=60, wrong_s=0, send=None))
+    copies = RepeatedNotifications(world, violations, 0.0)
+    world.receivers["page"].logged |= {1, 2}
+    resolved = frozenset({blip.fingerprint})
+    for number, at_s in enumerate((2000, 2300), 1):
+        copies.on_notification(
+            ReceivedNotification(number, at_s * MILLION, 0, "page", "{}:{}", frozenset(), resolved, "any")
+        )
+    world.close()
+    assert violations.count == 1
 
 
 def test_a_calm_cluster_notifies_nothing_twice():
