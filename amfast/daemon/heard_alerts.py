@@ -40,6 +40,7 @@ class HeardAlerts:
         by_hash = {alert_hash(labels): labels for labels in alerts}
         heard: dict[str, set[int]] = defaultdict(set)
         owed: dict[str, set[int]] = defaultdict(set)
+        deliverable: set[int] = set()
         starts = {}
         for hashed, labels in by_hash.items():
             alert = self._incidents.alert(label_fingerprint(labels))
@@ -52,11 +53,14 @@ class HeardAlerts:
             heard[receiver].update(
                 pipeline.told_of(group_key, receiver, {hashed: starts[hashed] for hashed in hashes})
             )
-            if pipeline.deliveries and not pipeline.min_age_ns:
-                owed[receiver].update(hashes)
+            if pipeline.deliveries:
+                deliverable.update(hashes)
+                if not pipeline.min_age_ns:
+                    owed[receiver].update(hashes)
         notified = set[int]().union(*heard.values())
+        cancelled = deliverable - notified
         return CancelledNotifications(
-            [labels for hashed, labels in by_hash.items() if hashed not in notified],
+            [labels for hashed, labels in by_hash.items() if hashed in cancelled],
             sorted(receiver for receiver, hashes in owed.items() if (hashes & notified) - heard[receiver]),
         )
 

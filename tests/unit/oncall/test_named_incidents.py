@@ -555,6 +555,13 @@ receivers: [{name: nobody}, {name: page, webhook_configs: &to [{url: "http://pag
         assert ack(nodes)[0]["notNotified"] == {"alerts": 0, "examples": [], "receivers": ["chat"]}
 
 
+def test_the_answer_warns_of_no_cancelled_page_for_an_alert_that_is_routed_to_nobody() -> None:
+    with Nodes("route: {receiver: nobody}\nreceivers: [{name: nobody}]") as nodes:
+        nodes.post(DB1)
+        nodes.pass_s(60)
+        assert ack(nodes)[0]["notNotified"] == {"alerts": 0, "examples": [], "receivers": []}
+
+
 def test_the_answer_says_whose_acknowledgement_it_replaces() -> None:
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1)
