@@ -108,7 +108,7 @@ class PeerTable:
         ]
 
     def joined(self, name: str, address: str) -> bool:
-        """Record that a member joined, and return whether it had been gone."""
+        """Record that a member joined, and return whether it is back after a leave or a death."""
         self.joined_total += 1
         former = self.failed.pop(address, None)
         former_name = "" if former is None else former.name
@@ -129,7 +129,7 @@ class PeerTable:
             )
             if (replaced := next(vacant, None)) is not None:
                 replaced.is_replaced = True
-        return bool(former or moved)
+        return bool(former_name or moved)
 
     def reached(self, address: str) -> None:
         """Record that an initial peer has answered. It may advertise another address than the configured one."""

@@ -16,10 +16,19 @@ def test_initial_peers_count_as_failed_until_they_join():
     table = PeerTable()
     table.expect([A, B, "name.example:1", "[::1]:2"], B, 5)
     assert list(table.failed) == [A, "[::1]:2"]
-    assert table.joined("a", A)
-    assert not table.joined("b", B)
+    table.joined("a", A)
+    table.joined("b", B)
     assert list(table.failed) == ["[::1]:2"]
     assert (table.joined_total, table.left_total) == (2, 0)
+
+
+def test_only_a_peer_that_was_a_member_before_counts_as_rejoined():
+    table = PeerTable()
+    table.expect([A], B, 5)
+    assert not table.joined("a", A)
+    assert not table.joined("b", B)
+    table.left("a", A, 6)
+    assert table.joined("a", A)
 
 
 def test_a_peer_that_left_is_failed_from_then_on():
