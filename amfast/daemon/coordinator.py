@@ -449,7 +449,7 @@ class Coordinator:
             await in_steps(previous.inhibitor.let_go(), parts.clock.pause)
         await dispatcher.record_all()
         if timers:
-            dispatcher.resume(timers, may_have_ended=parts.context.restored.has_missed_repeats)
+            dispatcher.resume(timers)
         parts.context.outbox.on_flushing_again()
         await dispatcher.run()
 

@@ -269,13 +269,13 @@ class Dispatcher:
             if (due_us := group.saved_due_us()) is not None:
                 yield group.identity, shift_ns + due_us * 1000
 
-    def resume(self, timers: Mapping[GroupName, int], *, may_have_ended: bool = False) -> None:
+    def resume(self, timers: Mapping[GroupName, int]) -> None:
         """Give groups that have no timer yet the flush times that :meth:`timers` gave before a restart."""
         shift_ns = self._clock.now_ns() - self._clock.monotonic_us() * 1000
         for group in self._groups:
             due_ns = timers.get(group.identity)
             if due_ns is not None:
-                group.resume((due_ns - shift_ns) // 1000, may_have_ended=may_have_ended)
+                group.resume((due_ns - shift_ns) // 1000)
 
     async def succeed(self, old: Dispatcher) -> None:
         """Before :meth:`run`: have the groups go on where those of a halted dispatcher stopped.

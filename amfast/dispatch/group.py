@@ -195,10 +195,10 @@ class Group(GroupSchedule):
         is_unchanged = is_same_age and not at_once
         self.timer.succeed(old.timer, due_us, keeps_asked=is_unchanged)
 
-    def resume(self, due_us: int, *, may_have_ended: bool = False) -> None:
+    def resume(self, due_us: int) -> None:
         """Before the start: flush at a time that the last process saved, but wait no longer than the route allows.
 
-        If the saved alerts ``may_have_ended`` during the stop, a new one waits only for ``group_wait``.
+        The first alert that then joins the group waits only for ``group_wait``: see ``Awaited.ANY``.
         """
         clock = self._shared.context.clock
         flushed_ns = clock.now_ns() + (due_us - self._shared.interval_us - clock.monotonic_us()) * 1000
@@ -206,7 +206,7 @@ class Group(GroupSchedule):
             # Nothing has fired at the last flush of the last process, or since.
             self._await(Awaited.NEW_LIFE)
         elif not self._shared.pipeline.min_age_ns:
-            self._await(Awaited.ANY if may_have_ended else Awaited.NONE_YET)
+            self._await(Awaited.ANY)
         if self._shared.pipeline.never_arrived(self.key):
             # A mute may have ended the last flush, and only a flush has the node watch for the end of that mute.
             due_us -= self._shared.interval_us
@@ -337,10 +337,8 @@ class Group(GroupSchedule):
         is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_extra(due_us)
         only_for = self._fired if is_extra else NO_HASHES
         self.timer.forget_asked()
-        awaited = Awaited.NONE
-        if is_early:
-            awaited = STILL_AWAITED.get(self._awaited, Awaited.NONE)
-        self._await(awaited)
+        if not (is_early and self._awaited in STILL_AWAITED):
+            self._await(Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
         self.rows.has_flushed = True
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)

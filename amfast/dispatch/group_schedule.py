@@ -206,6 +206,9 @@ class GroupSchedule:
             self._await(Awaited.NONE)
             if self.due_us is not None:
                 self.timer.set_phase(waited_us)
+        elif awaited is Awaited.ANY:
+            self._await(Awaited.MISSED)
+            self.timer.ask_for(waited_us)
         elif self._is_awaited(alert, has_joined=has_joined):
             is_only_reason = awaited in (Awaited.RELAPSE, Awaited.SUCCESSOR) and not self.timer.is_asked_for
             self._await(Awaited.EXTRA_FLUSH if is_only_reason else Awaited.NONE)
@@ -251,7 +254,7 @@ class GroupSchedule:
             return has_joined and alert.starts_at_ns < flushed_ns
         if self._awaited is Awaited.RELAPSE:
             return not has_joined and alert_hash(alert.labels) in self._fired
-        return self._awaited in (Awaited.ANY, Awaited.SUCCESSOR)
+        return self._awaited is Awaited.SUCCESSOR
 
     # Blips
 

@@ -44,21 +44,14 @@ class Awaited(Enum):
     EXTRA_FLUSH = auto()
     """The relapse or successor has come, or a mute has ended. The flush is only for the integrations that lack it."""
     ANY = auto()
-    """The saved alerts may have ended during a stop. Alertmanager would have no group then, so any alert is awaited."""
+    """The node has restarted. Alertmanager would have forgotten the group, so any alert is awaited."""
     NEW_LIFE = auto()
     """The group would have ended, but still has resolutions to deliver. The next alert gives it a new phase."""
-    NONE_YET = auto()
-    """The group was resumed after a restart, and has not flushed since."""
     MISSED = auto()
-    """Its first flush since may have lacked an alert that was lost with the last process, or posted during the stop."""
+    """This follows ``ANY``. The last flush may have lacked an older alert that was lost, or posted during the stop."""
 
 
-STILL_AWAITED: Final = {
-    Awaited.ANY: Awaited.ANY,
-    Awaited.SUCCESSOR: Awaited.SUCCESSOR,
-    Awaited.NONE_YET: Awaited.MISSED,
-    Awaited.MISSED: Awaited.MISSED,
-}
+STILL_AWAITED: Final = Awaited.ANY, Awaited.SUCCESSOR, Awaited.MISSED
 """What a group awaits after its first flush, or one out of turn. After a start, no sender has reported by then."""
 
 

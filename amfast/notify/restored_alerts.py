@@ -44,7 +44,6 @@ from amfast.runtime.slices import batches
 
 WATCH_S = 900.0
 """Peers may notify for this long after the start of a resolution that they received before it."""
-_RESEND_NS = 60 * NS
 _SHORT_LIVED_NS = 200 * NS
 """Prometheus gives an alert four minutes at least. One with less than this is somebody else's, and cannot wait."""
 
@@ -179,11 +178,6 @@ class RestoredAlerts:
         if self.downtimes:
             unsaved_ns = min(started_ns, self.downtimes[-1][0] + quiet_ns)
         return max(notified_ns + quiet_ns, unsaved_ns) < starts_ns < began_ns
-
-    @property
-    def has_missed_repeats(self) -> bool:
-        """Whether the last stop was so long that Prometheus has sent something meanwhile, perhaps a resolution."""
-        return bool(self.downtimes) and self.downtimes[-1][1] - self.downtimes[-1][0] >= _RESEND_NS
 
     def allows(self, reason: str, alerts: Alerts) -> bool:
         """Whether to notify. A notification is not repeated if all its alerts still wait for their senders."""

@@ -100,6 +100,23 @@ def test_a_restart_with_the_same_files_brings_no_notification_forward(is_reloade
         assert len(nodes.notified) == 2
 
 
+@pytest.mark.parametrize("order", [[0], [0, 1, 2], [2, 1, 0]], ids=str)
+def test_the_first_alert_that_joins_a_group_after_a_short_restart_waits_only_for_group_wait(order):
+    with Nodes(CONFIG, len(order)) as nodes:
+        nodes.post({"alertname": "Switch"})
+        nodes.pass_s(50)
+        for index in order:
+            nodes.restart(index)
+            nodes.pass_s(20)
+        nodes.post({"alertname": "Switch"}, {"alertname": "Switch", "port": "2"})
+        for wait_s in (2, 50):
+            nodes.pass_s(wait_s)
+            assert len(nodes.notified) == 2
+        nodes.post({"alertname": "Switch", "port": "3"})
+        nodes.pass_s(50)
+        assert len(nodes.notified) == 2
+
+
 def test_a_restart_with_other_files_keeps_the_group_wait_of_young_alerts_only():
     config = CONFIG.replace("group_wait: 1s", "group_wait: 5m")
     with Nodes(config, 1) as nodes:

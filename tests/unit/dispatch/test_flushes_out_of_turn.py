@@ -39,7 +39,7 @@ class Scene:
         self.flushes = []
         self._next_end = None
 
-    def start(self, first_alert=None, *, saved_due_s=None, may_have_ended=False, delay_s=0):
+    def start(self, first_alert=None, *, saved_due_s=None, delay_s=0):
         self.dispatcher = Dispatcher(
             build_routes(route("r")),
             {"r": self},
@@ -56,7 +56,7 @@ class Scene:
         post(self.store, first_alert or alert(i="a"))
         (self.group,) = self.dispatcher.groups()
         if saved_due_s is not None:
-            self.dispatcher.resume({self.group.identity: at(saved_due_s).ns}, may_have_ended=may_have_ended)
+            self.dispatcher.resume({self.group.identity: at(saved_due_s).ns})
         self.run(self.dispatcher.run())
 
     async def __call__(self, flush, alerts):
@@ -193,7 +193,9 @@ def test_a_flush_remembers_when_it_began_however_often_it_takes_its_alerts_anew(
         assert (flush.first_now_ns, flush.now_ns) == (at(30).ns, at(time_s).ns)
 
 
-@pytest.mark.parametrize(("ends_s", "expected"), [(None, [200, 500]), (-50, [200, 500]), (-150, [80, 380])])
+@pytest.mark.parametrize(
+    ("ends_s", "expected"), [(None, [80, 200, 500]), (-50, [80, 200, 500]), (-150, [80, 380])]
+)
 def test_a_restored_group_begins_anew_only_if_nothing_fired_at_its_last_flush(scene, ends_s, expected):
     scene.start(alert(i="a", starts=-1000, ends=ends_s), saved_due_s=200)
     scene.fire("b", 50)
@@ -207,15 +209,15 @@ def test_a_restored_group_whose_page_has_reached_nobody_flushes_at_once_and_keep
 
 
 @pytest.mark.parametrize("fires_s", [50, 160])
-def test_a_new_alert_waits_only_for_group_wait_if_the_restored_ones_may_have_ended(scene, fires_s):
-    scene.start(saved_due_s=200, may_have_ended=True)
+def test_a_new_alert_waits_only_for_group_wait_after_a_restart(scene, fires_s):
+    scene.start(saved_due_s=200)
     scene.fire("b", fires_s)
     assert scene.flushed_until(300) == [fires_s + 30, 200]
 
 
 @pytest.mark.parametrize(
     ("began_s", "posted_s", "expected"),
-    [(5, 50, [10, 20, 80, 310]), (50, 50, [10, 20, 310]), (5, 350, [10, 20, 310])],
+    [(5, 50, [10, 20, 80, 310]), (50, 50, [10, 20, 80, 310]), (5, 350, [10, 20, 310])],
     ids=["missed", "new", "after a whole interval"],
 )
 def test_an_alert_that_the_first_flushes_after_a_restart_have_missed_waits_only_for_group_wait(
@@ -225,6 +227,14 @@ def test_an_alert_that_the_first_flushes_after_a_restart_have_missed_waits_only_
     scene.until(11)
     scene.group.flush_by(scene.clock.us_at(20))
     scene.fire("b", posted_s, began_s)
+    assert scene.flushed_until(600) == expected
+
+
+@pytest.mark.parametrize(("began_s", "expected"), [(5, [10, 50, 100, 310]), (70, [10, 50, 310])])
+def test_after_a_restart_a_new_alert_does_not_use_up_the_flush_of_a_missed_one(scene, began_s, expected):
+    scene.start(saved_due_s=10)
+    scene.fire("b", 20)
+    scene.fire("c", 70, began_s)
     assert scene.flushed_until(600) == expected
 
 

@@ -116,7 +116,7 @@ def test_a_quiet_node_forgets_on_time_and_keeps_the_labels_of_what_fires(tmp_pat
 
     async def second(node: Node) -> None:
         post(node.app.store, alert(ends=9 * HOUR_S, alertname="Old", instance="b"))
-        await node.clock.sleep(700)
+        await node.clock.sleep(620)
         assert [(one["event"], instances(one)) for one in await node.entries()] == [("notified", ["a", "b"])]
 
     run_node(first, tmp_path, "--history.retention=10m")

@@ -64,11 +64,6 @@ def test_an_incident_is_new_only_if_its_alert_cannot_have_fired_all_along(saved_
     )
 
 
-@pytest.mark.parametrize(("downtimes_s", "expected"), [([], False), ([(0, 10)], False), ([(0, 90)], True)])
-def test_only_a_stop_of_a_minute_has_missed_repeats_of_prometheus(downtimes_s, expected):
-    assert down(*downtimes_s).has_missed_repeats == expected
-
-
 @pytest.mark.parametrize(("received_s", "trusted"), [(90, "bc"), (110, "abc")])
 def test_a_saved_resolution_yields_to_a_later_page_unless_it_is_younger_than_the_file(received_s, trusted):
     group = from_disk(

@@ -1,4 +1,4 @@
-"""A restart while only resolutions wait changes nothing about when the next outage pages."""
+"""A restart while only resolutions wait does not put off the page of the next outage."""
 
 import pytest
 
@@ -7,9 +7,10 @@ from tests.unit.notify.test_min_age import A, B, got
 from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
 
 
-@pytest.mark.parametrize("is_restarted", [False, True])
 @pytest.mark.parametrize(
-    ("next_outage_s", "paged_s"), [(100, 360), (400, 430)], ids=["before the group's flush", "after it"]
+    ("next_outage_s", "is_restarted", "paged_s"),
+    [(100, False, 360), (100, True, 130), (400, False, 430), (400, True, 430)],
+    ids=["before the group's flush", "before it, restarted", "after it", "after it, restarted"],
 )
 def test_a_group_that_only_waits_for_the_end_of_a_silence_pages_as_a_new_one(
     next_outage_s, paged_s, is_restarted

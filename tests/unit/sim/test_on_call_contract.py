@@ -37,7 +37,7 @@ BROKEN = {
     "escalates .* before": (1, Reading, "advanced", _twice_the_age),
     "has not escalated": (1, Group, "flush_by", lambda *_: None),
     "of which the lead was not notified": (4, Pipeline, "_background", _all_notified),
-    "has not paged for": (1, delivery, "reminders", lambda _flush, _notified_ns: frozenset()),
+    "has not paged for": (11, delivery, "reminders", lambda _flush, _notified_ns: frozenset()),
     "has not ended": (8, incident_ends, "LINGER_S", 3000),
     "was ended while": (1, incident_ends.IncidentEnds, "_is_quiet", lambda *_: True),
     "has not made the successor": (1, series.Series, "_continue", lambda *_: None),
