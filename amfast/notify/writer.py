@@ -42,9 +42,11 @@ def is_later(entry: EntryFields, other: EntryFields) -> bool:
     """Whether an entry replaces another.
 
     Two nodes that replace the same entry of a fast clock choose the same stamp. Their true times decide then.
+    If those are equal too, their names do, so that all nodes keep the same entry.
     """
     if entry.timestamp_ns == other.timestamp_ns and entry.unknown and other.unknown:
-        return writer_of(entry).at_ns > writer_of(other).at_ns
+        writer, other_writer = writer_of(entry), writer_of(other)
+        return (writer.at_ns, writer.name) > (other_writer.at_ns, other_writer.name)
     return entry.timestamp_ns > other.timestamp_ns
 
 

@@ -422,3 +422,16 @@ def test_a_restart_keeps_an_unannounced_alert_unless_it_was_notified_after_the_s
         assert restarted.unannounced.of(KEY) == owed
 
     run_virtual(main)
+
+
+def test_nodes_that_write_an_entry_at_the_very_same_time_agree_on_one() -> None:
+    async def main(clock: VirtualClock) -> None:
+        first, second = build(clock), build(clock)
+        for name, log, firing in (("z", first, {2}), ("a", second, {3})):
+            log.sign_as(name)
+            log.record(KEY, firing, (), HOUR_NS)
+        assert (first.merge(second.marshal()), second.merge(first.marshal())) == (0, 1)
+        assert first.marshal() == second.marshal()
+        assert first.merge(second.marshal()) == 0
+
+    run_virtual(main)

@@ -184,6 +184,10 @@ ONCE_FAILED = {
         *("reloads", 210),
         Promises(9, 5, 120, 300, 3, maintenance_s=300),
     ),
+    "two nodes wrote the ages of a group at the very same time, and each kept its own entry": (
+        *("oncall", 7),
+        Promises(2, 5, 120, 3600, 3, 10, maintenance_s=300, answer_s=2, evaluation_s=15, min_age_s=100),
+    ),
 }
 """Faults, seed and settings of every run that ever had a violation, by what it was."""
 
