@@ -31,6 +31,7 @@ from amfast.model.own_alerts import HEARTBEAT_MISSING
 from amfast.model.pace import DestinationOf
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.notify.delivery import DeliveryTarget
+from amfast.oncall.windows import was_expired
 from amfast.receivers.only_changes import OnlyChanges
 from amfast.replay.checks import Checks
 from amfast.replay.past import AlertChange, Past, with_repeats
@@ -44,6 +45,8 @@ from amfast.virtual.disk import VirtualDisk, VirtualFiles
 from amfast.virtual.loop import START_NS, ProcessClock, VirtualLoop, VirtualProcess, WallClock
 
 T = TypeVar("T")
+_BEFORE_END_NS: Final = NS // 1000
+"""A silence is expired this much before its end, as one that has run out can no longer be expired."""
 
 _OPTIONS: Final = Options(
     web_listen_address=(), web_external_url="http://alertmanager.invalid", cluster_listen_address=""
@@ -321,9 +324,23 @@ class DryNode:
         self._process.run(post, ())
 
     async def _take_silences(self, past: Past) -> None:
-        """This needs the event loop, as a large silence is read by a task."""
+        """Store each silence as if it had been written before it began, and expire it when somebody did.
+
+        To be expired is not the same as to run out: it ends a series, and can undo an acknowledgement.
+        This needs the event loop, as a large silence is read by a task.
+        """
+        silences = self.app.silences
         for silence in past.silences:
-            self.app.silences.merge(encode_silence(silence, silence.ends_at_ns + FAR_NS))
+            updated_ns = silence.starts_at_ns - 1
+            if was_expired(silence):
+                expiry_ns = silence.ends_at_ns - _BEFORE_END_NS
+                if expiry_ns > self.now_ns:
+                    self._loop.call_at(self._loop_us(expiry_ns) / 1e6, silences.expire, silence.id)
+                else:
+                    updated_ns = silence.ends_at_ns
+            silences.merge(
+                encode_silence(replace(silence, updated_at_ns=updated_ns), silence.ends_at_ns + FAR_NS)
+            )
 
     def reload(self, config: Config) -> None:
         """Put another configuration in force, as the daemon does."""

@@ -245,7 +245,7 @@ def _add_entries(timeline: _Timeline, entries: Sequence[Any]) -> None:
                 has_expired = alert.get("endedBy") == "expiry"
                 timeline.ended(at_ns, alert["labels"], _ns(alert["endsAt"]), has_expired=has_expired)
         elif entry["event"] == "silence":
-            _add_recorded_silence(timeline, entry["silence"])
+            _add_recorded_silence(timeline, {"updatedAt": entry["at"], **entry["silence"]})
 
 
 def _add_recorded_silence(timeline: _Timeline, silence: Any) -> None:  # noqa: ANN401 - JSON
@@ -272,8 +272,9 @@ def _spec(matcher: Any) -> tuple[int, str, str]:  # noqa: ANN401 - JSON
 
 
 def _add_silence(timeline: _Timeline, silence: Any, sets: tuple[tuple[MatcherSpec, ...], ...]) -> None:  # noqa: ANN401
-    """Keep the last version of a silence, as if it had been written before it began."""
+    """Keep the last version of a silence."""
     starts_ns, ends_ns = _ns(silence["startsAt"]), _ns(silence["endsAt"])
+    updated_ns = _ns(silence.get("updatedAt", silence["startsAt"]))
     # The node of the replay releases acknowledged alerts itself, each at its time.
     annotations = make_labels(
         pair for pair in (silence.get("annotations") or {}).items() if pair[0] != RELEASED
@@ -283,7 +284,7 @@ def _add_silence(timeline: _Timeline, silence: Any, sets: tuple[tuple[MatcherSpe
         sets,
         starts_ns,
         ends_ns,
-        starts_ns - 1,
+        updated_ns,
         silence["createdBy"],
         silence["comment"],
         annotations,

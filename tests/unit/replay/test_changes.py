@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -645,6 +646,34 @@ def test_a_series_goes_on_in_a_replay() -> None:
     series = silence('{alertname="A"}', 0, 3600, **{REPEAT: "daily 09:00-10:00 UTC", UNTIL: "2027-01-01"})
     found = replay(loads(CONFIG, ""), of_file(exported(series, change(86_460, "A"), until(91_000))))
     assert [(one.at_ns - BEGIN_NS) // NS for one in found] == [90_061]
+
+
+@pytest.mark.parametrize("begin_s", [0, 7200], ids=["during the replay", "before it"])
+def test_a_series_that_somebody_has_expired_does_not_go_on_in_a_replay(begin_s: int) -> None:
+    series = silence('{alertname="A"}', 0, 1800, **{REPEAT: "daily 09:00-10:00 UTC", UNTIL: "2027-01-01"})
+    entries = series | {"at": at(1800)}, change(86_460, "A"), until(87_000)
+    past = replace(of_file(exported(*entries)), begin_ns=BEGIN_NS + begin_s * NS)
+    sent = replay(loads(CONFIG, ""), past)
+    assert [(notification.at_ns - BEGIN_NS) // NS for notification in sent] == [86_461]
+
+
+@pytest.mark.parametrize("is_still_listed", [False, True])
+@pytest.mark.parametrize(("at_most", "unack_s", "pages"), [("1h", 2, 1), ("1h", 60, 2), ("10s", 20, 2)])
+def test_a_replay_pages_at_the_end_of_an_acknowledgement_unless_it_was_undone(
+    tmp_path: Path, at_most: str, unack_s: int, pages: int, is_still_listed: bool
+) -> None:
+    path = "/acknowledgements?filter=alertname=A"
+    with Nodes(CONFIG, receivers="team").with_histories(tmp_path) as nodes:
+        nodes.post({"alertname": "A"})
+        nodes.pass_s(10)
+        assert nodes.request("POST", path, {"createdBy": "ann", "atMost": at_most})[0] == 200
+        nodes.pass_s(unack_s)
+        nodes.request("DELETE", path)
+        nodes.pass_s(400)
+        assert len(nodes.notified) == pages
+        silences = nodes.get("silences") if is_still_listed else ()
+        past = of_node(nodes.get("history")["entries"], None, silences, START_NS, nodes.nodes[0].now_ns())
+    assert len(replay(loads(CONFIG, ""), past)) == pages
 
 
 def test_the_history_of_a_node_has_the_annotations_of_silences(tmp_path: Path) -> None:
