@@ -14,7 +14,7 @@ from typing import Final
 from weakref import WeakKeyDictionary
 
 from amfast._ext.alerts.grouping import GroupRows, Places
-from amfast._ext.alerts.snapshot import Snapshot
+from amfast._ext.alerts.snapshot import Snapshot, SnapshotAlerts
 from amfast.dispatch.blips import NO_BLIPS, EndedGroups
 from amfast.dispatch.flush import (
     MARGIN_US,
@@ -32,7 +32,6 @@ from amfast.dispatch.group_schedule import GroupSchedule
 from amfast.dispatch.group_state import (
     BEFORE_DELIVERING,
     NO_HASHES,
-    STILL_AWAITED,
     Awaited,
     GroupState,
     RunningFlush,
@@ -52,6 +51,8 @@ from amfast.runtime.slices import STEP_ITEMS, in_steps
 LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
 is repeated."""
+_ALL_REPORTED_US: Final = 150_000_000
+"""With its defaults, Prometheus has sent all its alerts to a node that has run for this long."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -333,11 +334,11 @@ class Group(GroupSchedule):
         context = self._shared.context
         self.state = GroupState.PREPARING
         self._flushes += 1
-        is_early = self._flushes == 1 or self.timer.was_asked_for(due_us)
+        keeps_awaiting = self._keeps_awaiting(due_us)
         is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_extra(due_us)
         only_for = self._fired if is_extra else NO_HASHES
         self.timer.forget_asked()
-        if not (is_early and self._awaited in STILL_AWAITED):
+        if not keeps_awaiting:
             self._await(Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()
         self.rows.has_flushed = True
@@ -348,6 +349,13 @@ class Group(GroupSchedule):
         running.task = asyncio.get_running_loop().create_task(self._run_flush(running, due_us))
         self._running += (running,)
         context.flushing[running.task] = self
+
+    def _keeps_awaiting(self, due_us: int) -> bool:
+        """Whether the flush that begins comes too early for the awaited alerts, which then stay awaited."""
+        is_early = self._flushes == 1 or self.timer.was_asked_for(due_us)
+        if self._awaited in (Awaited.ANY, Awaited.MISSED):
+            return is_early or due_us < self._shared.context.timing.not_before_us + _ALL_REPORTED_US
+        return is_early and self._awaited is Awaited.SUCCESSOR
 
     async def _flush(self, running: RunningFlush, due_us: int) -> None:
         """Take the alerts through the receiver's pipeline, and forget those whose resolution was notified."""
@@ -364,10 +372,8 @@ class Group(GroupSchedule):
         alerts = snapshot.alerts()
         if self._undelivered or running.only_for:
             flush = flush._replace(lingering=self._undelivered, only_for=running.only_for)
-        is_pager = self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns
-        if is_pager and (alerts.resolved or self._blips.found_ns):
-            self._blips = self._blips.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
-            self._await(self._awaited)
+        if self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns:
+            self._note_ended(running, alerts, now_ns)
         pending = await self._shared.pipeline(flush, alerts)
         if self.escalation is not NO_ESCALATION:
             watch_us = self.watch_after(context.clock.monotonic_us() + MARGIN_US, self.escalation)
@@ -379,6 +385,16 @@ class Group(GroupSchedule):
             if other_flush is not running:
                 other_flush.held += self.rows.stored()
         self._forget_resolved(flush, snapshot, pending)
+
+    def _note_ended(self, running: RunningFlush, alerts: SnapshotAlerts, now_ns: int) -> None:
+        """Watch for the return of the alerts that a flush finds resolved."""
+        if alerts.resolved or self._blips.found_ns:
+            self._blips = self._blips.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
+            self._await(self._awaited)
+        if running.number == 1 and not (alerts.firing or self._has_firing()):
+            # A reload or a repeated resolution makes a group of alerts that are long over. It ends with this flush,
+            # which lasts for the peer wait. An alert that fires meanwhile must not wait for a whole interval.
+            self._await_new_life(running.only_for)
 
     async def renew(self, flush: Flush, before: Alerts) -> tuple[Flush, Alerts]:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""

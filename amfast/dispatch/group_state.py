@@ -51,10 +51,6 @@ class Awaited(Enum):
     """This follows ``ANY``. The last flush may have lacked an older alert that was lost, or posted during the stop."""
 
 
-STILL_AWAITED: Final = Awaited.ANY, Awaited.SUCCESSOR, Awaited.MISSED
-"""What a group awaits after its first flush, or one out of turn. After a start, no sender has reported by then."""
-
-
 @dataclass(slots=True, eq=False)
 class RunningFlush:
     """A flush that is under way. It is also the timer of its deadline."""

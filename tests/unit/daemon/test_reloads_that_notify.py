@@ -210,3 +210,25 @@ def test_a_repeat_that_is_due_at_a_start_waits_only_for_the_sender(interval, sto
             nodes.post({"alertname": "Switch"}, ends_in_s=240, began_s=stop_s + 31)
         nodes.pass_s(11)
         assert len(nodes.notified) == 1 + is_sent_again
+
+
+@pytest.mark.parametrize("is_resolution_repeated", [False, True])
+def test_the_group_that_a_reload_makes_of_an_old_resolution_does_not_delay_the_next_outage(
+    is_resolution_repeated,
+):
+    with Nodes(CONFIG, 2) as nodes:
+        nodes.post({"alertname": "Switch"})
+        nodes.pass_s(50)
+        nodes.post({"alertname": "Switch"}, ends_in_s=0, began_s=50)
+        nodes.pass_s(300)
+        assert len(nodes.notified) == 2
+        nodes.reload()
+        nodes.pass_s(3)
+        # The second node flushes that group for as long as its peer wait lasts.
+        nodes.nodes[0].crash()
+        if is_resolution_repeated:
+            nodes.post({"alertname": "Switch"}, ends_in_s=-303, began_s=353)
+            nodes.pass_s(30)
+        nodes.post({"alertname": "Switch"})
+        nodes.pass_s(40)
+        assert len(nodes.notified) == 3

@@ -322,7 +322,7 @@ def test_an_alert_that_fires_again_while_its_resolution_is_notified_stays() -> N
         await clock.sleep(6)
         put(alert(team="t", i="1", starts=6, ends=500))
         await clock.sleep(20)
-        assert recorder.flushes[-1] == (25, ["1"], [False])
+        assert recorder.flushes == [(5, ["1"], [True]), (11, ["1"], [False])]
         await dispatcher.stop()
 
     run_virtual(main)

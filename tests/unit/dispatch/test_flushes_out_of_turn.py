@@ -238,6 +238,13 @@ def test_after_a_restart_a_new_alert_does_not_use_up_the_flush_of_a_missed_one(s
     assert scene.flushed_until(600) == expected
 
 
+def test_a_regular_flush_before_the_senders_have_reported_does_not_delay_a_new_alert(scene):
+    scene.start(saved_due_s=10)
+    scene.group.flush_by(scene.clock.us_at(0))
+    scene.fire("b", 20)
+    assert scene.flushed_until(400) == [0, 10, 50, 310]
+
+
 @pytest.mark.parametrize(("others", "next_s"), [("", 430), ("b", 630)])
 def test_a_group_that_still_delivers_its_resolution_begins_anew_unless_an_alert_fires(scene, others, next_s):
     scene.start()
