@@ -147,6 +147,7 @@ class HistoryChecker:
             if count > 1:
                 self._fail(f"the history at node{index} has the change of {silence} at {at} {count} times")
         last: dict[tuple[str, str, str], tuple[int, str]] = {}
+        fired_ns: dict[tuple[str, str], int] = {}
         for entry in entries:
             at_ns = parse_rfc3339(entry["at"]).ns
             if entry["event"] not in ("fired", "ended"):
@@ -154,9 +155,13 @@ class HistoryChecker:
             for alert in entry["alerts"]:
                 event = entry["event"], alert["fingerprint"], alert.get("startsAt") or alert["endsAt"]
                 later_ns, node = last.get(event, (0, entry["node"]))
-                if node != entry["node"] and later_ns - at_ns < _SAME_MOMENT_NS:
+                # A clock that is set back makes an expired alert fire again at its node, where it then ends twice.
+                has_fired_between = at_ns < fired_ns.get((node, alert["fingerprint"]), 0) < later_ns
+                if node != entry["node"] and later_ns - at_ns < _SAME_MOMENT_NS and not has_fired_between:
                     self._fail(f"the history at node{index} has {event} of {node} and of {entry['node']}")
                 last[event] = at_ns, entry["node"]
+                if entry["event"] == "fired":
+                    fired_ns[entry["node"], alert["fingerprint"]] = at_ns
 
     def _fail(self, text: str) -> None:
         self._violations.add(self._world.now_us, text)

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from amfast.cluster.roster import LiveMember
+from amfast.history.sightings import Sightings
 from amfast.sim.contract.run import run
 from tests.support.nodes import Nodes
 
@@ -227,6 +228,24 @@ def test_under_faults_the_history_is_what_receivers_got(tmp_path: Path) -> None:
 @pytest.mark.parametrize("seed", [1010, 1063], ids=["an end that a node saw twice", "records beyond a page"])
 def test_an_event_is_shown_once_whatever_the_size_of_the_pages(seed: int, tmp_path: Path) -> None:
     assert run("balancer", seed, history_folder=tmp_path).violation_texts == ()
+
+
+@pytest.mark.slow
+def test_an_alert_that_expires_twice_as_a_clock_is_set_back_has_two_ends(tmp_path: Path) -> None:
+    assert run("clocks", 50001, history_folder=tmp_path).violation_texts == ()
+
+
+@pytest.mark.slow
+def test_an_end_that_is_shown_for_each_node_is_noticed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    first_seen = Sightings.first_seen
+
+    def keeping_ends(sightings: Sightings, node: str, entry: Any, back_ns: int) -> Any:
+        return entry if entry.kind == "ended" else first_seen(sightings, node, entry, back_ns)
+
+    monkeypatch.setattr(Sightings, "first_seen", keeping_ends)
+    assert "has ('ended'" in run("clocks", 50001, history_folder=tmp_path).violation_texts[0]
 
 
 def test_what_a_dead_node_has_sent_to_a_fallback_is_known(tmp_path: Path) -> None:
