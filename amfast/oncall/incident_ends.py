@@ -71,6 +71,8 @@ class IncidentEnds:
         self._clock = clock
         self._watched: dict[str, dict[int, Incident]] = {}
         """By the id of an acknowledgement and the fingerprint of an alert, the incident as it was last seen."""
+        self._unmatched_since_us: dict[str, int] = {}
+        """Since when each acknowledgement that names no alerts has been watched without matching any."""
         self.labels: dict[int, Labels] = {}
         """The labels of the watched alerts by fingerprint. The table may remove an alert in a gap of its incident."""
 
@@ -78,6 +80,18 @@ class IncidentEnds:
         """Release the alerts whose incidents have ended, and end an acknowledgement with its last one."""
         if ended := await self.look():
             await self._release_certain(ended)
+        await self._end_unmatched()
+
+    async def _end_unmatched(self) -> None:
+        """End the acknowledgements of an earlier version whose alerts were over before this process began.
+
+        They name no alerts, so no member can be asked about them, and they would cover the next outage.
+        """
+        due_us = self._clock.monotonic_us() - LINGER_S * 1_000_000
+        for silence_id, since_us in self._unmatched_since_us.items():
+            if since_us <= due_us:
+                self._silences.expire(silence_id, is_automatic=True)
+            await self._clock.pause()
 
     async def check_alerts(self, alerts: Iterable[tuple[Labels, Sequence[str]]]) -> bool:
         """Do as :meth:`check` does for the alerts of one flush, and return whether an incident seems to have ended.
@@ -139,16 +153,21 @@ class IncidentEnds:
             for fingerprint in watched.keys() & self.labels.keys()
         }
         ended: dict[str, dict[int, Incident]] = {}
+        unmatched_since_us = {}
         for silence_id, watched in list(self._watched.items()):
             silence = silences.get(silence_id)
             if silence is None or ACKNOWLEDGED not in silence.annotations:
                 continue
             fingerprints = await self._alerts_of(silence, watched)
+            if not fingerprints and silence.named_alerts is None:
+                now_us = self._clock.monotonic_us()
+                unmatched_since_us[silence_id] = self._unmatched_since_us.get(silence_id, now_us)
             over = self._ended_of(fingerprints, watched, silence)
             # One that names no alerts cannot release some of them.
             if over and (silence.named_alerts is not None or len(over) == len(fingerprints)):
                 ended[silence_id] = over
             await self._clock.pause()
+        self._unmatched_since_us = unmatched_since_us
         return ended
 
     async def _alerts_of(self, silence: Silence, watched: dict[int, Incident]) -> Collection[int]:

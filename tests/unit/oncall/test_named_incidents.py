@@ -225,6 +225,24 @@ def test_one_of_an_earlier_version_covers_what_it_matches_until_the_last_inciden
         assert states(nodes) == ["expired"]
 
 
+@pytest.mark.parametrize(("fires_again", "state"), [(False, "expired"), (True, "active")])
+def test_one_of_an_earlier_version_ends_also_if_its_alerts_resolved_before_the_upgrade(
+    fires_again: bool, state: str
+) -> None:
+    with Nodes(SELDOM) as nodes:
+        nodes.post(DB1)
+        post_silence(nodes, annotations={"amfast_acknowledged": "2027-01-15T08:00:30.000Z"})
+        nodes.pass_s(60)
+        nodes.post(DB1, ends_in_s=0)
+        nodes.restart(0)
+        nodes.pass_s(280)
+        assert states(nodes) == ["active"]
+        if fires_again:
+            nodes.post(DB1)
+        nodes.pass_s(40)
+        assert states(nodes) == [state]
+
+
 def test_a_group_is_not_called_resolved_while_an_alert_fires_that_was_acknowledged_unseen() -> None:
     with Nodes(SELDOM) as nodes:
         nodes.post(DB1)
