@@ -1,9 +1,12 @@
 """When a lead with a ``min_age`` of one minute is called. Times are seconds after 08:00, and A fires from second 40."""
 
 from contextlib import contextmanager
+from dataclasses import replace
 
 import pytest
 
+from amfast.daemon.app import App
+from amfast.notify import ages
 from amfast.notify.log_keys import key_of_readings
 from tests.support.nodes import Nodes
 from tests.unit.notify.test_min_age import OUTAGE, A, B, forecast_s, got
@@ -103,6 +106,29 @@ def test_an_inhibition_around_a_short_silence_is_left_out_as_a_whole_after_a_res
         nodes.post(A)
         nodes.until(200)
         assert got(nodes) == [(190, 1, 0)]
+
+
+@pytest.mark.parametrize("is_inhibited", [True, False], ids=["inhibited", "outside its hours"])
+def test_the_time_that_an_alert_was_muted_under_an_earlier_version_does_not_count(is_inhibited, monkeypatch):
+    """Such a version has logged no ages, and its file of alerts has no incidents."""
+    restore = App._restore_alerts
+
+    async def as_of_earlier_version(app, config):
+        return replace(await restore(app, config), has_incidents=False)
+
+    monkeypatch.setattr(App, "_restore_alerts", as_of_earlier_version)
+    with firing("pager lead" if is_inhibited else "pager@night lead@night", interval="10s") as nodes:
+        with monkeypatch.context() as earlier_version:
+            earlier_version.setattr(ages, "write_readings", lambda *_: None)
+            if is_inhibited:
+                nodes.post(OUTAGE)
+            nodes.until(90)
+        nodes.restart(0)
+        nodes.until(NIGHT_S)
+        nodes.post(OUTAGE, ends_in_s=0)
+        nodes.post(A)
+        nodes.until(200)
+        assert got(nodes) == [(NIGHT_S + 60, 1, 0)]
 
 
 def test_ages_are_logged_only_when_a_mute_begins_or_ends():
