@@ -34,7 +34,7 @@ from amfast.matching.regex import Pattern, may_be_large
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
 from amfast.model.metric import Family, Histogram, Kind, single
-from amfast.model.silence import Silence, SilenceNotFound, SilenceRefused
+from amfast.model.silence import REPEAT, Silence, SilenceNotFound, SilenceRefused
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.large_silences import SMALL_BYTES_MAX, LargeSilences, is_large, read
@@ -392,7 +392,9 @@ class Silences:
         if old is not None and needs_indexing:
             self._forget_matchers([old.id])
         self._put(record)
-        if old is None or not self._is_mere_release(old, record):
+        is_by_person = user is not None and not automatic_ns
+        is_note = old is not None and not is_by_person and _is_note_of_series(old, record)
+        if old is None or not (is_note or self._is_mere_release(old, record)):
             self._keep(record, user, automatic_ns)
         if needs_indexing:
             self._index(record, is_checked=is_checked, is_lazy=is_lazy)
@@ -754,6 +756,18 @@ class Silences:
         yield "query_silences_skipped_total", "counter", skipped, self._verdicts.spared
         yield "query_errors_total", "counter", "Always 0: a look-up cannot fail.", 0
         yield "gc_errors_total", "counter", "Always 0: removing a silence cannot fail.", 0
+
+
+def _is_note_of_series(old: SilenceRecord, new: SilenceRecord) -> bool:
+    """Whether a node has only changed the annotations of a window, as when its series has ended.
+
+    That change has the time of the last edit by a person, beside which the history would show it.
+    """
+    if new.updated_at_ns != old.updated_at_ns + 1:
+        return False
+    before, after = decoded(old), decoded(new)
+    annotated = replace(before, annotations=after.annotations, updated_at_ns=after.updated_at_ns)
+    return REPEAT in before.annotations and annotated == after
 
 
 def _after(old: Silence, now_ns: int) -> int:

@@ -248,6 +248,11 @@ def test_an_end_that_is_shown_for_each_node_is_noticed(
     assert "has ('ended'" in run("clocks", 50001, history_folder=tmp_path).violation_texts[0]
 
 
+@pytest.mark.slow
+def test_the_end_of_a_series_adds_no_line_at_the_time_when_it_was_made(tmp_path: Path) -> None:
+    assert run("oncall", 50008, history_folder=tmp_path).violation_texts == ()
+
+
 def test_what_a_dead_node_has_sent_to_a_fallback_is_known(tmp_path: Path) -> None:
     config = CONFIG.replace(
         "inhibit_rules", "- {name: spare, webhook_configs: [{url: 'http://spare/'}]}\ninhibit_rules"
