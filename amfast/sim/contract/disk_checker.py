@@ -138,10 +138,12 @@ class DiskChecker:
         ready_ns = now_ns + round(promises.start_delay_s * 10**9) - runs_us * 1000
         longest_ns = now_ns + round(max(promises.group_wait_s, promises.group_interval_s) * 10**9)
         has_other_config = node.config_texts != self._config_texts.get(node.index)
+        owing = self._owing_groups(node)
         for name, due_ns in before.items():
-            # Another configuration adds a flush. The group then names the regular time before, so its phase stays.
+            # Another configuration adds a flush, and so does a page that may be owed to a fallback.
+            # The group then names the regular time before, so its phase stays.
             earlier_s = (due_ns - timers.get(name, 0)) / 10**9
-            if has_other_config and abs(earlier_s - promises.group_interval_s) <= _CLOSE_S:
+            if (has_other_config or name in owing) and abs(earlier_s - promises.group_interval_s) <= _CLOSE_S:
                 continue
             # Groups that were due while no process ran are flushed at once. A clock that was set makes no group wait
             # longer.
@@ -153,6 +155,26 @@ class DiskChecker:
                 self._violations.add(
                     self._world.now_us, f"node{node.index} has moved the timer of {name} by {moved_s:.3f} s"
                 )
+
+    def _owing_groups(self, node: ContractNode) -> set[GroupName]:
+        """Return the groups with a fallback that have an alert whose latest firing has reached no receiver."""
+        world = self._world
+        if not world.promises.fallback_after_s:
+            return set()
+        notified_us = {
+            fingerprint: sent.time_us for sent in world.notifications for fingerprint in sent.firing
+        }
+        unheard = {
+            int(rule.fingerprint, 16)
+            for sender in world.senders
+            for rule in sender.rules
+            if notified_us.get(rule.fingerprint, 0) < rule.fired_s * MILLION
+        }
+        return {
+            group.identity
+            for group in node.app.groups()
+            if any(alert.fingerprint in unheard for alert in group.rows.stored())
+        }
 
     def _forgotten(self, node: ContractNode, description: str) -> None:
         self._violations.add(self._world.now_us, f"node{node.index} has forgotten {description}")

@@ -188,6 +188,11 @@ ONCE_FAILED = {
         *("oncall", 7),
         Promises(2, 5, 120, 3600, 3, 10, maintenance_s=300, answer_s=2, evaluation_s=15, min_age_s=100),
     ),
+    "the flush at a start for a page that had reached nobody was taken for a moved timer": (
+        "fallbacks",
+        50013,
+        None,
+    ),
 }
 """Faults, seed and settings of every run that ever had a violation, by what it was."""
 
