@@ -15,7 +15,11 @@ from tests.support.reference import OurAlertmanager
 def test_ack_names_an_alert_that_nobody_was_notified_of(
     tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
-    with closing(OurAlertmanager(tmp_path, "route: {receiver: a}\nreceivers: [{name: a}]")) as node:
+    config = """
+route: {receiver: a, group_wait: 1h}
+receivers: [{name: a, webhook_configs: [{url: "http://pager.invalid/"}]}]
+"""
+    with closing(OurAlertmanager(tmp_path, config)) as node:
         node.post_alerts([{"labels": {"alertname": "Disk", "instance": "db2"}}])
         assert main([f"--alertmanager.url={node.url}", "ack", "Disk"]) == 0
     assert capsysbinary.readouterr().out.decode().splitlines()[1:] == [

@@ -108,9 +108,9 @@ def test_a_blip_that_only_a_later_node_has_flushed_is_no_failure_while_the_first
         node.clients = lambda _process: (Pagerduty(202), None)
     with cluster.with_histories(tmp_path) as nodes:
         first, _, last = sorted(nodes.nodes, key=lambda node: node.app.peer.position())
-        nodes.post({"alertname": "Blip"}, ends_in_s=5)
+        nodes.post({"alertname": "Blip"}, ends_in_s=100)
         # The last node still has the group when the next blip comes, so it flushes that at another time.
-        nodes.pass_s(50)
+        nodes.pass_s(350)
         nodes.post({"alertname": "Blip"}, ends_in_s=5)
         nodes.pass_s(270)
         nodes.post({"alertname": "Blip"}, ends_in_s=20)

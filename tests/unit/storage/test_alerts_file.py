@@ -130,6 +130,7 @@ def test_a_group_that_had_flushed_keeps_its_interval(tmp_path: Path) -> None:
         life.post(alert(i="1", ends=3000))
         await clock.sleep(100)
         assert people.news() == [(30, "1", "")]
+        life.post(alert(i="2", ends=3000))
         await life.stop()
         again = await Life(folder, people, clock).start(life)
         again.post(alert(i="1", ends=3000), alert(i="2", ends=3000))
