@@ -341,6 +341,7 @@ class Group(GroupSchedule):
         is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_extra(due_us)
         only_for = self._fired if is_extra else NO_HASHES
         self.timer.forget_asked()
+        self.timer.ask_for_second_phase(due_us)
         if not keeps_awaiting:
             self._await(Awaited.NONE)
         now_us = self.flushed_us = context.clock.monotonic_us()

@@ -189,6 +189,7 @@ class GroupSchedule:
         self._awaited = awaited
         is_watching = awaited is not Awaited.NONE or self._blips.in_step or self._shared.pipeline.min_age_ns
         self.rows.on_alert = self._on_alert if is_watching else None
+        self.rows.awaits_post = awaited is Awaited.POSTED
 
     def _await_new_life(self, only_for: frozenset[int]) -> None:
         """Note that nothing fires. After a flush for some integrations only, the others need the phase as it is."""
@@ -205,28 +206,35 @@ class GroupSchedule:
         pager = self._pager_of(alert.labels) if min_age_ns else self.pager
         group_wait_ns = pager.group_wait_ns
         waited_us = clock.monotonic_us() + group_wait_ns // 1000
+        # A new group flushes an alert at once that has fired for ``group_wait``.
+        has_waited = not min_age_ns and alert.starts_at_ns + group_wait_ns < now_ns
+        first_flush_us = clock.monotonic_us() if has_waited else waited_us
         if awaited is Awaited.NEW_LIFE:
             self._await(Awaited.NONE)
             if self.due_us is not None:
-                # As in a new group, an alert that has fired for ``group_wait`` is flushed at once.
-                has_waited = has_joined and not min_age_ns and alert.starts_at_ns + group_wait_ns < now_ns
-                self.timer.set_phase(clock.monotonic_us() if has_waited else waited_us)
+                self.timer.set_phase(first_flush_us if has_joined else waited_us)
+        elif awaited is Awaited.POSTED and not self._shared.context.is_shared_copy(alert):
+            self._await(Awaited.NONE)
+            self.timer.add_phase(first_flush_us)
         elif awaited is Awaited.ANY:
             self._await(Awaited.MISSED)
             self.timer.ask_for(waited_us)
         elif self._is_awaited(alert, has_joined=has_joined):
-            is_only_reason = awaited in (Awaited.RELAPSE, Awaited.SUCCESSOR) and not self.timer.is_asked_for
-            self._await(Awaited.EXTRA_FLUSH if is_only_reason else Awaited.NONE)
-            # A flush that still waits for the peers would delay the regular one, and put this node out of step.
-            turn_us = waited_us + int(self._shared.context.timing.cluster_wait_s() * (1 + STAGGER) * 1e6)
-            if not is_only_reason or self.due_us is None or turn_us < self.due_us:
-                self.timer.ask_for(waited_us)
+            self._flush_awaited(waited_us)
         elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
             clock.call_later(group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
         if min_age_ns and (not self.escalation.has_begun or self._begins_next_outage(alert, now_ns)):
             self._flush_when_old_enough(alert, now_ns, group_wait_ns)
         elif self.escalation.in_gap and alert_hash(alert.labels) in self.escalation.in_gap:
             self._move_flushes_to(waited_us)
+
+    def _flush_awaited(self, waited_us: int) -> None:
+        is_only_reason = self._awaited in (Awaited.RELAPSE, Awaited.SUCCESSOR) and not self.timer.is_asked_for
+        self._await(Awaited.EXTRA_FLUSH if is_only_reason else Awaited.NONE)
+        # A flush that still waits for the peers would delay the regular one, and put this node out of step.
+        turn_us = waited_us + int(self._shared.context.timing.cluster_wait_s() * (1 + STAGGER) * 1e6)
+        if not is_only_reason or self.due_us is None or turn_us < self.due_us:
+            self.timer.ask_for(waited_us)
 
     def firing_by_row(self) -> dict[int, bool]:
         """Whether each alert of the group fires now."""
@@ -257,8 +265,6 @@ class GroupSchedule:
             clock = self._shared.context.clock
             flushed_ns = clock.now_ns() - (clock.monotonic_us() - self.flushed_us) * 1000
             return has_joined and alert.starts_at_ns < flushed_ns
-        if self._awaited is Awaited.POSTED:
-            return not self._shared.context.is_shared_copy(alert)
         if self._awaited is Awaited.RELAPSE:
             return not has_joined and alert_hash(alert.labels) in self._fired
         return self._awaited is Awaited.SUCCESSOR

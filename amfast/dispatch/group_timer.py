@@ -3,6 +3,9 @@
 The regular times are a whole number of intervals after the group's *phase*. Neither a restart nor a late flush changes
 the phase, so that the nodes of a cluster stay in step. With a phase of 30 s and an interval of 300 s, a flush that is
 asked for at 100 s, or one that begins only at 350 s, is followed by those at 330 s and 630 s all the same.
+
+A group that began with copies from members gets a *second phase* when a sender posts to this node. Alertmanager would
+begin its group only then, and may so see a short alert that falls between the flushes of the first phase.
 """
 
 from __future__ import annotations
@@ -55,7 +58,7 @@ class TimedGroup(Protocol):
 class GroupTimer:
     """The time of a group's next flush, and its phase. All times are monotonic."""
 
-    __slots__ = ("_asked_us", "_group", "_interval_us", "_phase_us", "_timing", "due_us")
+    __slots__ = ("_asked_us", "_group", "_interval_us", "_phase_us", "_second_phase_us", "_timing", "due_us")
 
     def __init__(self, timing: GroupTiming, interval_us: int) -> None:
         self._timing = timing
@@ -63,6 +66,7 @@ class GroupTimer:
         self._group: TimedGroup | None = None
         """This is set only while the timer runs."""
         self._phase_us = 0
+        self._second_phase_us: int | None = None
         self._asked_us: int | None = None
         """The earliest time that was given to :meth:`ask_for` since the last flush began."""
         self.due_us: int | None = None
@@ -70,7 +74,7 @@ class GroupTimer:
 
     def succeed(self, old: GroupTimer, due_us: int, *, keeps_asked: bool) -> None:
         """Before the start: take over the phase of another timer, and be due at a time."""
-        self._phase_us = old._phase_us
+        self._phase_us, self._second_phase_us = old._phase_us, old._second_phase_us
         if keeps_asked:
             self._asked_us = old._asked_us
         elif old._asked_us is not None:
@@ -80,8 +84,13 @@ class GroupTimer:
 
     def set_phase(self, phase_us: int) -> None:
         """Be due at a time, and from there at each interval."""
-        self._phase_us = phase_us
+        self._phase_us, self._second_phase_us = phase_us, None
         self._put(max(phase_us, self._timing.not_before_us))
+
+    def add_phase(self, phase_us: int) -> None:
+        """Be due at a time too, and from there at each interval."""
+        self._second_phase_us = phase_us
+        self.ask_for(phase_us)
 
     def start(self, group: TimedGroup) -> None:
         """Call the group from now on. The phase has to be set."""
@@ -130,6 +139,14 @@ class GroupTimer:
     def forget_asked(self) -> None:
         """Note that a flush begins, which asks anew for what it needs."""
         self._asked_us = None
+
+    def ask_for_second_phase(self, due_us: int) -> None:
+        """When a flush begins: ask for the next time of the second phase, if there is one."""
+        if self._second_phase_us is not None:
+            began_us = max(due_us, self._timing.clock.monotonic_us())
+            self.ask_for(
+                began_us + self._interval_us - (began_us - self._second_phase_us) % self._interval_us
+            )
 
     def skip_until(self, time_us: int) -> None:
         """Be due next at the first regular time from a time on. Replay uses this to skip idle flushes."""

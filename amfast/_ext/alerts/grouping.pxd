@@ -68,6 +68,7 @@ cdef class GroupRows:
     cdef object make_tail
     cdef bytes tail  # made when it is first needed
     cdef public object on_alert  # called when an alert joins or a resolved one fires again, unless it is None
+    cdef public bint awaits_post
     cdef uint32_t* rows
     cdef uint32_t size, room, sorted_size
     cdef uint32_t epoch

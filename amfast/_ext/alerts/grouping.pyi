@@ -68,6 +68,8 @@ class GroupRows:
     """Whether the tail of the group's JSON never changes. Otherwise every listing makes it anew."""
     on_alert: Callable[[StoredAlert, bool], None] | None
     """This is called with each alert that joins, and True, and with each resolved alert that fires again."""
+    awaits_post: bool
+    """Whether :attr:`on_alert` also gets an alert from a member when a sender posts it to this node."""
 
     def __new__(
         cls,

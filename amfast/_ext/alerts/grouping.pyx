@@ -185,6 +185,17 @@ cdef class Places(Router):
                 group.on_alert(self.table.look_at(id), False)
         return 0
 
+    cdef int first_posted(self, uint32_t id) except -1:
+        """Tell the groups that wait for it that a sender has posted a row, which was only a copy so far."""
+        cdef uint32_t place = self.table.rows[id].place
+        cdef GroupRows group
+        if place == NOTHING or not self.places[place].is_alive:
+            return 0
+        for group in <tuple>self.places[place].groups:
+            if group.awaits_post and group.on_alert is not None:
+                group.on_alert(self.table.look_at(id), False)
+        return 0
+
     cdef bint _join(self, uint32_t id, bint may_ask) except -1:
         """Put a row into the groups of its place, if one is known."""
         cdef Row* row = &self.table.rows[id]

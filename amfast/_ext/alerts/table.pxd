@@ -97,6 +97,7 @@ cdef class Router:
     # The interface that puts rows into groups. It is implemented in grouping.pyx.
     cdef int take(self, Table table, uint32_t row) except -1
     cdef int fire_again(self, uint32_t row) except -1
+    cdef int first_posted(self, uint32_t row) except -1
     cdef void leave(self, uint32_t place) noexcept
     cdef bint has_waiting(self) noexcept
     cdef int fit(self) except -1

@@ -47,6 +47,9 @@ cdef class Router:
     cdef int fire_again(self, uint32_t row) except -1:
         return 0
 
+    cdef int first_posted(self, uint32_t row) except -1:
+        return 0
+
     cdef void leave(self, uint32_t place) noexcept:
         pass
 

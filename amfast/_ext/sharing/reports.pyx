@@ -195,14 +195,18 @@ cdef class Reports(Watcher):
         """Note a report that the row has taken. ``ended`` is the end before that, or NULL if the alert is new."""
         cdef uint32_t number = self.table.rows[row].entry
         cdef Entry* entry
+        cdef bint was_copy
         if number == NOTHING:
             return 0
         entry = &self.entries[number]
         if is_other_form:
             entry.content = 0
         if not self.is_copying:
+            was_copy = ended != NULL and not entry.flags & POSTED
             if self._note_posted(entry, reported, ended, now) or entry.flags & WANTED:
                 self.announce(number)
+            if was_copy:
+                self.table.router.first_posted(row)
         elif self._note_copy(entry, ended, now) or entry.flags & WANTED:
             # The peer announces the change itself. It is logged for those that cannot reach that peer.
             self.add_to_log(number)

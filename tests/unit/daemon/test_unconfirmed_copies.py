@@ -256,6 +256,25 @@ def test_the_first_alert_of_a_site_does_not_wait_for_the_interval_of_the_other(f
         assert sites.news() == messages
 
 
+def test_a_site_goes_on_flushing_at_the_times_that_its_first_alert_has_set():
+    with Sites(2) as sites:
+        sites.fire("a", 20, at=1)
+        sites.fire("b", 55, at=0)
+        sites.post(ALERTS["b"], ends_in_s=0, began_s=55, only=0)
+        sites.pass_s(12)
+        assert sites.news() == ["+a", "+a +b", "+a -b"]
+
+
+def test_a_repeat_that_a_balancer_sends_to_another_node_is_flushed_there_at_once():
+    with Sites(2) as sites:
+        sites.fire("a", 20, at=1)
+        sites.fire("b", 10, at=1)
+        assert sites.news() == ["+a"]
+        sites.post(ALERTS["b"], ends_in_s=240, began_s=10, only=0)
+        sites.pass_s(1)
+        assert sites.news() == ["+a +b"]
+
+
 @pytest.mark.parametrize(("steady_at", "messages"), [(0, ["+a +b"]), (1, [])])
 def test_the_alert_of_the_other_site_does_not_hide_a_second_outage(steady_at, messages):
     with Sites(2, WITHOUT_RESOLVED) as sites:
