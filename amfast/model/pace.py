@@ -27,7 +27,7 @@ class Pace(NamedTuple):
     has_pauses: bool = False
     """Whether the service documents a limit for the whole destination, so that a refusal is meant for all messages."""
     lends_reserve: bool = False
-    """Whether a line that fits into a rate may use its reserve, because the service would only refuse the excess."""
+    """Whether only a backlog has to leave the reserve of a rate, because the service would only refuse the excess."""
 
 
 UNPACED: Final = Pace()

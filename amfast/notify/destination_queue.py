@@ -55,7 +55,7 @@ _SLOW_RATE_S: Final = 20.0
 _CAUTION_US: Final = 1_000_000
 """An attempt waits at most this long for the answer to another, unless the service limits the requests at once."""
 _STORM_SHOWS_US: Final = 500_000
-"""The groups of a storm line up within this time. Until then nobody knows whether the line fits into a rate."""
+"""The groups of a storm line up within this time. Until then the reserve is kept for its critical alerts."""
 _DOUBTED_US: Final = 60_000_000
 """While a peer gets no answers, an attempt of this node has this long to show that the service gives them."""
 _LOOK_US: Final = 1_000_000
@@ -339,12 +339,14 @@ class DestinationQueue:
             free_us = window.free_us(rate, reserves)
             if self._has_spent_turn(ticket, now_us):
                 free_us = window.free_for_retry_us(rate)
-            elif (
-                pace.lends_reserve and reserves != RESERVES_OF_OLD_NEWS and 0 < self.in_line <= rate.messages
-            ):
-                # Alertmanager would deliver all of these, so none may wait for a critical alert that may never come.
+            elif pace.lends_reserve and reserves != RESERVES_OF_OLD_NEWS and self.in_line:
+                # What Alertmanager would deliver must not wait for a critical alert that may never come. That is a
+                # message which found room when it was due, and a line that fits as a whole.
                 shown_us = max(ticket.since_us, ticket.news_us) + _STORM_SHOWS_US
-                free_us = min(free_us, max(window.fits_us(rate, self.in_line), shown_us))
+                if window.free_us(rate) <= shown_us:
+                    free_us = min(free_us, shown_us)
+                elif self.in_line <= rate.messages:
+                    free_us = min(free_us, window.fits_us(rate, self.in_line))
             latest_us = max(latest_us, free_us)
         return latest_us
 

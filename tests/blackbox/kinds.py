@@ -37,7 +37,7 @@ COSTLY: Final[Mapping[str, tuple[Window, ...]]] = {
 PAUSING: Final = frozenset({*COSTLY, "slack", "rocketchat", "email"})
 """A refusal of these kinds is meant for all messages. The mock of mail refuses only connections."""
 REFUSING: Final = frozenset({"discord", "msteams", "rocketchat", "telegram"})
-"""These only refuse what exceeds a window, so a line that fits into the window may use its reserve."""
+"""These only refuse what exceeds a window, so only a backlog has to leave its reserve."""
 AT_ONCE: Final[Mapping[str, int]] = {"pushover": 2, "rocketchat": 2, "email": 100}
 """These kinds get only so many requests at the same time."""
 _WITH_MARGIN: Final[Mapping[str, tuple[Window, ...]]] = {"dingtalk": (Window(18, 60),)}

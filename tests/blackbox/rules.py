@@ -147,7 +147,7 @@ def urgent(destination: Destination, debts: Sequence[Debt]) -> Iterator[Complain
 
 
 def _has_lent_reserve(destination: Destination, debts: Sequence[Debt], moment: tuple[float, float]) -> bool:
-    """Whether a window is full, and has taken all new alerts that waited when it got its last ordinary message."""
+    """Whether a window is full, and its last ordinary message has not left a backlog from an earlier window."""
     if destination.outlet.server.kind not in REFUSING or destination.receiver.pace is not None:
         return False
     for window in destination.windows:
@@ -156,7 +156,9 @@ def _has_lent_reserve(destination: Destination, debts: Sequence[Debt], moment: t
         ]
         last_s = max((request.at_s for request in taken if _rank(destination, request)), default=0)
         has_left_some = any(
-            debt.news == "firing" and debt.since_s < last_s - PROMPT_S and debt.until_s > last_s + URGENT_S
+            debt.news == "firing"
+            and debt.since_s < last_s - window.length_s / 2
+            and debt.until_s > last_s + URGENT_S
             for debt in debts
         )
         if len(taken) >= window.count and not has_left_some:

@@ -14,7 +14,7 @@ from amfast.notify.missed import (
     still_owed,
 )
 from tests.models.flush_alerts import PlainAlerts
-from tests.support.alerts import at
+from tests.support.alerts import alert, at
 from tests.support.flushes import flush_at
 from tests.support.nodes import Nodes
 from tests.support.one_integration import (
@@ -271,6 +271,16 @@ def test_critical_alerts_that_have_ended_in_an_outage_get_as_much_of_a_rate_as_w
             node.flush(ended(A, 0.1), group=group, until_s=0)
         node.until(9)
         assert len(node.arrived) == at_once
+
+
+def test_a_storm_gets_the_whole_of_a_rate_that_only_refuses_but_its_backlog_leaves_the_reserve():
+    with OneIntegration(pace=Pace((Rate(10, 60),), lends_reserve=True)) as node:
+        for group in range(40):
+            node.flush(alert(starts=-60, severity="warning"), group=str(group), until_s=0)
+        node.until(9)
+        assert len(node.arrived) == 10
+        node.until(69)
+        assert len(node.arrived) == 18
 
 
 @pytest.mark.parametrize(

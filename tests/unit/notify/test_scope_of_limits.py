@@ -141,7 +141,7 @@ def test_requests_that_hang_at_a_failing_service_delay_a_new_warning_by_two_seco
     run_virtual(main)
 
 
-@pytest.mark.parametrize(("warnings", "at_once"), [(20, 20), (40, 16)])
+@pytest.mark.parametrize(("warnings", "at_once"), [(20, 20), (40, 20)])
 def test_a_service_that_only_refuses_the_excess_gets_all_warnings_that_fit_into_its_rate(warnings, at_once):
     async def main(clock: VirtualClock) -> None:
         chat = Chat(clock, Rate(20, 60))
