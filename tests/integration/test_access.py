@@ -19,10 +19,10 @@ from tests.support.guarded_node import (
     bearer,
     person,
 )
+from tests.support.protected_server import basic, hashed, trusting
 from tests.support.running_node import NOBODY
 from tests.support.waiting import until
 from tests.support.web import request_bytes
-from tests.unit.web.test_protection import basic, hashed, trusting
 
 NEEDS = {
     "health": "GET /-/healthy, HEAD /-/healthy, GET /-/ready, HEAD /-/ready",

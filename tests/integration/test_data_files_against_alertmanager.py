@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from amfast.storage.recovery import record_end
+from tests.support.fallbacks import Site
+from tests.support.official_records import OFFICIAL, delimited, undelimited
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit._ext.test_pb import OFFICIAL, delimited, undelimited
-from tests.unit.notify.test_fallback import Site
 
 CONFIG = "route: {receiver: d}\nreceivers: [{name: d}]\n"
 NOW_S = int(time.time())

@@ -21,8 +21,8 @@ from amfast.events import Recording, Started
 from amfast.recorder.recorder import Recorder, RecorderEnvironment
 from tests.support.certificates import Authority
 from tests.support.kafka import Broker
+from tests.support.official_events import OFFICIAL
 from tests.support.waiting import until
-from tests.unit.recorder.test_event_format import OFFICIAL
 
 LOG = logging.getLogger("test")
 MESSAGE_TOO_LARGE = 10

@@ -27,11 +27,11 @@ from amfast.template.errors import TemplateError
 from amfast.web.ports import AlertFilter, SummaryPage
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
+from tests.support.coordinated_node import Node, Sink
 from tests.support.corpus import framed
 from tests.support.http import GivenHttp, at_once, notification, notify
 from tests.support.templates import data_of, renderer
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
-from tests.unit.daemon.test_coordinator import Node, Sink
 
 JSON = {"content-type": "application/json"}
 POST_MESSAGE = "https://slack.com/api/chat.postMessage"

@@ -243,6 +243,17 @@ def test_no_modules_import_one_another_in_a_circle():
     TopologicalSorter(graph).prepare()  # raises CycleError with the circle
 
 
+def test_nothing_is_imported_from_a_test_file():
+    """What tests share belongs in ``tests/support``, or in a module beside them."""
+    wrong = [
+        f"{path.relative_to(ROOT)}:{line} imports {name}"
+        for path in sorted((ROOT / "tests").rglob("*.py"))
+        for line, name in imports(path)
+        if name.startswith("tests.") and ".test_" in name
+    ]
+    assert wrong == []
+
+
 def test_a_node_imports_nothing_inside_a_function_but_extras():
     """An upgrade may have replaced the file of a module by the time the function runs."""
     late = [

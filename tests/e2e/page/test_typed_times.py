@@ -11,7 +11,7 @@ import pytest
 from playwright.sync_api import Browser
 
 from tests.support.reference import OurAlertmanager
-from tests.unit.tool.test_typed_times import TABLE
+from tests.support.typed_times import TABLE
 
 READ = """async ([now, cases]) => {
   const { readTime } = await import("/page/silence_form/typed_times.js");

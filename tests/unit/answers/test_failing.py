@@ -17,13 +17,9 @@ from tests.support.alerts import alert
 from tests.support.api_calls import get
 from tests.support.histories import run_node
 from tests.support.nodes import Nodes
+from tests.unit.answers.failing_pager import ALERT, CONFIG, PAGE, beside_losses, failing, lose_a_page, retest
 
-PAGE = "{url: 'http://page/'}"
 OTHER = "{url: 'http://other/'}"
-CONFIG = f"""\
-route: {{receiver: page, group_by: [i], group_wait: 1s, group_interval: 30s}}
-receivers: [{{name: page, webhook_configs: [{PAGE}]}}]
-"""
 FOUR_KINDS = """
 route: {receiver: all}
 receivers:
@@ -33,39 +29,6 @@ receivers:
   slack_configs: [{api_url: 'http://page/', actions: [{type: button, text: t, url: u}]}]
   webhook_configs: [{url: 'http://page/', http_config: {basic_auth: {username: u, password: p}}}]
 """
-ALERT = {"i": "a"}
-
-
-def failing(nodes, node=0):
-    """The indexes of the failing integrations, after checking that all answers have the same."""
-    listed = [
-        status for status in nodes.get("receivers", node)[0]["integrations"] if "failingSince" in status
-    ]
-    assert all(status["lastNotifyAttemptError"] for status in listed)
-    indexes = [status["index"] for status in listed]
-    problems = [
-        problem for problem in nodes.get("cluster", node)["problems"] if problem["kind"] == "receiver"
-    ]
-    assert [f"page/webhook[{index}]" in str(problems) for index in range(2)] == [0 in indexes, 1 in indexes]
-    families = nodes.nodes[node].app._coordinator.metrics()
-    (family,) = (family for family in families if family.name == "amfast_integration_failing_seconds")
-    assert [int(labels[0]) for labels, _ in family.samples] == indexes
-    return indexes
-
-
-def beside_losses(nodes, node=0):
-    """The warnings of the health, without that of a lost page, which stays for a day whatever is mended."""
-    return [
-        warning
-        for warning in nodes.get("cluster", node)["warnings"]
-        if "may have lost" not in warning["text"]
-    ]
-
-
-def lose_a_page(nodes, mode="fails"):
-    nodes.receivers["page"].mode = mode
-    nodes.post(ALERT, ends_in_s=100)
-    nodes.pass_s(900)
 
 
 @pytest.mark.parametrize("mode", ["fails", "hangs"])
@@ -123,10 +86,6 @@ def test_a_receiver_that_loses_its_last_route_is_failing_again_only_when_it_gets
         nodes.reload()
         nodes.pass_s(1)
         assert failing(nodes) == [0]
-
-
-def retest(nodes, receiver, node=0):
-    return nodes.request("POST", f"/receivers/retest?receiver={receiver}", node=node)
 
 
 def test_a_test_alert_from_a_node_ends_the_failure_in_the_whole_cluster_only_if_it_arrives(tmp_path):

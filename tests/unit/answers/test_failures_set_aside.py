@@ -8,7 +8,7 @@ from amfast.config.addresses import HostPort
 from amfast.receivers.mail.errors import refusal
 from amfast.sim.contract.node import ContractNode
 from tests.support.nodes import Nodes
-from tests.unit.answers.test_failing import ALERT, CONFIG, beside_losses, failing, lose_a_page, retest
+from tests.unit.answers.failing_pager import ALERT, CONFIG, beside_losses, failing, lose_a_page, retest
 
 UNDELIVERED = 'page/webhook[0] has had no success at the address for {i="%s"} since that failed'
 

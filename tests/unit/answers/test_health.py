@@ -11,23 +11,11 @@ from amfast.answers.health import KIND, decode_report
 from amfast.answers.health_findings import conclude
 from amfast.model.cluster_health import FailingIntegration
 from amfast.model.timestamp import NS, parse_rfc3339
+from tests.support.health import BY_ALERT, CONFIG, health, problems, reload
 from tests.support.nodes import Nodes, get
 
-CONFIG = """\
-route: {receiver: page, group_wait: 1s, group_interval: 30s}
-receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
-"""
-BY_ALERT = CONFIG.replace("group_wait", "group_by: [i], group_wait")
 PACED = "receivers: {page: {pace: 5/5m}}"
 SIX = [{"i": str(number)} for number in range(6)]
-
-
-def problems(nodes):
-    return [problem.kind for problem in health(nodes).problems]
-
-
-def health(nodes, node=0):
-    return nodes._within(node, nodes.nodes[node].app.health.of_cluster(), 0.01)
 
 
 def found(nodes, node=0):
@@ -36,12 +24,6 @@ def found(nodes, node=0):
     names = [one.app.peer.name for one in nodes.nodes]
     findings = (*answer.problems, *answer.unknown)
     return answer.verdict, [(one.kind, *map(names.index, one.members)) for one in findings]
-
-
-def reload(nodes, node, config):
-    nodes.config = config
-    nodes.loop.at(nodes.loop.now_us, nodes.nodes[node].reload)
-    nodes.pass_s(1)
 
 
 def test_a_healthy_cluster_gives_the_position_and_the_peer_wait_of_each_member():

@@ -10,26 +10,12 @@ import pytest
 
 from amfast.client.answers import Answer
 from tests.support.nodes import Nodes
+from tests.unit.answers.empty_jira import Jira
 
 CONFIG = """
 route: {receiver: page}
 receivers: [{name: page, jira_configs: [{api_url: "http://page/rest/api/2", project: OPS, issue_type: Bug}]}]
 """
-
-
-class Jira:
-    """An HTTP client for a Jira that finds nothing, and answers all else with one status."""
-
-    def __init__(self, status: int) -> None:
-        self.status = status
-
-    def check(self, _config: object) -> None:
-        """Accept all settings."""
-
-    async def request(self, _method: str, url: str, **_more: Any) -> Answer:
-        if "search" in url:
-            return Answer(200, b'{"issues": []}', {})
-        return Answer(self.status, b"{}", {})
 
 
 @pytest.mark.parametrize("count", [1, 2])

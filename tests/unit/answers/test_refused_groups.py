@@ -6,7 +6,7 @@ from typing import Any
 
 from amfast.client.answers import Answer
 from tests.support.nodes import Nodes
-from tests.unit.answers.test_needless_resolutions import Jira
+from tests.unit.answers.empty_jira import Jira
 
 CONFIG = """
 route: {receiver: page, group_by: [alertname]}

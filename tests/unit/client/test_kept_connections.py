@@ -3,13 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import ctypes
 import random
 import socket
-import ssl
-import struct
-from collections.abc import AsyncIterator, Callable, Coroutine
+from collections.abc import Callable, Coroutine
 from pathlib import Path
 from typing import Any
 
@@ -20,57 +16,15 @@ from amfast.client import connection_pool, exchange, sockets
 from amfast.client.answers import Answer
 from amfast.client.errors import HttpError
 from amfast.client.http import NetworkClient
-from amfast.config.http import HttpConfig
-from amfast.config.tls import TlsConfig
-from amfast.daemon.loop_clock import LoopClock
 from amfast.model.notification import ANSWER_S
 from tests.support.certificates import Authority
+from tests.unit.client.kept_connections import OK, Receiver, post, talking
 
 Run = Callable[[Coroutine[Any, Any, None]], None]
-OK = b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
-SO_ATTACH_FILTER = 26
 LIMIT_S = 20.0
 """The time limit of one request, longer than any answered request takes however busy the machine is."""
 HANGS_S = 300.0
 """The time limit of one test."""
-
-
-class Receiver:
-    """Answers each request with the next of ``replies``. An empty reply closes the connection."""
-
-    def __init__(self, *replies: bytes) -> None:
-        self.replies = list(replies)
-        self.requests: list[tuple[int, bytes]] = []
-        """Each request, with the number of its connection."""
-        self.writers: list[asyncio.StreamWriter] = []
-        self.tasks: list[asyncio.Task[Any] | None] = []
-        self.ended: list[int] = []
-        """Connections that the client has ended."""
-        self.url = ""
-        self.how = HttpConfig()
-
-    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        number = len(self.writers)
-        self.writers.append(writer)
-        self.tasks.append(asyncio.current_task())
-        try:
-            while head := await reader.readuntil(b"\r\n\r\n"):
-                await reader.readexactly(2)
-                self.requests.append((number, head.split(b" ", 1)[0]))
-                reply = self.replies.pop(0) if self.replies else OK
-                if not reply:
-                    break
-                writer.write(reply)
-        except (asyncio.IncompleteReadError, ConnectionError):
-            self.ended.append(number)
-        writer.close()
-
-    def forget(self, number: int) -> None:
-        """Let nothing of a connection through any more, like a load balancer that has forgotten it."""
-        nothing = ctypes.create_string_buffer(struct.pack("HBBI", 0x06, 0, 0, 0))
-        self.writers[number].get_extra_info("socket").setsockopt(
-            socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(nothing))
-        )
 
 
 @pytest.fixture(params=[asyncio.run, uvloop.run])
@@ -87,37 +41,12 @@ def authority(request: pytest.FixtureRequest, tmp_path: Path) -> Authority | Non
     return Authority(tmp_path) if request.param == "https" else None
 
 
-@contextlib.asynccontextmanager
-async def talking(receiver: Receiver, authority: Authority | None = None) -> AsyncIterator[NetworkClient]:
-    """A client for the receiver, which runs meanwhile, with TLS if there is an ``authority``."""
-    client = NetworkClient(LoopClock(), random.Random(1), {})
-    context, scheme = None, "http"
-    if authority is not None:
-        context, scheme = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), "https"
-        context.load_cert_chain(*authority.sign("receiver"))
-        receiver.how = HttpConfig(tls_config=TlsConfig(ca_file=str(authority.file)))
-    async with await asyncio.start_server(receiver.serve, "127.0.0.1", 0, ssl=context) as server:
-        receiver.url = f"{scheme}://127.0.0.1:{server.sockets[0].getsockname()[1]}/"
-        try:
-            yield client
-        finally:
-            await client.close()
-            for writer in receiver.writers:
-                writer.transport.abort()
-            await asyncio.gather(*filter(None, receiver.tasks))
-
-
 def let_pass(client: NetworkClient, seconds: float) -> None:
     """Set the loop's time ahead. The timers of uvloop go by the real time, so the client's is fired by hand."""
     loop = asyncio.get_running_loop()
     before = loop.time
     loop.time = lambda: before() + seconds  # type: ignore[method-assign]
     client._timeouts._expire()
-
-
-async def post(client: NetworkClient, receiver: Receiver, **more: Any) -> Answer:
-    options = {"headers": {}, "body": b"{}", "timeout_s": None, "config": receiver.how, **more}
-    return await client.request("POST", receiver.url, **options)
 
 
 def test_an_idle_connection_ends_when_its_time_is_over(

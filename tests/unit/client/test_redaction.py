@@ -32,7 +32,7 @@ from tests.support.alerts import alert
 from tests.support.certificates import Authority
 from tests.support.http import GivenHttp, at_once, notification
 from tests.support.templates import renderer
-from tests.unit.client.test_receivers_http import reply, serving, talk
+from tests.unit.client.raw_server import reply, serving, talk
 
 
 def in_json(text: str) -> str:

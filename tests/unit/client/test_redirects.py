@@ -17,7 +17,7 @@ from amfast.receivers.webhook import Webhook
 from tests.support.alerts import alert
 from tests.support.http import GivenHttp, at_once, notification, notify
 from tests.support.templates import renderer
-from tests.unit.client.test_receivers_http import reply, talk
+from tests.unit.client.raw_server import reply, talk
 
 HTML = "Content-Type: text/html"
 PAGE = reply(200, b"<!DOCTYPE html><p>Welcome", HTML)

@@ -23,8 +23,8 @@ from amfast.config.kinds import Secret
 from amfast.config.tls import TlsConfig
 from amfast.daemon.loop_clock import LoopClock
 from tests.support.certificates import Authority
-from tests.unit.client.test_kept_connections import OK, Receiver, post, talking
-from tests.unit.client.test_receivers_http import reply, talk
+from tests.unit.client.kept_connections import OK, Receiver, post, talking
+from tests.unit.client.raw_server import reply, talk
 
 
 def test_a_renewed_client_certificate_is_shown_with_the_next_request(tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ from amfast.config.tls import TlsConfig
 from amfast.runtime import authorities
 from tests.support.certificate_shapes import IS_AUTHORITY, issue, server
 from tests.support.certificates import Authority
-from tests.unit.client.test_tls import shake_hands
+from tests.unit.client.handshakes import shake_hands
 
 DAMAGED = b"".join(
     b"-----BEGIN CERTIFICATE-----\n%b\n-----END CERTIFICATE-----\n" % text for text in (b"AAAA", b"A", b"")

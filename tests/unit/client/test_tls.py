@@ -12,7 +12,6 @@ import uvloop
 from amfast.client import sockets, tunnels
 from amfast.client.errors import HttpError
 from amfast.client.http import NetworkClient
-from amfast.client.sockets import dial
 from amfast.client.tls import make_context
 from amfast.config.http import HttpConfig
 from amfast.config.tls import TlsConfig
@@ -20,46 +19,12 @@ from amfast.config.url import Url
 from amfast.daemon.loop_clock import LoopClock
 from tests.support.certificates import Authority, encrypt
 from tests.support.waiting import PATIENCE_S
+from tests.unit.client.handshakes import shake_hands
 
 
 @pytest.fixture
 def authority(tmp_path):
     return Authority(tmp_path)
-
-
-def shake_hands(config, pair, **options):
-    """Dial a server that shows the pair; returns the version of TLS. ``options`` are set on the server's context.
-
-    ``config`` is a ``tls_config``, or the context of somebody else.
-    """
-    ours = config if isinstance(config, ssl.SSLContext) else make_context(config)
-    server_side = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    server_side.set_ciphers(options.pop("ciphers", "ALL:@SECLEVEL=0"))
-    for name, value in options.items():
-        setattr(server_side, name, value)
-    server_side.load_cert_chain(*pair)
-
-    async def run():
-        async def hold(reader, writer):
-            await reader.read()
-            writer.close()
-
-        server = await asyncio.start_server(hold, "127.0.0.1", 0, ssl=server_side)
-        shaken = asyncio.get_running_loop().create_future()
-
-        class Client(asyncio.Protocol):
-            def connection_made(self, transport):
-                shaken.set_result(transport.get_extra_info("ssl_object").version())
-                transport.close()
-
-        port = server.sockets[0].getsockname()[1]
-        try:
-            await dial(Client(), "127.0.0.1", port, ours, "127.0.0.1")
-            return await shaken
-        finally:
-            server.close()
-
-    return asyncio.run(run())
 
 
 def test_an_authority_between_is_trusted_when_it_is_listed(tmp_path, authority):

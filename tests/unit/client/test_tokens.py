@@ -5,9 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import json
-import random
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -17,13 +15,13 @@ from hypothesis import strategies as st
 from amfast.client.answers import Answer
 from amfast.client.assertion import signed_assertion
 from amfast.client.errors import HttpError
-from amfast.client.tokens import CredentialsRefusedError, Tokens, token_of
-from amfast.config.http import JWT_GRANT, HttpConfig, OAuth2
+from amfast.client.tokens import CredentialsRefusedError, token_of
+from amfast.config.http import JWT_GRANT, OAuth2
 from amfast.config.kinds import Secret
+from tests.support.token_server import JSON, Server
 from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = OAuth2(client_id="id", client_secret=Secret("geheim&"), token_url="http://t/")
-JSON = {"content-type": "application/json"}
 
 
 def granted(token: str = "T", seconds: int = 3600) -> Answer:
@@ -31,24 +29,6 @@ def granted(token: str = "T", seconds: int = 3600) -> Answer:
 
 
 REFUSED = Answer(401, b'{"error": "invalid_client"}', JSON)
-
-
-@dataclass
-class Server:
-    """Answers a second after it was asked, the last answer again and again."""
-
-    clock: VirtualClock
-    answers: Sequence[Answer]
-    asked: list[tuple[bytes, bool]] = field(default_factory=list)
-    """The bodies, and whether a name and a password stood in the head."""
-
-    async def post(self, _url: str, _headers: Mapping[str, str], body: bytes, config: HttpConfig) -> Answer:
-        self.asked.append((body, config.basic_auth is not None))
-        await self.clock.sleep(1)
-        return self.answers[min(len(self.asked), len(self.answers)) - 1]
-
-    def tokens(self) -> Tokens:
-        return Tokens(self.post, self.clock, random.Random(1))
 
 
 def test_a_request_that_comes_while_a_token_is_fetched_waits_for_it() -> None:

@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 
 from amfast.cluster.detours import UPDATES_MAX
-from tests.unit.cluster.test_virtual import record, virtual_cluster
+from tests.unit.cluster.virtual_cluster import record, virtual_cluster
 
 PROBED_S = 5
 """Within this time each of three nodes has probed both others."""

@@ -5,7 +5,7 @@ import logging
 import pytest
 
 from amfast.cluster.address import parse_ip
-from tests.unit.cluster.test_virtual import PORT, Node, record, virtual_cluster
+from tests.unit.cluster.virtual_cluster import PORT, Node, record, virtual_cluster
 
 FAILED = "alertmanager_cluster_failed_peers"
 

@@ -3,8 +3,8 @@
 import pytest
 
 from amfast.sim.contract.node_network import Port
+from tests.support.health import BY_ALERT, health
 from tests.support.nodes import Nodes
-from tests.unit.answers.test_health import BY_ALERT, health
 
 
 @pytest.mark.parametrize("node", range(3))

@@ -15,6 +15,7 @@ from amfast.model.errors import ConfigError
 from amfast.template.rendering import problem
 from tests.support.corpus import Case, amtool_verdicts, cases
 from tests.support.nulls import with_nulls
+from tests.unit.config.differences import DIFFERENT
 
 CASES = cases()
 VECTORS = Path(__file__).parents[2] / "vectors"
@@ -25,12 +26,6 @@ REFUSED_NULLS = json.loads((VECTORS / "config_nulls.json").read_text())
 UNKNOWN_KEY = "not found in type"
 """How amtool says that it does not know a key, as 0.25 does of all that came later."""
 
-DIFFERENT = {
-    "a null receiver": "Alertmanager takes a receiver of no name, which nothing can refer to",
-    "a year of nothing": "Alertmanager takes the year zero for it",
-    "a time of nothing": "Alertmanager takes a time of no length for it",
-}
-"""Where amfast's verdict is not that of Alertmanager 0.34, by the title of the case, and why."""
 
 OLDER = {
     "OAuth without a secret": "0.25 wants a secret for every grant",

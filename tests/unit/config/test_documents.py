@@ -18,7 +18,7 @@ from amfast.config.load import loads
 from amfast.matching.matcher import MatcherMode
 from amfast.program import main
 from tests.support.corpus import cases
-from tests.unit.config.test_corpus import DIFFERENT
+from tests.unit.config.differences import DIFFERENT
 
 GOOD = [case for case in cases() if case.good and case.title not in DIFFERENT]
 DOCS = Path(__file__).parents[3] / "docs" / "configuration.md"

@@ -11,8 +11,8 @@ from amfast.client.errors import HttpError
 from amfast.config.load import loads
 from amfast.config.types import Config
 from amfast.model.errors import ConfigError
+from tests.support.token_server import JSON, Server
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.client.test_tokens import JSON, Server
 
 
 def with_parameters(parameters: str, *, expand_env: bool = False) -> Config:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import itertools
 import json
-from collections.abc import Callable
 from pathlib import Path
 from xml.etree.ElementTree import fromstring
 
@@ -17,31 +16,10 @@ from amfast.config.receivers.robots import ROBOTS
 from amfast.daemon.own_alerts import Watchers
 from amfast.tool.__main__ import main
 from tests.support.every_kind import entry
-from tests.support.manual import ROOT
+from tests.unit.configtest.configs import CONFIG, EXAMPLES, PASSED, SLACK, Run, receiver_with
 
-EXAMPLES = ROOT / "examples" / "tests"
-CONFIG = (EXAMPLES / "alertmanager.yml").read_text()
 PAGE = "alerts: [{labels: {alertname: HostDown, severity: page}}]"
 WARNING = "alerts: [{labels: {alertname: Disk, severity: warning, instance: db1}}]"
-Run = Callable[..., tuple[int, str]]
-
-
-@pytest.fixture
-def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]) -> Run:
-    """Run one test, whose first key stands in line 5, and give the status and all that is printed."""
-    monkeypatch.chdir(tmp_path)
-
-    def run(
-        *lines: str, config: str = CONFIG, extra: str = "", flags: tuple[str, ...] = ()
-    ) -> tuple[int, str]:
-        Path("am.yml").write_text(config)
-        Path("amfast.yml").write_text(extra)
-        head = "config: am.yml\nextra: amfast.yml\ntests:\n- name: it\n"
-        Path("t.yml").write_text(head + "".join(f"  {line}\n" for line in lines))
-        status = main(["test", "t.yml", *flags])
-        return status, b"".join(capsysbinary.readouterr()).decode()
-
-    return run
 
 
 @pytest.mark.parametrize(
@@ -478,17 +456,10 @@ def test_an_acknowledgement_is_forgotten_after_the_retention_as_on_a_running_nod
     assert run("duration: 7d", PAGE, "acknowledgements: [{at: 5m}]", silence, notified, config=config)[0] == 0
 
 
-def receiver_with(keys: str, route: str = "group_by: [alertname], group_wait: 1s") -> str:
-    return f"route: {{receiver: team, {route}}}\nreceivers: [{{name: team, {keys}}}]"
-
-
 WITH_REFRESH_TOKEN = (
     "webhook_configs: [{url: 'http://h', http_config: "
     "{oauth2: {client_id: c, token_url: 'http://t', endpoint_params: {refresh_token: '%s'}}}}]"
 )
-SLACK = "slack_configs: [{api_url: 'http://slack.invalid/'}]"
-TEAMS = "msteamsv2_configs: [{webhook_url_file: gone}]"
-PASSED = 0, "t.yml: 1 passed, 0 failed\n"
 
 
 @pytest.mark.parametrize("notified", ["[{receiver: team}]", "[{receiver: 'team/slack[0]'}]"])

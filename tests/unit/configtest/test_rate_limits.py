@@ -4,10 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.unit.configtest import test_command
-from tests.unit.configtest.test_command import PASSED, SLACK, TEAMS, Run, receiver_with
-
-run = test_command.run
+from tests.unit.configtest.configs import PASSED, SLACK, TEAMS, Run, receiver_with
 
 
 def storm(count: int, severity: str = "warning") -> str:

@@ -16,10 +16,10 @@ from amfast.runtime.slices import exhaust
 from tests.support.alert_restarts import Life, People
 from tests.support.alert_side import AlertSide, body_of, make_store, post
 from tests.support.alerts import alert
+from tests.support.notification_log import KEY
+from tests.support.pipelines import FakeIntegration, Node
+from tests.support.silences import build, wish
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
-from tests.unit.mute.test_silences import build, wish
-from tests.unit.notify.test_nflog import KEY
-from tests.unit.notify.test_pipeline import FakeIntegration, Node
 
 HOUR_S = 3600
 HOUR_NS = HOUR_S * NS

@@ -9,9 +9,9 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Refusal
 from amfast.cluster.requests import RefusedError
 from amfast.sim.contract.node import ContractNode
+from tests.support import heartbeats
+from tests.support.health import health, problems, reload
 from tests.support.nodes import Nodes
-from tests.unit.answers.test_health import health, problems, reload
-from tests.unit.oncall import test_heartbeats as heartbeats
 
 CONFIG = """
 route: {receiver: page, group_wait: 1s}

@@ -7,9 +7,8 @@ import pytest
 from amfast.dispatch import blips
 from amfast.dispatch.blips import Blips, EndedGroups
 from amfast.model.timestamp import NS
+from tests.support.escalation import CONFIG, EXTRA, ONLY_PAGER, A, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import CONFIG, EXTRA, A, got
-from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
 
 HOUR_NS = 3600 * NS
 

@@ -15,7 +15,7 @@ from amfast.model.timestamp import NS
 from tests.support.alert_side import LOG, make_store, post
 from tests.support.alerts import alert, at
 from tests.support.virtual import START_NS, VirtualClock, VirtualLoop
-from tests.unit.dispatch.test_dispatch import route
+from tests.unit.dispatch.dispatchers import route
 
 PEER_WAIT_S = 15
 

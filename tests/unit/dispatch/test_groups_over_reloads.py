@@ -15,7 +15,7 @@ from tests.models.flush_alerts import PlainAlerts
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.dispatch.test_dispatch import SECOND_NS, Recorder, build, in_cluster, route
+from tests.unit.dispatch.dispatchers import SECOND_NS, Recorder, build, in_cluster, route
 
 
 async def rounds(work: Coroutine[Any, Any, None]) -> int:

@@ -7,8 +7,8 @@ import pytest
 from amfast.dispatch.flush import Escalation
 from amfast.model.timestamp import NS
 from amfast.virtual.loop import START_NS
+from tests.support.escalation import got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import got
 
 CONFIG = """
 route:

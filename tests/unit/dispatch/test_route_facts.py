@@ -12,7 +12,7 @@ from amfast.model.timestamp import NS
 from tests.support.alerts import alert
 from tests.support.small_cluster import Cluster
 from tests.support.virtual import run_virtual
-from tests.unit.dispatch.test_dispatch import build, route
+from tests.unit.dispatch.dispatchers import build, route
 
 CONFIG = """
 route:

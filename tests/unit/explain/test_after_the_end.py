@@ -5,11 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain import test_waits
-from tests.unit.explain.test_changed_since import text
-from tests.unit.explain.test_explain_past import CONFIG, PAGE, fire
-
-nodes = test_waits.nodes
+from tests.unit.explain.questions import CONFIG, PAGE, fire, text
 
 
 @pytest.mark.parametrize("flaps", [False, True])

@@ -2,12 +2,9 @@
 
 import pytest
 
-from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.virtual.loop import START_NS
+from tests.support.escalation import FALLBACK, ONLY_PAGER, A, B, got, without_resolutions
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import A, B, got
-from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
-from tests.unit.oncall.test_second_outages import FALLBACK, without_resolutions
+from tests.unit.explain.questions import second_of
 
 WITH_CHAT = ONLY_PAGER.replace('{url: "http://pager/"}', '{url: "http://pager/"}, {url: "http://lead/"}')
 
@@ -22,10 +19,6 @@ def explain_successor(nodes, after_s, ends_in_s):
     _, (explained,) = nodes.explain("alertname=Down", "host=b")
     nodes.pass_s(300)
     return explained["groups"][0]
-
-
-def second_of(text):
-    return (parse_rfc3339(text).ns - START_NS) // NS
 
 
 @pytest.mark.parametrize("ends_in_s", [0, 1000])

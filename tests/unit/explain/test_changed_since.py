@@ -8,19 +8,13 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain_past import CONFIG, PAGE, fire, said
-
-OTHER, THIRD = PAGE | {"instance": "b"}, PAGE | {"instance": "c"}
+from tests.unit.explain.questions import CONFIG, OTHER, PAGE, THIRD, fire, text
 
 
 @pytest.fixture
 def nodes(tmp_path: Path) -> Iterator[Nodes]:
     with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
         yield nodes
-
-
-def text(nodes: Nodes) -> str:
-    return " ".join(said(nodes, "filter=instance=a"))
 
 
 @pytest.mark.parametrize("end", ["08:30:00Z", "14:00:00Z"])

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from amfast.explain.explanation import ExplainedGroup, ExplainedIntegration, Explanation, NextNotification
 from amfast.explain.sentences import sentences
 from tests.support.nodes import Nodes
+from tests.unit.explain.questions import HOST_A, explained, without_date
 
 CONFIG = """
 route: {{receiver: page, group_by: [alertname], group_wait: 30s, group_interval: 5m, repeat_interval: 4h{route}}}
@@ -21,7 +20,6 @@ time_intervals:
 - {{name: night, time_intervals: [{{times: [{{start_time: "08:00", end_time: "09:00"}}]}}]}}
 - {{name: office, time_intervals: [{{times: [{{start_time: "10:00", end_time: "17:00"}}]}}]}}
 """
-HOST_A = {"alertname": "HostDown", "instance": "a", "rack": "7"}
 HOST_B = {"alertname": "HostDown", "instance": "b", "rack": "8"}
 NOT_KNOWN = "It is not known whether anybody was notified that it fired: the history is switched off."
 NO_PAST = "It is not known whether one has fired before: the history is switched off."
@@ -31,16 +29,6 @@ RACK = {"alertname": "RackDown", "rack": "7"}
 def started(route: str = "", nodes: int = 1, **promises: float) -> Nodes:
     """Start nodes whose clock shows 08:00:30, with more keys in their root route."""
     return Nodes(CONFIG.format(route=route), nodes, "page log", **promises)
-
-
-def explained(nodes: Nodes, instance: str = "a", node: int = 0) -> list[str]:
-    """The sentences of one host's alert, without the date."""
-    _total, (alert,) = nodes.explain('alertname="HostDown"', f'instance="{instance}"', node=node)
-    return without_date(alert["sentences"])
-
-
-def without_date(sentences: Sequence[str]) -> list[str]:
-    return [sentence.replace("2027-01-15T", "") for sentence in sentences]
 
 
 # Past and coming notifications

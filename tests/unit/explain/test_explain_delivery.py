@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain import HOST_A, explained
+from tests.unit.explain.questions import HOST_A, explained
 
 CONFIG = """
 route: {receiver: pager, group_by: [instance], group_wait: 30s}

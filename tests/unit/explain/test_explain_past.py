@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -12,31 +11,8 @@ from amfast.model.silence import REPEAT, UNTIL
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain import without_date
+from tests.unit.explain.questions import CONFIG, EXTRA, PAGE, SLOW, answer, fire, said
 
-CONFIG = """
-route:
-  receiver: chat
-  group_by: [alertname]
-  group_wait: 30s
-  group_interval: 5m
-  routes:
-  - {matchers: [severity=page], receiver: pager}
-  - {matchers: [team=day], receiver: pager, mute_time_intervals: [morning]}
-  - {matchers: [team=slow], receiver: lead, mute_time_intervals: [morning]}
-receivers:
-- {name: chat, webhook_configs: [{url: "http://chat/", send_resolved: false}]}
-- {name: pager, webhook_configs: [{url: "http://pager/"}]}
-- {name: lead, webhook_configs: [{url: "http://lead/"}]}
-inhibit_rules:
-- {source_matchers: [alertname=RackDown], target_matchers: [alertname=HostDown]}
-time_intervals:
-- name: morning
-  time_intervals: [{times: [{start_time: "08:00", end_time: "08:15"}, {start_time: "08:45", end_time: "08:50"}]}]
-"""
-EXTRA = "receivers: {lead: {min_age: 15m}}"
-PAGE = {"alertname": "HostDown", "instance": "a", "severity": "page"}
-SLOW = {"alertname": "HostDown", "team": "slow"}
 MATCHERS = [{"name": "alertname", "value": "HostDown", "isRegex": False}]
 SERIES = {
     "matchers": MATCHERS,
@@ -51,21 +27,6 @@ WAIT = "it fired for only 10s, less than the group_wait of 30s"
 def nodes(tmp_path: Path) -> Iterator[Nodes]:
     with Nodes(CONFIG, 1, "chat pager lead", EXTRA).with_histories(tmp_path) as nodes:
         yield nodes
-
-
-def answer(nodes: Nodes, query: str = "filter=alertname=HostDown") -> Any:
-    (alert,) = nodes.get(f"explain?{query}")["alerts"]
-    return alert
-
-
-def said(nodes: Nodes, query: str = "filter=alertname=HostDown") -> list[str]:
-    return without_date(answer(nodes, query)["sentences"])
-
-
-def fire(nodes: Nodes, labels: dict[str, str], for_s: float) -> None:
-    nodes.post(labels)
-    nodes.pass_s(for_s)
-    nodes.post(labels, ends_in_s=0)
 
 
 # Mutes around the end

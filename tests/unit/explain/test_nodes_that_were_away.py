@@ -9,8 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_changed_since import text
-from tests.unit.explain.test_explain_past import CONFIG, PAGE, fire
+from tests.unit.explain.questions import CONFIG, PAGE, fire, text
 
 
 @pytest.fixture

@@ -2,10 +2,9 @@
 
 import pytest
 
+from tests.support.escalation import ONLY_PAGER, A, B, got
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_beside_a_failure import second_of
-from tests.unit.notify.test_min_age import A, B, got
-from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
+from tests.unit.explain.questions import second_of
 
 
 def next_notification_s(nodes):

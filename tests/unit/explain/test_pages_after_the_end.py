@@ -9,7 +9,7 @@ import pytest
 
 from amfast.notify import delivery
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain import HOST_A
+from tests.unit.explain.questions import HOST_A
 
 CONFIG = """
 route: {receiver: page, group_by: [alertname], group_interval: 1m}

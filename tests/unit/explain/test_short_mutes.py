@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, fire, said
+from tests.unit.explain.questions import CONFIG, EXTRA, PAGE, SLOW, fire, said
 
 RACK = {"alertname": "RackDown"}
 BETWEEN_FLUSHES = "the rest of its time fell between the chances of its group to notify, which come every 5m."

@@ -2,20 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_changed_since import OTHER, text
-from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, fire
-
-
-@pytest.fixture
-def nodes(tmp_path: Path) -> Iterator[Nodes]:
-    with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
-        yield nodes
+from tests.unit.explain.questions import CONFIG, EXTRA, OTHER, PAGE, SLOW, fire, text
 
 
 def test_a_silence_that_was_over_before_the_alert_is_not_passed_off_as_the_whole_reason(nodes: Nodes) -> None:

@@ -8,21 +8,26 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, answer, fire, said
+from tests.unit.explain.questions import (
+    CONFIG,
+    EXTRA,
+    NOBODY,
+    PAGE,
+    PAGED,
+    SLOW,
+    answer,
+    fire,
+    of_notifications,
+    said,
+)
 
 NOT_KNOWN = "It is not known whether anybody was notified that it fired: "
-NOBODY = "Nobody was notified that it fired: "
-PAGED = "pager/webhook[0] was notified at 08:01:00Z that it fired"
 
 
 @pytest.fixture
 def nodes(tmp_path: Path) -> Iterator[Nodes]:
     with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
         yield nodes
-
-
-def of_notifications(nodes: Nodes, query: str = "filter=alertname=HostDown") -> list[str]:
-    return [sentence for sentence in said(nodes, query) if "that it fired" in sentence]
 
 
 # Flapping

@@ -8,8 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_changed_since import text
-from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, fire, said
+from tests.unit.explain.questions import CONFIG, EXTRA, PAGE, fire, said, text
 
 
 @pytest.fixture

@@ -9,8 +9,17 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.explain.test_explain_past import CONFIG, EXTRA, PAGE, SLOW, fire, said
-from tests.unit.explain.test_what_is_known import NOBODY, PAGED, of_notifications
+from tests.unit.explain.questions import (
+    CONFIG,
+    EXTRA,
+    NOBODY,
+    PAGE,
+    PAGED,
+    SLOW,
+    fire,
+    of_notifications,
+    said,
+)
 
 
 @pytest.fixture

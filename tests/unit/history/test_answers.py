@@ -19,10 +19,10 @@ from amfast.history.store import DamageError, HistoryStore
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, answer_of, run_node
+from tests.support.history_entries import HOUR_S, instances, kinds, long_text, silence
 from tests.support.nodes import Nodes
-from tests.unit.history.test_cluster import CONFIG
-from tests.unit.history.test_file import ROOM, ask, ended, fired, known, notified
-from tests.unit.history.test_history import HOUR_S, instances, kinds, long_text, silence
+from tests.unit.history.configs import CONFIG
+from tests.unit.history.records import ROOM, ask, ended, fired, known, notified
 
 
 @pytest.mark.parametrize("count", [3, 150])

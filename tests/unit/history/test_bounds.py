@@ -18,8 +18,8 @@ from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
 from tests.support.nodes import Nodes
-from tests.unit.history.test_counting import CONFIG
-from tests.unit.history.test_file import ROOM, fired
+from tests.unit.history.one_pager import CONFIG
+from tests.unit.history.records import ROOM, fired
 
 
 def test_a_filtered_history_does_not_try_each_alert_against_each_silence(

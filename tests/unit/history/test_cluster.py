@@ -12,15 +12,8 @@ from amfast.cluster.roster import LiveMember
 from amfast.history.sightings import Sightings
 from amfast.sim.contract.run import run
 from tests.support.nodes import Nodes
+from tests.unit.history.configs import CONFIG, DOWN
 
-CONFIG = """
-route: {receiver: page, group_by: [alertname], group_wait: 10s, group_interval: 1m, repeat_interval: 4h}
-receivers:
-- {name: page, webhook_configs: [{url: 'http://page/'}]}
-inhibit_rules:
-- {source_matchers: [severity="critical"], target_matchers: [severity="warning"], equal: [alertname]}
-"""
-DOWN = {"alertname": "Down", "instance": "a"}
 EXPLAIN = "explain?filter=alertname=Down&filter=instance=a"
 OF_ALERTS = "&".join(
     f"event={kind}" for kind in ["fired", "ended", "notified", "silenced", "inhibited", "silence"]
@@ -217,25 +210,21 @@ def test_a_member_whose_answers_make_no_sense_is_named_and_spoils_nothing(nodes:
     assert nodes.get("receivers")[0]["unasked"] == expected
 
 
-@pytest.mark.slow
 def test_under_faults_the_history_is_what_receivers_got(tmp_path: Path) -> None:
     result = run("chaos", 1, nodes=3, history_folder=tmp_path)
     assert result.violation_texts == ()
     assert result.notified > 10
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1010, 1063], ids=["an end that a node saw twice", "records beyond a page"])
 def test_an_event_is_shown_once_whatever_the_size_of_the_pages(seed: int, tmp_path: Path) -> None:
     assert run("balancer", seed, history_folder=tmp_path).violation_texts == ()
 
 
-@pytest.mark.slow
 def test_an_alert_that_expires_twice_as_a_clock_is_set_back_has_two_ends(tmp_path: Path) -> None:
     assert run("clocks", 50001, history_folder=tmp_path).violation_texts == ()
 
 
-@pytest.mark.slow
 def test_an_end_that_is_shown_for_each_node_is_noticed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -248,7 +237,6 @@ def test_an_end_that_is_shown_for_each_node_is_noticed(
     assert "has ('ended'" in run("clocks", 50001, history_folder=tmp_path).violation_texts[0]
 
 
-@pytest.mark.slow
 def test_the_end_of_a_series_adds_no_line_at_the_time_when_it_was_made(tmp_path: Path) -> None:
     assert run("oncall", 50008, history_folder=tmp_path).violation_texts == ()
 

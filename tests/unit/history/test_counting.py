@@ -11,11 +11,8 @@ from amfast.history import counting, rows
 from amfast.history.query import Counting
 from amfast.model.members import NONSENSE
 from tests.support.nodes import Nodes
+from tests.unit.history.one_pager import CONFIG
 
-CONFIG = """
-route: {receiver: page, group_by: [alertname], group_wait: 10s, group_interval: 1m, repeat_interval: 4h}
-receivers: [{name: page, webhook_configs: [{url: 'http://page/', send_resolved: false}]}]
-"""
 FLAPPING = {"alertname": 'Flap "ping"', "instance": "a"}
 
 

@@ -18,9 +18,9 @@ from amfast.model.timestamp import NS
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
+from tests.support.history_entries import long_text
 from tests.support.nodes import Nodes
-from tests.unit.history.test_counting import CONFIG
-from tests.unit.history.test_history import long_text
+from tests.unit.history.one_pager import CONFIG
 
 DOWN = {"alertname": "Down"}
 

@@ -2,34 +2,23 @@
 
 from __future__ import annotations
 
-import json
 import signal
 import sqlite3
 import subprocess
 import sys
 from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 import pytest
 
-from amfast.events import GroupInfo
-from amfast.history.batch import Changes, EventRow
 from amfast.history.database import Database
 from amfast.history.lookups import serve
-from amfast.history.packing import hash_bytes, number_bytes
 from amfast.history.query import HistoryQuery
 from amfast.history.reading import Reader
 from amfast.history.store import HistoryStore
-from amfast.matching.matcher import MatcherMode
-from amfast.web.api.history import read_question
-from amfast.web.params import Params
 from tests.support.histories import answer_of
-
-VECTORS: Final = Path(__file__).parents[2] / "vectors" / "history"
-ANSWERS: Final[dict[str, Any]] = json.loads((VECTORS / "version1.json").read_text())
-ROOM: Final = 100_000_000
-GROUP: Final = GroupInfo('{}:{alertname="A"}', {"alertname": "A"}, "team", name=("{}", ("A",)))
+from tests.unit.history.records import ANSWERS, ROOM, VECTORS, ask, ended, fired, known, notified
 
 
 @pytest.fixture
@@ -41,11 +30,6 @@ def old_file(tmp_path: Path) -> Path:
     connection.executescript("PRAGMA application_id = 0x616D6673; PRAGMA user_version = 1;")
     connection.close()
     return file
-
-
-def ask(store: HistoryStore, query: str = "") -> Any:
-    question = read_question(Params(query), MatcherMode.FALLBACK, ANSWERS["now_ns"])
-    return answer_of(lambda lookup: store.serve(lookup, 0), question)
 
 
 # Files of older versions
@@ -107,34 +91,6 @@ def test_a_damaged_row_that_a_question_comes_upon_has_the_file_set_aside(tmp_pat
 # What goes
 
 
-def fired(at_ns: int, *alerts: int, text: str = "", may_be_known: bool = False) -> Changes:
-    lines = [
-        json.dumps({"labels": {"instance": f"{alert}"}, "annotations": {"text": text}}, separators=(",", ":"))
-        for alert in alerts
-    ]
-    since = number_bytes([at_ns] * len(alerts))
-    return Changes(
-        at_ns,
-        "".join(f"{line}\n" for line in lines).encode(),
-        hash_bytes(alerts),
-        since,
-        b"",
-        b"",
-        may_be_known,
-    )
-
-
-def ended(at_ns: int, *alerts: int) -> Changes:
-    return Changes(at_ns, b"", b"", b"", hash_bytes(alerts), number_bytes([at_ns] * len(alerts)))
-
-
-def notified(
-    at_ns: int, firing: Iterable[int] = (), resolved: Iterable[int] = (), size: int = 40_000
-) -> EventRow:
-    """The entry of a notification, so long that the next entry begins another row."""
-    return EventRow(at_ns, "notified", GROUP, f',"reason":"{"x" * size}"', tuple(firing), tuple(resolved))
-
-
 def entries(database: Database, keep_from_ns: int = 0) -> list[tuple[str, list[str]]]:
     reader = Reader(database.connection)
     found = answer_of(lambda lookup: serve(reader, lookup, keep_from_ns), HistoryQuery(limit=1000))
@@ -142,12 +98,6 @@ def entries(database: Database, keep_from_ns: int = 0) -> list[tuple[str, list[s
         (entry["event"], [alert["labels"]["instance"] for alert in entry["alerts"]])
         for entry in found["entries"]
     ]
-
-
-def known(database: Database) -> int:
-    """Of how many alerts the file knows what they say."""
-    rows = database.connection.execute("SELECT length(hashes) / 8 FROM alerts")
-    return sum(count for (count,) in rows)
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
 from tests.support.nodes import Nodes
-from tests.unit.history.test_cluster import CONFIG, DOWN
+from tests.unit.history.configs import CONFIG, DOWN
 
 
 @pytest.fixture

@@ -20,36 +20,14 @@ from amfast.history.event_format import EventFormatter
 from amfast.history.history import in_order
 from amfast.history.query import NoHistory
 from amfast.model.labels import Labels
-from amfast.model.silence import MatcherSpec, Silence
+from amfast.model.silence import Silence
 from amfast.model.timestamp import NS
 from amfast.runtime.slices import exhaust
 from tests.support.alert_restarts import at_once
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Entry, Node, run_node
-
-HOUR_S = 3600
-
-
-def silence(node: Node, name: str, value: str, hours: float = 1) -> str:
-    now_ns = node.clock.now_ns()
-    ends_ns = now_ns + int(hours * HOUR_S) * NS
-    wish = Silence("", ((MatcherSpec(0, name, value),),), now_ns, ends_ns, 0, "ops", "node drain", {})
-    return node.app.silences.set(wish)
-
-
-def kinds(entries: list[Entry]) -> list[str]:
-    return [entry["event"] for entry in entries]
-
-
-def long_text(size: int, seed: int) -> str:
-    """A text that cannot be compressed much."""
-    return random.Random(seed).randbytes(size // 2).hex()
-
-
-def instances(entry: Entry) -> list[str]:
-    return sorted(one["labels"]["instance"] for one in entry["alerts"])
-
+from tests.support.history_entries import HOUR_S, instances, kinds, long_text, silence
 
 # What is kept
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.history.test_cluster import CONFIG
+from tests.unit.history.configs import CONFIG
 
 STEADY = {"alertname": "Steady"}
 

@@ -14,7 +14,7 @@ from amfast.model.silence import REPEAT, UNTIL
 from amfast.tool.history import describe
 from amfast.web.message import WebRequest, parse_target
 from tests.support.nodes import Nodes
-from tests.unit.history.test_cluster import CONFIG, DOWN
+from tests.unit.history.configs import CONFIG, DOWN
 
 ACKNOWLEDGEMENTS = "/acknowledgements?filter=alertname=Down"
 MATCHERS = [{"name": "alertname", "value": "Down", "isRegex": False}]

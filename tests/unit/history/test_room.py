@@ -18,8 +18,8 @@ from amfast.history.store import HistoryStore
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
-from tests.unit.history.test_file import ask, ended, fired, known, notified
-from tests.unit.history.test_history import HOUR_S, long_text
+from tests.support.history_entries import HOUR_S, long_text
+from tests.unit.history.records import ask, ended, fired, known, notified
 
 MIB = 1 << 20
 

@@ -18,8 +18,8 @@ from amfast.web.ports import AlertFilter
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
 from tests.support.expressions import choice, expression, values, values_of_choice
+from tests.support.muted_flushes import REGEXP, Flushed, silence
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.queries.test_muting_marks import REGEXP, Flushed, silence
 
 SEEDS = range(40)
 CONFIG = "route: {receiver: d, group_wait: 1s, group_interval: 1s}\nreceivers: [{name: d}]\n"

@@ -14,8 +14,8 @@ from amfast.model.timestamp import NS
 from amfast.mute.silences import CHECKED_MAX, ENDED_SILENCE_NS
 from amfast.mute.stored_silences import record_of
 from tests.support.nodes import Nodes
+from tests.support.silences import HOUR_NS, build, wish
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.mute.test_silences import HOUR_NS, build, wish
 
 CONFIG = """
 route: {receiver: page, group_by: [job], group_wait: 10s}

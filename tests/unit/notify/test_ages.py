@@ -7,8 +7,8 @@ from amfast.model.timestamp import NS
 from amfast.notify.ages import Reading, are_expiring, read_readings, still_needed, write_readings
 from amfast.notify.log_keys import key_of_readings
 from tests.support.alerts import at
+from tests.support.notification_log import build
 from tests.support.virtual import run_virtual
-from tests.unit.notify.test_nflog import build
 
 DAY_S = 86_400
 BEGUN = Reading(at(0).ns)

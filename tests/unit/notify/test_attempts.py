@@ -17,11 +17,11 @@ from amfast.notify.attempts import FAILING_MAX, Attempt, Attempts
 from amfast.web.ports import IntegrationStatus
 from tests.support.alert_side import post
 from tests.support.alerts import alert
+from tests.support.coordinated_node import Node, Sink
 from tests.support.one_integration import A, OneIntegration, too_many
+from tests.support.pipelines import FakeIntegration
+from tests.support.pipelines import Node as Pipeline
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
-from tests.unit.daemon.test_coordinator import Node, Sink
-from tests.unit.notify.test_pipeline import FakeIntegration
-from tests.unit.notify.test_pipeline import Node as Pipeline
 
 CONFIG = """
 route: {receiver: r, group_by: [a], group_wait: 5s, group_interval: 60s, repeat_interval: 1h}

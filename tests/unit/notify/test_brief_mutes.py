@@ -7,8 +7,8 @@ import pytest
 
 from amfast.daemon.brief_mutes import BriefMutes
 from amfast.dispatch.group import Group
+from tests.support.escalation import OUTAGE, A, B, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import OUTAGE, A, B, got
 
 CONFIG = """
 route: {receiver: pager, group_by: [alertname], group_interval: 10m}

@@ -9,8 +9,8 @@ import pytest
 
 from amfast.model.alert import Alert
 from tests.support.alerts import alert
+from tests.support.pipelines import FakeIntegration, Node
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pipeline import FakeIntegration, Node
 
 FIRES, IS_OVER, OTHER = alert(i="1"), alert(i="1", ends=0), alert(i="2")
 

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
+from tests.support.escalation import EXTRA, A, B, flap, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import EXTRA, A, B, flap, got
 
 CONFIG = """
 route:

@@ -20,8 +20,8 @@ from tests.support.alerts import alert, at
 from tests.support.deliveries import hashes
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.nodes import Nodes
+from tests.support.pipelines import FakeIntegration, MutedIf, Node
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pipeline import FakeIntegration, MutedIf, Node
 
 
 def test_a_flush_whose_alerts_are_all_silenced_does_not_wait_for_the_peers():

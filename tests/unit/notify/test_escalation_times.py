@@ -8,8 +8,8 @@ import pytest
 from amfast.daemon.app import App
 from amfast.notify import ages
 from amfast.notify.log_keys import key_of_readings
+from tests.support.escalation import OUTAGE, A, B, forecast_s, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import OUTAGE, A, B, forecast_s, got
 
 CONFIG = """
 route:

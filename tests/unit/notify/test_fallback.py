@@ -3,17 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import email
-import email.policy
 import gc
 from collections.abc import Mapping
-from typing import Any
-from urllib.parse import unquote_plus
 
 import pytest
 from aiosmtplib import SMTPResponseException
 
-from amfast.client.answers import Answer
 from amfast.config.addresses import HostPort
 from amfast.config.load import loads
 from amfast.config.receivers import BUILT
@@ -22,40 +17,13 @@ from amfast.events import Delivered
 from amfast.model.errors import ConfigError
 from amfast.model.notification import NotifyError
 from amfast.notify.outgoing import Outgoing
-from amfast.receivers.mail.client import Format, Mail
+from amfast.receivers.mail.client import Mail
 from amfast.receivers.mail.errors import refusal
-from tests.support.every_kind import ACCEPTED, entry
+from tests.support.every_kind import entry
+from tests.support.fallbacks import CONFIG, DOWN, REFUSED, ROBOTS, A, B, Everything, Site
 from tests.support.services.base import Rate, as_text
-from tests.support.small_cluster import Cluster, Hook
+from tests.support.small_cluster import Hook
 from tests.support.virtual import VirtualClock, run_virtual
-
-CONFIG = """
-route: {receiver: pager, group_by: [g], group_wait: 0s, group_interval: 5m, repeat_interval: 1h}
-receivers:
-- {name: pager, webhook_configs: [{url: 'http://pager/'}]}
-- {name: sms, webhook_configs: [{url: 'http://sms/'}]}
-- {name: third, webhook_configs: [{url: 'http://third/'}]}
-inhibit_rules: [{source_matchers: [i=source], target_matchers: [i=a]}]
-"""
-EXTRA = "receivers: {pager: {fallback: sms, fallback_after: 2m}, sms: {fallback: third, fallback_after: 10s}}"
-A, B = {"i": "a"}, {"i": "b"}
-DOWN, REFUSED = as_text(503, "maintenance"), as_text(403, "wrong key")
-
-
-class Site(Cluster):
-    """A cluster whose pager is down."""
-
-    def __init__(
-        self, clock: VirtualClock, nodes: int = 1, interval: str = "5m", config: str = CONFIG
-    ) -> None:
-        self.pager, self.sms, self.third = (Hook(lambda: clock.elapsed_s) for _ in range(3))
-        self.pager.outage = DOWN
-        services = {"pager": self.pager, "sms": self.sms, "third": self.third}
-        super().__init__(clock, config.replace("5m", interval), services, nodes, EXTRA)
-
-    @property
-    def reason(self) -> str:
-        return self.sms.arrived[0].message["routeLabels"]["amfast_fallback_reason"]
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
@@ -366,30 +334,6 @@ def test_a_refusal_for_good_is_not_waited_out_although_its_kind_retries_it(kind:
             assert site.reason.startswith(f"Notifying pager/{kind}[0] was refused")
 
     run_virtual(main)
-
-
-class Everything:
-    """Takes the requests and mails of every kind, and keeps them as text."""
-
-    def __init__(self) -> None:
-        self.text = ""
-
-    async def request(self, _method: str, url: str, *, body: bytes | None, **_more: Any) -> Answer:
-        if url.startswith("http://pager"):
-            return Answer(403, b"wrong key", {})
-        self.text += unquote_plus(url + (body or b"").decode())
-        accepted = (
-            '{"code": 0}' if "msg_type" in self.text else ACCEPTED[2]
-        )  # Feishu has a verdict of its own.
-        return Answer(200, accepted.encode(), {"content-type": "application/json"})
-
-    async def send(self, _config: object, mail: Mail) -> Mapping[str, NotifyError]:
-        message = email.message_from_bytes(await mail.render(Format()), policy=email.policy.default)
-        self.text += message["Subject"] + message.get_body().get_content()
-        return {}
-
-
-ROBOTS = ("dingtalk", "feishu", "wecom")
 
 
 @pytest.mark.parametrize("kind", dict.fromkeys((*BUILT, *ROBOTS)))

@@ -6,46 +6,30 @@ import pytest
 
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import with_texts
+from tests.support.fallbacks import (
+    CONFIG,
+    DOWN,
+    EXTRA,
+    OTHER,
+    REFUSED,
+    A,
+    Site,
+    choosy_pager,
+    fail_once,
+    regroup,
+)
 from tests.support.nodes import Nodes
-from tests.support.recording_server import Reply
-from tests.support.services.base import Call, as_text
+from tests.support.services.base import as_text
 from tests.support.small_cluster import Hook
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_fallback import CONFIG, DOWN, EXTRA, REFUSED, A, Site
 
-OTHER = {"i": "b", "g": "other"}
 PAUSE = as_text(429, "", {"Retry-After": "86400"})
 DAY_S = 86_400
-
-
-class Choosy(Hook):
-    """Takes every message but those about the alert ``a``."""
-
-    refusal = as_text(500, "cannot store this")
-
-    def answer(self, call: Call) -> Reply:
-        is_about_a = any(alert["labels"]["i"] == "a" for alert in call.json()["alerts"])
-        return self.refusal if is_about_a else super().answer(call)
-
-
-def choosy_pager(site: Site) -> Choosy:
-    pager = Choosy(lambda: site.clock.elapsed_s)
-    for node in site.nodes:
-        node.services["pager"] = pager
-    return pager
 
 
 def firing_s(hook: Hook, name: str) -> list[int]:
     """When a service was told that an alert fires."""
     return [round(arrival.at_s) for arrival in hook.arrived if arrival.text == f"firing {name}"]
-
-
-async def fail_once(site: Site, then_s: float) -> None:
-    """Have an alert fire for 20 s while the pager is down, and wait until a time."""
-    site.post(A)
-    await site.clock.sleep(20)
-    site.post(A, is_resolved=True)
-    await site.clock.sleep(then_s - 20)
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
@@ -376,12 +360,6 @@ def test_the_fallback_of_a_paced_receiver_gets_two_ends_in_one_message() -> None
         nodes.pass_s(200)
         resolutions = [sent for sent in nodes.notified if sent.receiver == "sms" and not sent.firing]
         assert len(resolutions) == 1
-
-
-async def regroup(site: Site) -> None:
-    site.config = site.config.replace("group_by: [g]", "group_by: [i]")
-    for node in site.nodes:
-        await node.coordinator.reload()
 
 
 @pytest.mark.parametrize("nodes", [1, 3])

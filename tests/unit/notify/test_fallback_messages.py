@@ -5,10 +5,9 @@ import pytest
 from amfast.notify.fallback import notified_and_owner
 from tests.support.alert_side import post
 from tests.support.alerts import alert
+from tests.support.fallbacks import CONFIG, DOWN, OTHER, REFUSED, A, B, Site, choosy_pager, fail_once, regroup
 from tests.support.services.base import as_text
 from tests.support.virtual import run_virtual
-from tests.unit.notify.test_fallback import CONFIG, DOWN, REFUSED, A, B, Site
-from tests.unit.notify.test_fallback_clock import OTHER, choosy_pager, fail_once, regroup
 
 C = {"i": "c"}
 QUIET_FROM_MINUTE_ONE = CONFIG.replace("1h}", "1h, routes: [{mute_time_intervals: [night]}]}") + (

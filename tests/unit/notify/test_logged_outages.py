@@ -22,8 +22,8 @@ from amfast.notify.outage import Outage
 from amfast.notify.outage_changes import excuse_unreached, follow_configuration, follow_moves
 from amfast.runtime.slices import exhaust
 from tests.support.alerts import at
+from tests.support.notification_log import HOUR_NS, build
 from tests.support.virtual import VirtualClock, VirtualLoop
-from tests.unit.notify.test_nflog import HOUR_NS, build
 
 NAME = ("pager", "webhook", 0)
 GROUP = "{}:{}"

@@ -2,65 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
 from random import Random
 
 import pytest
 
 from amfast.config.load import loads
-from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.model.timestamp import NS
 from amfast.replay.node import replay
 from amfast.replay.past import AlertChange, Past
 from amfast.replay.sources import of_node
 from amfast.virtual.loop import START_NS
+from tests.support.escalation import BEGIN_S, CONFIG, EXTRA, OUTAGE, A, B, firing, flap, forecast_s, got
 from tests.support.nodes import Nodes
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import run_virtual
 
-CONFIG = """
-route:
-  receiver: pager
-  group_by: [alertname]
-  group_wait: 30s
-  group_interval: 7m
-  repeat_interval: 4h
-  routes: [{receiver: pager, continue: true}, {receiver: lead}]
-receivers:
-- {name: pager, webhook_configs: [{url: "http://pager/"}]}
-- {name: lead, webhook_configs: [{url: "http://lead/"}]}
-- {name: sms, webhook_configs: [{url: "http://sms/"}]}
-inhibit_rules: [{source_matchers: [alertname=Outage], target_matchers: [alertname=Down]}]
-"""
 HOURLY = CONFIG.replace("7m", "1h")
 EDITED = CONFIG.replace("{receiver: lead}", "{receiver: lead, matchers: [host!=z]}")
-EXTRA = "receivers: {lead: {min_age: 15m}}"
-A, B = {"alertname": "Down", "host": "a"}, {"alertname": "Down", "host": "b"}
-OUTAGE = {"alertname": "Outage"}
-BEGIN_S = 200
-
-
-@contextmanager
-def firing(config: str = CONFIG, count: int = 1, extra: str = EXTRA) -> Iterator[Nodes]:
-    """Nodes at which A has begun to fire at second 200."""
-    with Nodes(config, count, "pager lead sms", extra) as nodes:
-        nodes.until(BEGIN_S)
-        nodes.post(A)
-        yield nodes
-
-
-def got(nodes: Nodes, receiver: str = "lead") -> list[tuple[int, int, int]]:
-    """The second of each notification, and its numbers of firing and of resolved alerts."""
-    return [
-        (one.time_us // 10**6, len(one.firing), len(one.resolved))
-        for one in nodes.notified
-        if one.receiver == receiver and "Outage" not in one.group
-    ]
-
-
-def forecast_s(nodes: Nodes, host: str) -> float:
-    _, (explained,) = nodes.explain("alertname=Down", f"host={host}")
-    return (parse_rfc3339(explained["groups"][1]["integrations"][0]["nextTold"]["at"]).ns - START_NS) / NS
 
 
 @pytest.mark.parametrize("count", [1, 3])
@@ -122,17 +80,6 @@ def test_a_restart_begins_no_incident_for_an_alert_of_which_only_the_resolution_
         nodes.post(B)
         nodes.until(1200)
         assert got(nodes) == [(BEGIN_S + 900, 1, 0)]
-
-
-def flap(nodes: Nodes, labels: dict[str, str], firing_s: int, period_s: int, times: int) -> None:
-    """Have an alert fire and rest, and repeat its resolution in each gap as Prometheus does."""
-    for _ in range(times):
-        nodes.post(labels)
-        nodes.pass_s(firing_s)
-        nodes.post(labels, ends_in_s=0)
-        nodes.pass_s(period_s - firing_s - 10)
-        nodes.post(labels, ends_in_s=firing_s + 10 - period_s)
-        nodes.pass_s(10)
 
 
 @pytest.mark.parametrize("send_resolved", ["true", "false"])

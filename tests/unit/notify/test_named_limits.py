@@ -10,7 +10,7 @@ from tests.support.services.base import Rate, as_json, as_text
 from tests.support.services.chats import DiscordService, RocketchatService
 from tests.support.small_cluster import Cluster
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
-from tests.unit.notify.test_pace import DISCORD, Chat, alerts, config, groups
+from tests.unit.notify.destinations import DISCORD, Chat, alerts, config, groups
 
 ROCKETCHAT = "rocketchat_configs: [{api_url: 'http://chat/', token: t0ken, token_id: 1d, channel: c}]"
 

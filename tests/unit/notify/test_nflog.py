@@ -9,21 +9,11 @@ from hypothesis import strategies as st
 from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
 from amfast.notify import nflog
 from amfast.notify.hidden_firing import revealed
-from amfast.notify.log_keys import LogKey
 from amfast.notify.nflog import NotificationLog, without_known
 from amfast.notify.receiver_data import LISTED, texts_in, with_texts
 from amfast.runtime.slices import exhaust
+from tests.support.notification_log import HOUR_NS, KEY, build
 from tests.support.virtual import VirtualClock, run_virtual
-
-HOUR_NS = 3600 * 10**9
-KEY = LogKey(b"{}:{}", "team", "webhook", 0)
-
-
-def build(clock: VirtualClock, changes: list[bytes] | None = None) -> NotificationLog:
-    log = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
-    if changes is not None:
-        log.on_change = changes.append
-    return log
 
 
 def test_an_entry_travels_to_a_peer_as_one_record() -> None:

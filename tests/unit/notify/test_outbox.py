@@ -16,8 +16,7 @@ from amfast.notify.receiver_data import with_texts
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_ranks import KEY, due_with
-from tests.unit.notify.test_turns import CRITICAL, DOWN, WARNING, Sender, paced
+from tests.unit.notify.turns import CRITICAL, DOWN, KEY, WARNING, Sender, due_with, paced
 
 
 class Member(Sender):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import re
 from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
@@ -20,74 +19,29 @@ from amfast.notify.destination_queue import PAUSE_MAX_S
 from amfast.receivers.destinations import destination_of
 from amfast.receivers.payload import retry_after_s
 from tests.support.recording_server import Reply
-from tests.support.services.base import Call, Rate, Refusal, Service, as_json, as_text, whole_seconds
+from tests.support.services.base import Call, Rate, as_text
 from tests.support.services.slack import SlackService
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
-
-SLACK = "slack_configs: [{api_url: 'http://chat/hook'}]"
-SLACK_RESOLVED = "slack_configs: [{api_url: 'http://chat/hook', send_resolved: true}]"
-SLACK_APP = (
-    "slack_configs: [{app_url: 'http://chat/api/chat.postMessage', app_token: xoxb-1,"
-    " channel: '#{{ .CommonLabels.team }}'}]"
+from tests.unit.notify.destinations import (
+    DISCORD,
+    SLACK,
+    SLACK_APP,
+    SLACK_RESOLVED,
+    TEAMS,
+    TELEGRAM,
+    WEBHOOK,
+    Chat,
+    Closed,
+    StrictSlack,
+    alerts,
+    config,
+    groups,
 )
-DISCORD = "discord_configs: [{webhook_url: 'http://chat/hook'}]"
-TELEGRAM = "telegram_configs: [{api_url: 'http://chat', bot_token: '1:a', chat_id: -5}]"
-WEBHOOK = "webhook_configs: [{url: 'http://chat/hook'}]"
+
 FAILED = "alertmanager_notifications_failed_total"
-
-
-def config(integration: str, interval: str = "5m", other: str = "") -> str:
-    """Each alert is a group. Those with ``to=two`` go to a second receiver, by default with the same integration."""
-    return f"""
-route:
-  {{receiver: one, group_by: [i], group_wait: 0s, group_interval: {interval},
-   routes: [{{receiver: two, matchers: [to=two]}}]}}
-receivers: [{{name: one, {integration}}}, {{name: two, {other or integration}}}]
-"""
-
-
-def alerts(count: int, start: int = 0, **labels: str) -> list[dict[str, str]]:
-    return [{"i": f"g{number}g", **labels} for number in range(start, start + count)]
-
-
-def groups(service: Service) -> list[int]:
-    """The numbers of the groups in the order of their arrival."""
-    return [int(re.findall(r"g(\d+)g", one.text)[0]) for one in service.arrived]
-
-
-class StrictSlack(SlackService):
-    rates = (Rate(1, 1.0),)
-
-
-class Chat(Service):
-    """Answers as Telegram and Discord do, with the time to wait only in the body."""
-
-    def __init__(self, clock: VirtualClock, *rates: Rate) -> None:
-        super().__init__(lambda: clock.elapsed_s)
-        self._rates = rates
-
-    def answer(self, call: Call) -> Reply:
-        self.keep_rate("chat", self._rates)
-        self.arrive("chat", [call.body.decode()], None)
-        return as_json(200, {"ok": True, "id": "1", "errcode": 0})
-
-    def too_often(self, wait_s: float) -> Reply:
-        wait = {"retry_after": whole_seconds(wait_s)}
-        return as_json(429, {"ok": False, "error_code": 429, "parameters": wait, **wait})
-
-
-class Closed(Hook):
-    """Asks everybody to come back at ``opens_s``."""
-
-    opens_s = 60.0
-
-    def answer(self, call: Call) -> Reply:
-        if self.now_s() < self.opens_s:
-            raise Refusal("rate", self.too_often(self.opens_s - self.now_s()))
-        return super().answer(call)
 
 
 class ClosedChat(Closed):
@@ -446,9 +400,6 @@ def test_the_time_to_wait_is_read_from_the_header_or_the_body(
     header: str, body: bytes, after_s: float
 ) -> None:
     assert retry_after_s(Answer(429, body, {"retry-after": header})) == after_s
-
-
-TEAMS = "msteamsv2_configs: [{webhook_url: 'http://chat/flow'}]"
 
 
 @pytest.mark.parametrize("outage", ["refused connections", "status 503"])

@@ -14,8 +14,8 @@ from tests.support.alert_restarts import CONFIG as CONFIG_OF_LIVES
 from tests.support.alert_restarts import Life, People
 from tests.support.alert_side import AlertSide, post, route_to
 from tests.support.alerts import alert
+from tests.support.pipelines import FakeIntegration, Node
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pipeline import FakeIntegration, Node
 
 CONFIG = """
 route: {receiver: d, group_by: [team], group_wait: 30s, group_interval: 5m, repeat_interval: 1h}

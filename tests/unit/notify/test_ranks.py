@@ -6,22 +6,13 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Pace
-from amfast.notify.dedup import FIRST, REPEAT, SOME_RESOLVED, Due
-from amfast.notify.log_keys import LogKey
+from amfast.notify.dedup import REPEAT, SOME_RESOLVED, Due
 from amfast.notify.urgency import News, news_of, order_in_line, ranking
 from amfast.runtime.slices import completed
 from tests.support.alerts import alert
 from tests.support.flush_alerts import flushed_alerts
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_turns import Sender
-
-KEY = LogKey(b"{}:{}", "team", "webhook", 0)
-
-
-def due_with(*severities: str) -> Due:
-    """The first notification of a group with an alert for each severity."""
-    alerts = flushed_alerts(*(alert(job=str(job), severity=name) for job, name in enumerate(severities)))
-    return Due(KEY, None, alerts, tuple(alerts.hashes), (), FIRST, alerts)
+from tests.unit.notify.turns import KEY, Sender, due_with
 
 
 def rank_of_new(*severities: str) -> int:

@@ -10,9 +10,9 @@ from amfast._ext.codec import pb
 from amfast.model.notification import Notification, NotifyError
 from amfast.notify.receiver_data import texts_in, with_texts
 from tests.support.alerts import alert
+from tests.support.official_records import OFFICIAL, texts
+from tests.support.pipelines import FakeIntegration, Node
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit._ext.test_pb import OFFICIAL, texts
-from tests.unit.notify.test_pipeline import FakeIntegration, Node
 
 FROM_GO = bytes.fromhex(
     "ba010aa9010a057b7d3a7b7d120d0a047465616d1205736c61636b2a0c08b2d796d90610a8fdb4da02320201023a0103420b0a05"

@@ -17,8 +17,19 @@ from tests.support.services.base import Rate, as_text
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pace import SLACK, SLACK_APP, TEAMS, WEBHOOK, StrictSlack, alerts, config, groups
-from tests.unit.notify.test_waiting import DOWN, giving_up, never_arrived
+from tests.unit.notify.destinations import (
+    DOWN,
+    SLACK,
+    SLACK_APP,
+    TEAMS,
+    WEBHOOK,
+    StrictSlack,
+    alerts,
+    config,
+    giving_up,
+    groups,
+    never_arrived,
+)
 
 
 @pytest.mark.parametrize("nodes", [1, 3])

@@ -7,7 +7,7 @@ import pytest
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pace import TEAMS, WEBHOOK, alerts, config, groups
+from tests.unit.notify.destinations import TEAMS, WEBHOOK, alerts, config, groups
 
 
 @pytest.mark.parametrize("nodes", [1, 3])

@@ -19,7 +19,7 @@ from tests.support.services.wechat import WechatService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pace import (
+from tests.unit.notify.destinations import (
     DISCORD,
     SLACK,
     TEAMS,
@@ -29,9 +29,9 @@ from tests.unit.notify.test_pace import (
     StrictSlack,
     alerts,
     config,
+    giving_up,
     groups,
 )
-from tests.unit.notify.test_waiting import giving_up
 
 WECHAT = "wechat_configs: [{api_url: 'http://chat/', api_secret: s, corp_id: c, agent_id: '1', %s}]"
 

@@ -15,7 +15,10 @@ from tests.support.services.wechat import WechatService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.templates import renderer
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pace import (
+from tests.unit.notify.destinations import (
+    DINGTALK,
+    DOWN,
+    NOTHING_ELSE,
     SLACK,
     TEAMS,
     TELEGRAM,
@@ -23,10 +26,11 @@ from tests.unit.notify.test_pace import (
     Chat,
     StrictSlack,
     alerts,
+    answering_late,
     config,
+    giving_up,
     groups,
 )
-from tests.unit.notify.test_waiting import DINGTALK, DOWN, NOTHING_ELSE, answering_late, giving_up
 
 CHAT_AND_PAGER = config("webhook_configs: [{url: 'http://chat/hook'}, {url: 'http://pager/hook'}]").replace(
     "[i], group_wait: 0s", "[], group_wait: 30s"

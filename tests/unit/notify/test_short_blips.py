@@ -4,8 +4,8 @@ from contextlib import contextmanager
 
 import pytest
 
+from tests.support.escalation import EXTRA, A, flap, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import EXTRA, A, flap, got
 
 CONFIG = """
 route:

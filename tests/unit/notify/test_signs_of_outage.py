@@ -9,7 +9,7 @@ from amfast.model.pace import UNPACED
 from amfast.notify.line import Ticket
 from amfast.notify.outage import Outage
 from tests.support.virtual import VirtualClock
-from tests.unit.notify.test_turns import DOWN, too_many
+from tests.unit.notify.turns import DOWN, too_many
 
 us_at = VirtualClock.us_at
 

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from tests.support.escalation import A, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import A, got
 
 CHANGE_S = 3600
 HOURS = {

@@ -2,76 +2,14 @@
 
 from __future__ import annotations
 
-import asyncio
-
 import pytest
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED, Pace, Rate
-from amfast.notify.destination_queue import DestinationQueue, Traffic
-from amfast.notify.line import Ticket
 from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.notify.turns import CRITICAL, DOWN, REPEAT, WARNING, Sender, paced, too_many
 
-DOWN = NotifyError("503", retry=True, reason="serverError")
 NO_ANSWER = NotifyError("no answer", retry=True, is_unanswered=True)
-CRITICAL, WARNING, REPEAT = 0, 1, 1.5
-"""The reserves that such notifications leave."""
-
-
-CHAT = Pace(has_pauses=True)
-
-
-def too_many(after_s: float = 0) -> NotifyError:
-    return NotifyError("429", retry=True, reason="rateLimited", after_s=after_s)
-
-
-def paced(messages: int, per_s: float) -> Pace:
-    return Pace((Rate(messages, per_s),), has_pauses=True)
-
-
-class Sender:
-    """Asks a queue for turns, and tells it how the attempts have ended."""
-
-    def __init__(self, clock: VirtualClock, pace: Pace = CHAT, peer_wait_s: float = 0) -> None:
-        self.clock = clock
-        self.pace = pace
-        self.peer_wait_s = peer_wait_s
-        self.queue = DestinationQueue(Traffic(clock, lambda: self.peer_wait_s))
-        self.turns: dict[Ticket, asyncio.Task[bool]] = {}
-
-    def ticket(self, **fields) -> Ticket:
-        """A ticket for an alert that has just begun to fire, unless the fields say otherwise."""
-        times = dict.fromkeys(("order_us", "since_us", "news_us"), self.clock.monotonic_us())
-        return Ticket(self.pace, **times | fields)
-
-    def begin(self, **fields) -> Ticket:
-        ticket = self.ticket(**fields)
-        assert self.queue.begin_at_once(ticket)
-        return ticket
-
-    def wait(self, until_s: float = 0, **fields) -> Ticket:
-        """Ask for a turn after a back-off that lasts ``until_s``."""
-        ticket = self.ticket(**fields)
-        self.turns[ticket] = asyncio.create_task(self.queue.turn(ticket, self.clock.us_at(until_s)))
-        return ticket
-
-    async def turn_s(self, ticket: Ticket) -> float:
-        """Wait for the turn of a ticket, and give its time."""
-        assert await asyncio.wait_for(self.turns[ticket], 1000)
-        return round((ticket.began_us - self.clock.us_at(0)) / 1e6, 2)
-
-    def deliver(self, ticket: Ticket) -> None:
-        self.queue.end(ticket, is_counted=True)
-        self.queue.on_delivered(ticket)
-
-    def fail(self, ticket: Ticket, error: NotifyError) -> bool:
-        is_counted = error.is_unanswered and self.queue.counts_unanswered(ticket)
-        self.queue.end(ticket, is_counted=is_counted, is_unanswered=error.is_unanswered)
-        return self.queue.on_failed(error, ticket)
-
-    def fill(self) -> int:
-        """Begin up to ten attempts, and give the number of those that need not wait."""
-        return sum(self.queue.begin_at_once(self.ticket()) for _ in range(10))
 
 
 # Rates

@@ -8,8 +8,7 @@ from amfast.client.errors import HttpError
 from tests.support.services.base import Rate, as_text
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pace import WEBHOOK, alerts, config, groups
-from tests.unit.notify.test_waiting import DOWN, never_arrived
+from tests.unit.notify.destinations import DOWN, WEBHOOK, alerts, config, groups, never_arrived
 
 
 class Terse(Hook):

@@ -8,12 +8,10 @@ import random
 import pytest
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.client.errors import HttpError
-from amfast.events import Delivered, NotNotified
+from amfast.events import Delivered
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
 from amfast.notify import rate_log
-from amfast.notify.missed import NEVER_ARRIVED, NEVER_CONFIRMED
 from amfast.notify.nflog import NotificationLog
 from amfast.notify.receiver_data import with_texts
 from tests.support.nodes import Nodes
@@ -22,7 +20,10 @@ from tests.support.services.on_call import PagerdutyService
 from tests.support.services.teams import WorkflowService
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_pace import (
+from tests.unit.notify.destinations import (
+    DINGTALK,
+    DOWN,
+    NOTHING_ELSE,
     SLACK,
     SLACK_RESOLVED,
     TEAMS,
@@ -32,22 +33,14 @@ from tests.unit.notify.test_pace import (
     Closed,
     StrictSlack,
     alerts,
+    answering_late,
     config,
+    giving_up,
     groups,
+    never_arrived,
 )
 
-DINGTALK = "receivers: {one: {dingtalk_configs: [{url: 'http://chat/'}]}}"
-NOTHING_ELSE = "webhook_configs: []"
 ONE_IN_TEN_SECONDS = "receivers: {one: {pace: 1/10s}}"
-DOWN = as_text(503, "maintenance")
-
-
-def never_arrived(cluster: Cluster) -> list[str]:
-    """The groups of which the history says that their notification never arrived."""
-    lost = [event for event in cluster.history if isinstance(event, NotNotified)]
-    return sorted(
-        event.group.labels["i"] for event in lost if event.error.startswith((NEVER_ARRIVED, NEVER_CONFIRMED))
-    )
 
 
 def test_a_service_that_only_refuses_gets_everything_at_once_for_as_long_as_it_does_not() -> None:
@@ -412,28 +405,6 @@ def test_a_cluster_keeps_a_rate_as_one_node_would(latency_s: float, trouble: str
             assert trouble != "none" or len(robot.arrived) == 50
 
     run_virtual(main)
-
-
-def giving_up(clock: VirtualClock, after_s: float):
-    """No request reaches the service, and each ends without an answer."""
-
-    async def unanswered(*_what: str, **_more: object) -> None:
-        if after_s:
-            await clock.sleep(after_s)
-        raise HttpError("no answer", lost=True)
-
-    return unanswered
-
-
-def answering_late(clock: VirtualClock, request, latency_s: float):
-    """The service gets a request at once, and its answer takes long."""
-
-    async def late(*what: str, **more: object):
-        answer = await request(*what, **more)
-        await clock.sleep(latency_s)
-        return answer
-
-    return late
 
 
 def test_a_restart_remembers_a_firing_and_a_resolved_message_of_one_group_as_two() -> None:

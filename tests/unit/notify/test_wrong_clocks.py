@@ -3,7 +3,11 @@
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.daemon.test_rollouts import CONFIG
+
+CONFIG = """
+route: {receiver: page, group_by: [alertname], group_wait: 1s}
+receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
+"""
 
 
 @pytest.mark.parametrize("ahead_s", [(0, 0, 0), (0, 20, 0), (0, 45, 45), (0, 0, 60), (45, 0, 0)])

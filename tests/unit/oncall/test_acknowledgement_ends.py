@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
-from amfast.model.permission import ALL_GRANTS, Grants, OutOfScopeError, Permission
+from amfast.model.permission import ALL_GRANTS, OutOfScopeError
 from amfast.model.silence import ACKNOWLEDGED, MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import AT_MOST_NS, Acknowledgements
@@ -13,7 +13,8 @@ from amfast.oncall.coverage import CHARS_MAX, coverages
 from amfast.oncall.incident_ends import IncidentEnds, PeersView, no_peers
 from tests.support.alert_side import AlertSide
 from tests.support.virtual import run_virtual
-from tests.unit.oncall.test_heartbeat_judgement import post
+from tests.unit.oncall.incidents import member_of
+from tests.unit.oncall.stored_alerts import post
 
 DB, WEB = ({"alertname": "Down", "team": team} for team in ("db", "web"))
 LONG_S = 10_000
@@ -157,10 +158,6 @@ def test_one_that_somebody_ends_while_the_members_are_asked_keeps_that_end():
         assert desk.silences.get(silence_id).ends_at_ns == clock.now_ns() - 2 * NS
 
     run_virtual(main)
-
-
-def member_of(*teams):
-    return Grants("bob", frozenset({Permission.SILENCE}), tuple({"team": team} for team in teams))
 
 
 @pytest.mark.parametrize("known_alerts", [[DB, WEB], [DB], []])

@@ -1,8 +1,7 @@
 """Rules and reminders follow a silence that is edited in place."""
 
 from tests.support.nodes import Nodes
-from tests.unit.oncall.test_reminders import DOWN, EXTRA, reminders
-from tests.unit.oncall.test_rules import CONFIG, FAR, RULES
+from tests.unit.oncall.silence_settings import CONFIG, DOWN, EXTRA, FAR, RULES, reminders
 
 
 def edit(nodes, silence_id, **changes):

@@ -11,8 +11,8 @@ from amfast.daemon.own_alerts import KIND
 from amfast.matching.matcher_index import MatcherIndex
 from amfast.model.timestamp import NS
 from amfast.sim.contract.node import ContractNode
+from tests.support.heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 from tests.support.nodes import Nodes
-from tests.unit.oncall.test_heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 
 LONG_TIMEOUT = f"{CONFIG}global: {{resolve_timeout: 24h}}"
 JOB = EXTRA.replace("5m", "10m")

@@ -1,34 +1,24 @@
 """When one node misses a heartbeat, given its reports, its log and the answers of the members."""
 
 import asyncio
-import json
 from functools import partial
 
 import pytest
 
 from amfast.config.load import loads
-from amfast.model.timestamp import NS, Time, format_nano
+from amfast.model.timestamp import NS
 from amfast.notify.heartbeat_log import HeartbeatEntry
 from amfast.notify.nflog import NotificationLog
 from amfast.oncall.heartbeats import HeartbeatAnswers, Heartbeats, HeartbeatSighting
 from tests.support.alert_side import make_store
 from tests.support.virtual import run_virtual
+from tests.unit.oncall.stored_alerts import post
 
 CONFIG = "{route: {receiver: page}, receivers: [{name: page}]}"
 WATCHDOG = {"alertname": "Watchdog"}
 MISSING = {"alertname": "HeartbeatMissing", "expect": "prod"}
 STEP_S = 10
 US = 1_000_000
-
-
-def post(store, clock, labels, starts_in_s=0, ends_in_s=None):
-    offsets_s = {"startsAt": starts_in_s, "endsAt": ends_in_s}
-    times = {
-        name: format_nano(Time(clock.now_ns() + offset_s * NS))
-        for name, offset_s in offsets_s.items()
-        if offset_s is not None
-    }
-    store.post(json.dumps([{"labels": labels, **times}]).encode(), 300 * NS)
 
 
 class Watcher:

@@ -6,24 +6,21 @@ import pytest
 
 from amfast.oncall.incident_ends import IncidentEnds
 from tests.support.nodes import Nodes
-from tests.unit.oncall.test_acknowledgements import CONFIG, DB1, DB2, DB3, SELDOM, ack, after, path, states
-
-QUIET = SELDOM.replace('/"}', '/", send_resolved: false}')
-ADA = {"createdBy": "ada"}
-
-
-def active(nodes: Nodes, node: int = 0) -> list[str]:
-    alerts = nodes.request("GET", "/alerts?silenced=false", node=node)[1]
-    return sorted(
-        "".join(alert["labels"].get(name, "") for name in ("instance", "mount")) for alert in alerts
-    )
-
-
-def post_silence(nodes: Nodes, **fields: object) -> None:
-    matchers = [{"name": "alertname", "value": "HostDown", "isRegex": False}]
-    times = {"startsAt": "2027-01-15T08:00:00Z", "endsAt": "2027-01-15T12:00:00Z"}
-    silence = {"matchers": matchers, **ADA, "comment": "x", **times, **fields}
-    assert nodes.request("POST", "/silences", silence)[0] == 200
+from tests.unit.oncall.incidents import (
+    ADA,
+    CONFIG,
+    DB1,
+    DB2,
+    DB3,
+    QUIET,
+    SELDOM,
+    ack,
+    active,
+    after,
+    path,
+    post_silence,
+    states,
+)
 
 
 def test_another_combination_of_the_values_and_a_further_label_are_not_covered() -> None:

@@ -2,10 +2,8 @@
 
 import pytest
 
+from tests.support.escalation import FALLBACK, ONLY_PAGER, A, B, counts, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import A, B, got
-from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
-from tests.unit.oncall.test_second_outages import FALLBACK, counts
 
 
 @pytest.mark.parametrize("count", [1, 3])

@@ -2,8 +2,8 @@
 
 import pytest
 
+from tests.support.escalation import A, B, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import A, B, got
 
 CONFIG = """
 route: {receiver: pager, group_by: [alertname], repeat_interval: 4d}

@@ -13,11 +13,10 @@ from amfast.mute.stored_silences import record_of
 from amfast.receivers.webhook import Webhook
 from amfast.sim.contract.node import ContractNode
 from amfast.virtual.loop import START_NS
+from tests.support.escalation import CONFIG, ONLY_PAGER, A, B, firing, flap, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
 
 FALLBACK = "receivers: {lead: {min_age: 15m}, pager: {fallback: sms, fallback_after: 2m}}"
-ONLY_PAGER = CONFIG.replace("7m", "5m").replace(", continue: true}, {receiver: lead}", "}")
 
 
 @pytest.mark.parametrize("mode", ["fails", "hangs"])

@@ -7,6 +7,7 @@ import pytest
 from amfast.mute.silences import Silences
 from amfast.queries.alert_queries import AlertQueries
 from tests.support.nodes import Nodes
+from tests.unit.oncall.silence_settings import DOWN, EXTRA, reminders
 
 CONFIG = """
 route:
@@ -16,16 +17,10 @@ route:
   routes: [{receiver: page, matchers: [alertname=SilenceEndsSoon]}]
 receivers: [{name: nobody}, {name: page, webhook_configs: [{url: "http://page/"}]}]
 """
-EXTRA = "silences: {remind_before: 5m}"
-DOWN = {"alertname": "Down", "host": "a"}
 
 
 def got(nodes: Nodes) -> list[tuple[int, int]]:
     return [(len(one.firing), len(one.resolved)) for one in nodes.notified]
-
-
-def reminders(nodes: Nodes) -> list[dict]:
-    return nodes.request("GET", "/alerts?filter=alertname%3DSilenceEndsSoon")[1]
 
 
 @pytest.mark.parametrize(("count", "matcher"), [(3, "host=a"), (1, 'alertname=~".+"'), (1, 'team!="x"')])

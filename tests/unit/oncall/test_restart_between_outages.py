@@ -2,9 +2,8 @@
 
 import pytest
 
+from tests.support.escalation import ONLY_PAGER, A, B, got
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import A, B, got
-from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
 
 
 @pytest.mark.parametrize(

@@ -11,10 +11,7 @@ from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.mute.silences import Silences
 from tests.support.nodes import Nodes
-
-CONFIG = "{route: {receiver: page}, receivers: [{name: page}]}"
-RULES = "silences: {max_duration: 30d, must_name_one_of: [alertname, instance]}"
-FAR = "2028-01-01T00:00:00Z"
+from tests.unit.oncall.silence_settings import CONFIG, FAR, RULES
 
 
 def post(nodes: Nodes, name: str, value: str, operator: str = "=", **fields: str) -> tuple[int, Any]:

@@ -4,20 +4,21 @@ from random import Random
 
 import pytest
 
+from tests.support.escalation import (
+    CONFIG,
+    FALLBACK,
+    ONLY_PAGER,
+    A,
+    B,
+    counts,
+    firing,
+    flap,
+    got,
+    without_resolutions,
+)
 from tests.support.nodes import Nodes
-from tests.unit.notify.test_min_age import CONFIG, A, B, firing, flap, got
-from tests.unit.oncall.test_pages_in_trouble import ONLY_PAGER
 
-FALLBACK = "receivers: {pager: {fallback: sms, fallback_after: 2m}}"
 C = {"alertname": "Down", "host": "c"}
-
-
-def without_resolutions(receiver):
-    return ONLY_PAGER.replace("5m", "1m").replace(f'{receiver}/"', f'{receiver}/", send_resolved: false')
-
-
-def counts(nodes, receiver):
-    return [(fires, resolved) for _, fires, resolved in got(nodes, receiver)]
 
 
 @pytest.mark.parametrize(("count", "gap_s"), [(1, 120), (1, 400), (3, 120)])

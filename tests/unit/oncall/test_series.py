@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import logging
 from dataclasses import replace
 from itertools import islice
 from typing import Any
@@ -10,19 +9,17 @@ from typing import Any
 import pytest
 
 from amfast.model.schedule import ScheduleError, parse_schedule
-from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence
+from amfast.model.silence import REPEAT, UNTIL, MatcherSpec
 from amfast.model.timestamp import NS, Time, format_ms, parse_rfc3339
-from amfast.mute.silences import Silences
-from amfast.oncall.series import Series
 from amfast.runtime.slices import completed, exhaust
 from tests.support.nodes import Nodes
 from tests.support.virtual import VirtualClock, run_virtual
+from tests.unit.oncall.series_members import Member, meet, run_apart
 
 CONFIG = """
 route: {receiver: page, group_wait: 10s, group_interval: 1m, repeat_interval: 10m}
 receivers: [{name: page, webhook_configs: [{url: "http://page/"}]}]
 """
-DAY_S = 86_400
 BACKUP = {"job": "backup"}
 
 
@@ -90,47 +87,6 @@ def test_the_last_window_begins_on_the_last_day() -> None:
 def test_a_wrong_schedule_is_refused_with_its_cause(repeat: str, until: str, text: str) -> None:
     with pytest.raises(ScheduleError, match=text):
         parse_schedule(repeat, until)
-
-
-class Member:
-    """The silences of one node, which others get only by :func:`meet`."""
-
-    def __init__(self, clock: VirtualClock) -> None:
-        log, ids = logging.getLogger("test"), iter(range(id(self), 1 << 63))
-        self.clock = clock
-        self.silences = Silences(
-            clock=clock, retention_ns=5 * DAY_S * NS, new_id=lambda: str(next(ids)), log=log
-        )
-        self.series = Series(self.silences, clock, log)
-
-    def plan(self, days: int = 30) -> None:
-        """Silence for an hour each day, from an hour after now."""
-        starts_ns = self.clock.now_ns() // (3600 * NS) * 3600 * NS + 3600 * NS
-        start, end = (format_ms(Time(starts_ns + hours * 3600 * NS))[11:16] for hours in (0, 1))
-        notes = {
-            REPEAT: f"daily {start}-{end} UTC",
-            UNTIL: format_ms(Time(starts_ns + days * DAY_S * NS))[:10],
-        }
-        matchers = ((MatcherSpec(0, "job", "backup"),),)
-        self.silences.set(Silence("", matchers, starts_ns, starts_ns + 3600 * NS, 0, "ada", "backups", notes))
-
-    def having(self, state: str) -> list[Silence]:
-        return [one for one in self.silences.list() if one.state(self.clock.now_ns()) == state]
-
-
-def meet(*members: Member) -> None:
-    for _ in range(2):
-        for member in members:
-            for other in members:
-                member.silences.merge(other.silences.marshal())
-            exhaust(member.series.check())
-
-
-async def run_apart(clock: VirtualClock, hours: float, *members: Member) -> None:
-    for _ in range(int(hours * 2)):
-        await clock.sleep(1800)
-        for member in members:
-            exhaust(member.series.check())
 
 
 def test_nodes_apart_make_the_same_bytes_and_stop_after_the_last_day() -> None:

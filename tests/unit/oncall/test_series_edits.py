@@ -16,7 +16,7 @@ from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.slices import completed
 from tests.support.nodes import Nodes
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.oncall.test_series import DAY_S, Member, meet, run_apart
+from tests.unit.oncall.series_members import DAY_S, Member, meet, run_apart
 
 CONFIG = "{route: {receiver: page}, receivers: [{name: page}]}"
 RUNS_NOW = "daily 07:00-08:01 UTC"

@@ -5,8 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.support.nodes import Nodes
-from tests.unit.oncall.test_acknowledgements import DB1, SELDOM, ack, after, states
-from tests.unit.oncall.test_named_incidents import QUIET, active
+from tests.unit.oncall.incidents import DB1, QUIET, SELDOM, ack, active, after, states
 
 
 def miss_the_next_incident(nodes: Nodes, *, sees_the_recovery: bool) -> None:

@@ -10,21 +10,17 @@ import pytest
 from amfast._ext.alerts.table import ALL_MARKS, SILENCE_ANCHOR
 from amfast._ext.matching.pair_cache import CandidatePairs, Prefilter
 from amfast.config.load import loads
-from amfast.dispatch.flush import Flush
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.pattern_set import PatternSet
 from amfast.matching.regex import Pattern
-from amfast.model.flush_alerts import Alerts
-from amfast.model.silence import MatcherSpec, Silence
-from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import AlertSide, post
 from tests.support.alerts import alert
+from tests.support.muted_flushes import EQUAL, NOT_EQUAL, NOT_REGEXP, REGEXP, Flushed, silence
 from tests.support.virtual import VirtualClock, run_virtual
 
-EQUAL, REGEXP, NOT_EQUAL, NOT_REGEXP = range(4)
 HOSTS = tuple(f"{kind}-{number}.example.org" for kind in ("db", "web") for number in range(12))
 SPECS = (
     (EQUAL, "host", HOSTS[3]),
@@ -41,25 +37,6 @@ inhibit_rules:
   - {source_matchers: [alertname="down"], target_matchers: [host=~"db-.*"], equal: [host]}
   - {source_matchers: [alertname="down"], target_matchers: [team="b", host!~"web-1.*"]}
 """
-
-
-class Flushed:
-    """A pipeline that keeps the alerts it was given last."""
-
-    has_receivers = True
-    min_age_ns = 0
-    alerts: Alerts
-
-    async def __call__(self, _flush: Flush, alerts: Alerts) -> frozenset[int]:
-        self.alerts = alerts
-        return frozenset()
-
-
-def silence(clock: VirtualClock, *specs: tuple[int, str, str]) -> Silence:
-    now_ns = clock.now_ns()
-    return Silence(
-        "", (tuple(MatcherSpec(*spec) for spec in specs),), now_ns, now_ns + 1000 * NS, 0, "", "", {}
-    )
 
 
 async def flushed(clock: VirtualClock, rules: str = "") -> tuple[AlertSide, Flushed]:

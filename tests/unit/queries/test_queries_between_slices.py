@@ -16,8 +16,6 @@ from tests.support.alert_side import FAR_NS, AlertSide, Nobody
 from tests.support.alerts import at
 from tests.support.virtual import VirtualClock, run_virtual
 
-pytestmark = pytest.mark.slow
-
 CONFIG = """
 route: {receiver: d, group_by: [g], routes: [{receiver: e, matchers: [b=1], continue: true}]}
 receivers: [{name: d}, {name: e}]

@@ -19,7 +19,6 @@ import uvloop
 from amfast.client.timeouts import Timeouts
 from amfast.config.addresses import HostPort
 from amfast.config.kinds import Secret
-from amfast.config.receivers.email import EmailConfig
 from amfast.config.tls import TlsConfig
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
 from amfast.receivers.email import Email
@@ -31,16 +30,15 @@ from tests.support.http import at_once, notification
 from tests.support.mail_server import CRAM_SECRET, PASSWORD, USER, Mail, MailServer, mail_server
 from tests.support.templates import renderer
 from tests.support.waiting import PATIENCE_S
+from tests.unit.receivers.mailing import (
+    email,
+    has_patience,  # noqa: F401 - a fixture
+    mailed,
+    refused,
+)
 
 Certificates = tuple[ssl.SSLContext, TlsConfig]
 LOGIN = {"auth_username": USER, "auth_password": Secret(PASSWORD)}
-
-
-@pytest.fixture(autouse=True)
-def has_patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Keep connections reusable, even if the machine is busy for seconds."""
-    for module, name in ((connection, "REUSED_REPLY_S"), (pool, "IDLE_S")):
-        monkeypatch.setattr(module, name, PATIENCE_S)
 
 
 @pytest.fixture(scope="module")
@@ -50,30 +48,6 @@ def certificates(tmp_path_factory: pytest.TempPathFactory) -> Certificates:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*authority.sign("mail", dns=("mail.example",)))
     return context, TlsConfig(ca_file=str(authority.file))
-
-
-def email(server: MailServer, **config: object) -> Email:
-    values = {"to": "a@x.example", "sender": "am@x.example", "require_tls": False} | config
-    values.setdefault("smarthost", HostPort("127.0.0.1", str(server.port)))
-    return Email(EmailConfig(**values), 0, SmtpPool(), renderer(), at_once)
-
-
-def mailed(notified: Notification | None = None, *, config: dict | None = None, **server: object) -> Mail:
-    """Notify once, and return the one mail that the server accepted."""
-
-    async def main() -> Mail:
-        async with mail_server(**server) as there:
-            await email(there, **(config or {})).notify(notified or notification(alert(alertname="X")))
-            assert len(there.mails) == 1
-            return there.mails[0]
-
-    return asyncio.run(main())
-
-
-def refused(*, config: dict | None = None, **server: object) -> NotifyError:
-    with pytest.raises(NotifyError) as caught:
-        mailed(config=config, **server)
-    return caught.value
 
 
 def test_a_mail_has_what_the_templates_render() -> None:

@@ -7,8 +7,8 @@ import pytest
 from amfast.config.receivers import BUILT
 from amfast.model.notification import ESCALATION_LABEL
 from tests.support.every_kind import entry
+from tests.support.fallbacks import CONFIG, REFUSED, ROBOTS, A, Everything, Site
 from tests.support.virtual import VirtualClock, run_virtual
-from tests.unit.notify.test_fallback import CONFIG, REFUSED, ROBOTS, A, Everything, Site
 
 ESCALATING = CONFIG.replace("route: {", f"route: {{labels: {{{ESCALATION_LABEL}: 15m}}, ")
 WITH_ROUTE_LABELS = ("webhook", "incidentio")

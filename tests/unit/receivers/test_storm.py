@@ -38,7 +38,6 @@ class Mailbox:
         return {}
 
 
-@pytest.mark.slow
 def test_every_group_arrives_once_in_every_kind(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     for name, value in environment(tmp_path).items():
         monkeypatch.setenv(name, value)

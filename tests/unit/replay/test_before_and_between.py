@@ -4,10 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.unit.replay import test_changes
-from tests.unit.replay.test_changes import CONFIG, OTHER_ROUTE, Replay, at, change, silence, until, with_gaps
-
-tool = test_changes.tool
+from tests.unit.replay.pasts import CONFIG, OTHER_ROUTE, Replay, at, change, silence, until, with_gaps
 
 
 def test_a_new_group_key_for_an_alert_that_was_muted_all_the_time_is_not_known_to_be_harmless(

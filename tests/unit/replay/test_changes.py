@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 import json
-import time
-from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -16,94 +13,31 @@ from amfast.config.receivers import BUILT
 from amfast.history.extent import NOT_WRITTEN
 from amfast.model.coverage import NOT_RUNNING
 from amfast.model.silence import ACKNOWLEDGED, REPEAT, UNTIL
-from amfast.model.timestamp import NS, Time, format_ms, parse_rfc3339
+from amfast.model.timestamp import NS
 from amfast.replay.compare import compare
 from amfast.replay.node import replay
 from amfast.replay.settings import compare_settings
 from amfast.replay.sources import of_file, of_node
 from amfast.template import gotime
 from amfast.template.loading import load_templates
-from amfast.tool.__main__ import main
 from amfast.virtual.loop import START_NS
 from tests.support.every_kind import entry
 from tests.support.nodes import Nodes
+from tests.unit.replay.pasts import (
+    BEGIN_NS,
+    CONFIG,
+    OTHER_ROUTE,
+    YOUNG,
+    Replay,
+    at,
+    change,
+    exported,
+    silence,
+    until,
+    with_gaps,
+)
 
-BEGIN_NS = parse_rfc3339("2026-12-18T09:00:00Z").ns
-CONFIG = """
-route: {receiver: team, group_by: [alertname], group_wait: 1s, routes: []}
-receivers:
-- {name: team, webhook_configs: [{url: 'http://team/hunter2'}]}
-- {name: mail, email_configs: [{to: a@x.example, from: b@x.example, smarthost: 'x.example:25'}]}
-time_intervals: [{name: morning, time_intervals: [{times: [{start_time: '06:00', end_time: '12:00'}]}]}]
-"""
 IDLE_ROUTE = CONFIG.replace("routes: []", "routes: [{matchers: [team=db, team=web]}]")
-Replay = Callable[..., tuple[int, str]]
-
-
-def at(seconds: float) -> str:
-    return format_ms(Time(BEGIN_NS + round(seconds * NS)))
-
-
-def change(seconds: float, name: str, event: str = "fired", **labels: str) -> dict[str, Any]:
-    alert = {"labels": {"alertname": name, **labels}, "startsAt": at(seconds), "endsAt": at(seconds)}
-    return {"at": at(seconds), "event": event, "total": 1, "alerts": [alert]}
-
-
-def until(seconds: float) -> dict[str, Any]:
-    return {"at": at(seconds), "event": "notified"}
-
-
-def silence(matchers: str, from_s: float, to_s: float, **annotations: str) -> dict[str, Any]:
-    its = {"id": "a", "matchers": [matchers], "createdBy": "", "comment": "", "annotations": annotations}
-    return {
-        "at": at(from_s),
-        "event": "silence",
-        "silence": its | {"startsAt": at(from_s), "endsAt": at(to_s)},
-    }
-
-
-def exported(*entries: Any, **members: object) -> bytes:
-    """A whole export of the time from the first entry to the last. A member that is None is left out."""
-    firing = {}
-    for logged in entries:
-        for alert in logged["alerts"] if logged["event"] in ("fired", "ended") else ():
-            firing[str(alert["labels"])] = logged["event"] == "fired" and alert
-    since, end = entries[0]["at"], entries[-1]["at"]
-    export = {
-        "entries": entries[::-1],
-        "coverage": {"since": since, "gaps": [], "unasked": [], "complete": True},
-        "snapshot": {
-            "since": since,
-            "at": end,
-            "alerts": list(filter(None, firing.values())),
-            "silences": [],
-        },
-    } | members
-    given = {name: value for name, value in export.items() if value is not None}
-    return json.dumps(given, separators=(",", ":"), ensure_ascii=False).encode()
-
-
-@pytest.fixture
-def tool(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsysbinary: pytest.CaptureFixture[bytes]
-) -> Iterator[Replay]:
-    def tool(
-        new: str, *entries: object, flags: tuple[str, ...] = (), old: str | None = CONFIG, **members: object
-    ) -> tuple[int, str]:
-        if old is not None:
-            Path("old.yml").write_text(old)
-            flags = ("--present=old.yml", *flags)
-        Path("new.yml").write_text(new)
-        Path("events").write_bytes(exported(*entries, **members))
-        status = main(["replay", "--config.file=new.yml", "--events=events", *flags])
-        return status, b"".join(capsysbinary.readouterr()).decode()
-
-    with monkeypatch.context() as patch:
-        patch.chdir(tmp_path)
-        patch.setenv("TZ", "UTC")
-        time.tzset()
-        yield tool
-    time.tzset()
 
 
 def test_a_new_route_to_the_same_receiver_pages_at_the_reload(tool: Replay) -> None:
@@ -316,10 +250,8 @@ def test_every_alertname_is_counted(tool: Replay) -> None:
 
 # The three outcomes
 
-OTHER_ROUTE = CONFIG.replace("routes: []", "routes: [{matchers: [alertname=Other]}]")
 PAGER = CONFIG.replace("routes: []", "routes: [{matchers: [severity=page], receiver: mail}]")
 STORY = change(0, "Disk"), until(600)
-YOUNG = {"since": at(0), "gaps": [], "unasked": [], "complete": False}
 
 
 def snapshot(*alerts: object, since_s: float = 0) -> dict[str, object]:
@@ -348,11 +280,6 @@ def test_beyond_what_the_history_covers_it_is_not_known_whether_a_route_changes_
     assert said in report["missing"][0]
     assert tool(CONFIG.replace("group_wait: 1s", "group_wait: 9s"), *STORY, **members)[0] == 2
     assert tool(f"# A comment\n{CONFIG}", *STORY, **members)[0] == 0
-
-
-def with_gaps(*spans_s: tuple[float, float], reason: str = NOT_RUNNING, **members: object) -> object:
-    gaps = [{"from": at(from_s), "to": at(to_s), "reason": reason} for from_s, to_s in spans_s]
-    return YOUNG | {"gaps": gaps} | members
 
 
 DAY = change(0, "Disk"), until(86_400)

@@ -11,7 +11,7 @@ import pytest
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.replay.sources import of_file, of_node
-from tests.unit.replay.test_changes import BEGIN_NS, at, change, exported, silence
+from tests.unit.replay.pasts import BEGIN_NS, at, change, exported, silence
 
 ODD = {"service name": "a\x85b\u2028c"}
 ENTRIES = [

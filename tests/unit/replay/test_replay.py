@@ -23,8 +23,8 @@ from amfast.web.ports import AlertFilter
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import CONFIG, Entry, Node, People, run_node
+from tests.support.history_entries import HOUR_S, silence
 from tests.support.virtual import START_NS
-from tests.unit.history.test_history import HOUR_S, silence
 
 BEGIN_NS = 1_790_000_000 * NS
 OTHER = (

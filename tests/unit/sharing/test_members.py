@@ -13,12 +13,9 @@ from amfast.sharing.policy import EARLIER_US
 from amfast.sharing.sharing import HAND_OVER_S, Sharing
 from tests.support.alert_side import LOG, make_store
 from tests.support.virtual import VirtualClock
-from tests.unit.sharing import test_sharing
-from tests.unit.sharing.test_conflicts import claim, verdict
-from tests.unit.sharing.test_policy import NEW, OLD, fields, policy, share
-from tests.unit.sharing.test_sharing import PROMISES, firing, post, start, wait
-
-flags, world = test_sharing.flags, test_sharing.world
+from tests.unit.sharing.claims import claim, verdict
+from tests.unit.sharing.policies import NEW, OLD, fields, policy, share
+from tests.unit.sharing.worlds import PROMISES, firing, post, start, wait
 
 
 async def nonsense(_member, _request):

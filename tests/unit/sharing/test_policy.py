@@ -3,26 +3,8 @@
 import pytest
 
 from amfast.cluster.roster import META_BYTES_MAX
-from amfast.sharing.policy import EARLIER_US, FIELD, Policy
-
-OLD, NEW, FOREIGN = "0" * 12, "1" * 12, "f" * 12
-
-
-def policy(*configurations, is_forced=False):
-    made = Policy(is_forced=is_forced)
-    for one in configurations:
-        made.update(one, (), 0)
-    return made
-
-
-def fields(one):
-    return {FIELD: one.field}
-
-
-def share(one, other):
-    verdicts = {not one.objection(fields(other)), not other.objection(fields(one))}
-    assert len(verdicts) == 1
-    return verdicts.pop()
+from amfast.sharing.policy import EARLIER_US, FIELD
+from tests.unit.sharing.policies import FOREIGN, NEW, OLD, fields, policy, share
 
 
 def test_only_members_with_a_configuration_in_common_share():

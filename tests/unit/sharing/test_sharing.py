@@ -1,65 +1,18 @@
 """Whole nodes on the simulated network share alerts with the right members, and through faults."""
 
-import json
 import logging
-from dataclasses import replace
 
 import pytest
 
 from amfast._ext.sharing.records import pack, unpack
 from amfast.model.alert import LEASE_NS
-from amfast.model.timestamp import NS, Time, format_nano
+from amfast.model.timestamp import NS
 from amfast.sharing import link, messages
 from amfast.sharing.sharing import CHECK_S, HAND_OVER_S
-from amfast.sim.contract.node import ContractNode
-from amfast.sim.contract.promises import Promises
-from amfast.sim.contract.world import ContractWorld
 from tests.support.nodes import Nodes
+from tests.unit.sharing.worlds import PROMISES, firing, post, start, wait
 
-PROMISES = Promises(3, group_wait_s=5, group_interval_s=30, peer_timeout_s=3, settle_timeout_s=30)
-WEEK_S = 7 * 86_400
 PASSWORDS = "basic_auth_users: {night: '$2b$04$" + "a" * 53 + "'}\n"
-
-
-@pytest.fixture
-def flags(monkeypatch):
-    """More options for all nodes, or by the index of one."""
-    more, usual = {}, ContractNode.options
-    monkeypatch.setattr(
-        ContractNode,
-        "options",
-        lambda node: replace(usual(node), **more.get(node.index, more.get("all", {}))),
-    )
-    return more
-
-
-@pytest.fixture
-def world():
-    made = ContractWorld(PROMISES, 1)
-    yield made
-    failures = [*made.failures, *made.loop.failures()]
-    made.close()
-    assert failures == []
-
-
-def wait(world, seconds):
-    world.run_until(world.now_s + seconds)
-
-
-def start(world, *indexes):
-    for index in indexes or range(3):
-        world.start(index)
-    wait(world, 15)
-
-
-def post(node, *names, ends_in_s=WEEK_S, **labels):
-    ends = format_nano(Time(node.now_ns() + ends_in_s * NS))
-    times = {"startsAt": format_nano(Time(node.now_ns() - NS)), "endsAt": ends}
-    node.post(json.dumps([{"labels": {"alertname": name, **labels}, **times} for name in names]).encode())
-
-
-def firing(node):
-    return {one.labels["alertname"] for one in node.app.store if one.ends_at_ns > node.now_ns()}
 
 
 def metric(node, suffix):

@@ -33,8 +33,6 @@ from amfast.sim.contract.world import ContractWorld
 from amfast.storage.alerts import AlertsFile, Restored
 from amfast.virtual.disk import VirtualDisk
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[3]
 ONCE_FAILED = {
     "the only message of an alert that ended in a peer wait was taken for a copy": ("partitions", 1, None),

@@ -16,8 +16,6 @@ from amfast.oncall import incident_ends, series
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.run import run
 
-pytestmark = pytest.mark.slow
-
 PROMISES = Promises(2, 5, 120, 3600, 3, 10, maintenance_s=300, answer_s=2, evaluation_s=15, min_age_s=100)
 
 

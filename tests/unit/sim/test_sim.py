@@ -15,8 +15,6 @@ from amfast.sim.scenarios import SCENARIOS, Scenario, scenario
 from amfast.sim.timing import GossipTiming
 from amfast.sim.world import GossipWorld, seconds
 
-pytestmark = pytest.mark.slow
-
 ROOT = Path(__file__).parents[3]
 NODES = 30
 SECONDS = 120

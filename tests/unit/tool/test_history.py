@@ -9,7 +9,7 @@ from amfast.tool.history import _route, describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.histories import Node, run_node
-from tests.unit.history.test_history import HOUR_S, silence
+from tests.support.history_entries import HOUR_S, silence
 
 
 def test_each_entry_is_a_sentence(tmp_path: Path) -> None:

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import json
 import time
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -13,8 +11,8 @@ import pytest
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import parse_rfc3339
 from amfast.tool.typed_times import Tense, parse_length, parse_time
+from tests.support.typed_times import TABLE
 
-TABLE = json.loads((Path(__file__).parents[2] / "vectors" / "typed_times.json").read_text())
 TIMES = [(block["now"], block["zone"], *case) for block in TABLE["times"] for case in block["cases"]]
 
 

@@ -1,30 +1,16 @@
 """What the guard decides, answers and logs for single requests."""
 
-import logging
-
 import pytest
 
 from amfast.config.load import loads
 from amfast.model.permission import Permission
-from amfast.web.access.control import AccessControl
 from amfast.web.access.guard import Guard
 from amfast.web.access.origins import AllowedOrigins
-from amfast.web.message import Response, WebClient, WebRequest, parse_target
+from amfast.web.message import Response
 from tests.support.virtual import run_virtual
+from tests.unit.web.guarded_requests import CONFIG, control, request
 
-CONFIG = "{route: {receiver: a}, receivers: [{name: a}]}"
 ORIGIN = "https://karma.example.org"
-
-
-def request(method="GET", path="/api/v2/alerts", body=b"", **headers):
-    fields = [(name.replace("_", "-").encode(), value.encode()) for name, value in headers.items()]
-    web_request = WebRequest(method, parse_target(path.encode()), fields, body)
-    web_request.client = WebClient("127.0.0.1")
-    return web_request
-
-
-def control(clock):
-    return AccessControl(clock, logging.getLogger("test"))
 
 
 def test_an_open_stream_goes_on_only_while_the_rules_allow_it():

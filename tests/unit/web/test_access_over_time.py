@@ -13,9 +13,9 @@ from amfast.web.access.origins import AllowedOrigins
 from amfast.web.message import Response, WebClient
 from amfast.web.server.settings import WebSettings
 from tests.support.guarded_node import PROXY
+from tests.support.protected_server import answer, basic, guarding, hashed
 from tests.support.web import RealClock
-from tests.unit.web.test_access_decisions import CONFIG, control, request
-from tests.unit.web.test_protection import answer, basic, guarding, hashed
+from tests.unit.web.guarded_requests import CONFIG, control, request
 
 TOKEN, NEXT_TOKEN = "a" * 20, "b" * 20
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import base64
 import socket
 import ssl
 import sys
@@ -12,23 +11,20 @@ from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
-import bcrypt
 import pytest
 import uvloop
 
 from amfast.config.web_config import RateLimit
 from amfast.model.errors import AmfastError
-from amfast.model.permission import Permission
 from amfast.web import bounds
 from amfast.web.access import passwords
-from amfast.web.access.control import AccessControl
-from amfast.web.access.guard import Guard, TokenBucket, credentials
-from amfast.web.access.origins import AllowedOrigins
+from amfast.web.access.guard import TokenBucket, credentials
 from amfast.web.access.passwords import Passwords
 from amfast.web.message import Response, WebRequest
 from amfast.web.server.settings import WebSettings
 from amfast.web.server.streaming import Feed
 from tests.support.certificates import Authority
+from tests.support.protected_server import answer, basic, guarding, hashed, trusting
 from tests.support.waiting import PATIENCE_S
 from tests.support.web import (
     LOG,
@@ -40,32 +36,6 @@ from tests.support.web import (
     read_all,
     request_bytes,
 )
-
-
-def hashed(password: str, cost: int = 4) -> str:
-    return bcrypt.hashpw(password.encode()[:72], bcrypt.gensalt(cost)).decode()
-
-
-def basic(user: str, password: str) -> str:
-    return f"Authorization: Basic {base64.b64encode(f'{user}:{password}'.encode()).decode()}"
-
-
-def answer(request: WebRequest) -> Response:
-    """Answer, and remember the handler with the head as the site does."""
-    request.answers[bool(request.body)] = lambda _: Response(200, b"in")
-    return Response(200, b"in")
-
-
-def guarding(settings: WebSettings, handler, clock) -> Guard:
-    return Guard(
-        settings,
-        handler,
-        access=AccessControl(clock, LOG),
-        permission_of=lambda _request: Permission.READ,
-        origins=AllowedOrigins(),
-        clock=clock,
-        secret=b"x" * 32,
-    )
 
 
 @contextmanager
@@ -119,13 +89,6 @@ def file(tmp_path: Path) -> Path:
 @pytest.fixture
 def authority(tmp_path: Path) -> Authority:
     return Authority(tmp_path)
-
-
-def trusting(authority: Authority, pair: tuple[Path, Path] | None = None) -> ssl.SSLContext:
-    context = authority.trusted()
-    if pair is not None:
-        context.load_cert_chain(*pair)
-    return context
 
 
 def tls_text(authority: Authority, name: str = "server", more: str = "") -> str:

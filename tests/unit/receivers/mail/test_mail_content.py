@@ -16,7 +16,7 @@ from tests.support.alerts import alert
 from tests.support.http import notification
 from tests.support.mail_server import mail_server
 from tests.support.templates import renderer
-from tests.unit.receivers.test_email import email, mailed, refused
+from tests.unit.receivers.mailing import email, mailed, refused
 
 URL = "http://am.example/base/#/alerts?receiver="
 

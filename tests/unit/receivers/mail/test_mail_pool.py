@@ -34,7 +34,7 @@ from tests.support.http import GivenHttp, at_once, notification
 from tests.support.mail_server import PASSWORD, USER, MailServer, mail_server
 from tests.support.templates import renderer
 from tests.support.waiting import PATIENCE_S
-from tests.unit.receivers.test_email import email, has_patience  # noqa: F401 - a fixture
+from tests.unit.receivers.mailing import email, has_patience  # noqa: F401 - a fixture
 
 
 def served(work: Callable[[MailServer], Awaitable[object]], **server: object) -> MailServer:

@@ -18,7 +18,7 @@ from tests.support.http import notification
 from tests.support.services.any_kind import change, receiver_of
 from tests.support.services.outage import pod, pods, pods_omitted, pods_shown
 from tests.support.templates import Mail, data_of, renderer
-from tests.unit.receivers.test_email import mailed
+from tests.unit.receivers.mailing import mailed
 
 
 def text_and_size(sent: Notification) -> tuple[str, int]:

@@ -1,0 +1,17 @@
+"""Builds a notification log on a virtual clock."""
+
+from __future__ import annotations
+
+from amfast.notify.log_keys import LogKey
+from amfast.notify.nflog import NotificationLog
+from tests.support.virtual import VirtualClock
+
+HOUR_NS = 3600 * 10**9
+KEY = LogKey(b"{}:{}", "team", "webhook", 0)
+
+
+def build(clock: VirtualClock, changes: list[bytes] | None = None) -> NotificationLog:
+    log = NotificationLog(clock=clock, retention_ns=120 * HOUR_NS)
+    if changes is not None:
+        log.on_change = changes.append
+    return log

@@ -1,0 +1,30 @@
+"""Fixtures that several files of this folder use."""
+
+from dataclasses import replace
+
+import pytest
+
+from amfast.sim.contract.node import ContractNode
+from amfast.sim.contract.world import ContractWorld
+from tests.unit.sharing.worlds import PROMISES
+
+
+@pytest.fixture
+def flags(monkeypatch):
+    """More options for all nodes, or by the index of one."""
+    more, usual = {}, ContractNode.options
+    monkeypatch.setattr(
+        ContractNode,
+        "options",
+        lambda node: replace(usual(node), **more.get(node.index, more.get("all", {}))),
+    )
+    return more
+
+
+@pytest.fixture
+def world():
+    made = ContractWorld(PROMISES, 1)
+    yield made
+    failures = [*made.failures, *made.loop.failures()]
+    made.close()
+    assert failures == []
