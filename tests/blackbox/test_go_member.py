@@ -25,10 +25,10 @@ from tests.blackbox.rules import violations
 from tests.blackbox.wire import said_by_webhook
 from tests.e2e.api import call
 from tests.e2e.cluster import Cluster
-from tests.e2e.polling import eventually, stays_quiet
-from tests.e2e.programs import Programs, alertmanager_command
 from tests.e2e.settings import PEER_TIMEOUT_S
-from tests.e2e.sink import Sink
+from tests.support.programs import Programs, alertmanager_command
+from tests.support.sink import Sink
+from tests.support.waiting import eventually, stays_quiet
 
 SETUP = Setup(
     2,

@@ -17,7 +17,7 @@ import pytest
 from tests.dropin.judge import ACCEPTED, judge
 from tests.dropin.plan import END_S, draw
 from tests.dropin.play import go_command, play, ports_for, report
-from tests.e2e.programs import alertmanager_command
+from tests.support.programs import alertmanager_command
 
 
 def _program(name: str) -> str:
@@ -39,12 +39,7 @@ def _compare(seed: int, ports: list[int], commands: list[list[str]], args: argpa
     folder = Path(tempfile.mkdtemp(prefix=f"dropin-{seed}-"))
     try:
         assert plan.teams, f"it has no team {args.team}"
-        record = play(plan, *commands, folder / "first", ports)
-        if record.is_disturbed:
-            print(
-                f"{plan} is played again: the machine was busy for {record.longest_hitch_s:.1f} s", flush=True
-            )
-            record = play(plan, *commands, folder / "second", ports)
+        record = play(plan, *commands, folder, ports)
         assert not record.is_disturbed, "the machine is too busy, or a node hangs; try fewer --jobs"
     except (AssertionError, OSError, RuntimeError) as error:
         print(f"{plan} is not judged: {error}\nThe logs are in {folder}", flush=True)

@@ -16,6 +16,7 @@ from tests.dropin.plan import GROUP_WAIT_S, Span
 ACCEPTED = "accepted"
 SLACK_S = 1.0
 """Two Alertmanagers differ by less. It is below the shortest timer, so that one wait too many shows."""
+_HITCH_MAX_S = GROUP_WAIT_S - SLACK_S
 _BACK_OFFS_S = tuple(1.5 * 0.5 * 1.5**failures for failures in range(6))
 """The longest waits that Alertmanager may draw after each failure. No trouble of a plan leaves time for more."""
 
@@ -51,7 +52,13 @@ class Record:
     @property
     def is_disturbed(self) -> bool:
         """Whether the machine was so busy that a change may have come next to a flush."""
-        return self.longest_hitch_s > GROUP_WAIT_S - SLACK_S
+        return self.longest_hitch_s > _HITCH_MAX_S
+
+    def has_kept_time_for(self, team: str) -> bool:
+        """Whether every change for a team came so punctually that both sides had it before the same flush."""
+        changes_s = [at_s for at_s, whose, _ in self.events if whose in ("", team)]
+        late = [hitch for hitch in self.hitches if hitch.until_s - hitch.from_s > _HITCH_MAX_S]
+        return not any(hitch.has(at_s) for hitch in late for at_s in changes_s)
 
 
 class Violation(NamedTuple):

@@ -6,6 +6,7 @@ The time of the plan stands still while a node starts, until it is ready on both
 from __future__ import annotations
 
 import asyncio
+import os
 import signal
 import subprocess
 import time
@@ -21,9 +22,10 @@ from tests.dropin.judge import Record, Violation, team_of, time_line
 from tests.dropin.plan import END_S, PEER_TIMEOUT_S, REPEAT_S, Firing, Plan, Span, Team
 from tests.dropin.surroundings import HOST, PlayClock, Relay, Services
 from tests.e2e.api import Api, in_seconds, matcher, silence
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
-from tests.e2e.programs import Programs, alertmanager_command
+from tests.support.node_process import NodeProcess
+from tests.support.ports import free_port
+from tests.support.programs import Programs, alertmanager_command
+from tests.support.waiting import eventually
 
 _TICK_S = 0.5
 _START_S = 180
@@ -46,7 +48,14 @@ def play(
     plan: Plan, reference: Sequence[str], candidate: Sequence[str], folder: Path, ports: list[int]
 ) -> Record:
     """Play a plan against two commands. The nodes keep their data and logs in the folder."""
-    return asyncio.run(_Player(plan).play(reference, candidate, folder, iter(ports)))
+    # A play needs little of the processor, but needs it on time. Threads and nodes inherit the priority.
+    usual = os.getpriority(os.PRIO_PROCESS, 0)
+    with suppress(PermissionError):
+        os.setpriority(os.PRIO_PROCESS, 0, usual - 10)
+    try:
+        return asyncio.run(_Player(plan).play(reference, candidate, folder, iter(ports)))
+    finally:
+        os.setpriority(os.PRIO_PROCESS, 0, usual)
 
 
 def report(plan: Plan, record: Record, violations: Sequence[Violation], options: Sequence[str] = ()) -> str:
@@ -77,19 +86,23 @@ class _Node:
             f"--cluster.peer-timeout={PEER_TIMEOUT_S}s",
             "--cluster.reconnect-interval=2s",
         ]
-        self._command = [
-            *command,
+        self._command = command
+        self._flags = [
             f"--config.file={programs.folder / 'alertmanager.yml'}",
-            f"--storage.path={programs.folder / f'node{index}' / 'data'}",
             f"--web.listen-address={address}",
             f"--web.external-url=http://node{index}.invalid",
             "--data.maintenance-interval=10s",
             "--log.level=debug",
-            *(cluster if len(relays) > 1 else ["--cluster.listen-address="]),
+            *(cluster if len(relays) > 1 else []),
         ]
 
     def start(self) -> None:
-        self.program = self._programs.start(f"node{self.index}", self._command)
+        name = f"node{self.index}"
+        self.program = self._programs.keep(
+            NodeProcess(
+                self._programs.folder / name, *self._flags, config=None, command=self._command, name=name
+            )
+        )
         self._starved_ns = 0
 
     def starved_s(self) -> float:

@@ -128,3 +128,8 @@ def test_no_change_falls_next_to_a_flush():
 def test_plan_and_judge_load_no_code_of_the_node():
     code = "import sys, tests.dropin.judge; print('amfast' in sys.modules)"
     assert subprocess.check_output([sys.executable, "-c", code], cwd=Path(__file__).parents[2]) == b"False\n"
+
+
+def test_only_a_team_whose_own_change_came_seconds_late_cannot_be_judged():
+    record = Record(hitches=[Span(0, 1.5), Span(10, 13)], events=[(1, "a", "begins"), (12, "b", "begins")])
+    assert [record.has_kept_time_for(team) for team in "ab"] == [True, False]

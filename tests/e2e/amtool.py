@@ -6,7 +6,7 @@ import json
 import subprocess
 from typing import TYPE_CHECKING, Any
 
-from .programs import environment, real_program
+from tests.support.programs import environment, real_program
 
 if TYPE_CHECKING:
     from pathlib import Path

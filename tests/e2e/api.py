@@ -47,6 +47,10 @@ def alert(case: str, **labels: str) -> dict[str, Any]:
     }
 
 
+def ended(one: dict[str, Any]) -> dict[str, Any]:
+    return one | {"endsAt": in_seconds(0)}
+
+
 def matcher(name: str, value: str, *, is_regex: bool = False, is_equal: bool = True) -> dict[str, Any]:
     return {"name": name, "value": value, "isRegex": is_regex, "isEqual": is_equal}
 

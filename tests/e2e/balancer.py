@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from tests.support.ports import free_port
+from tests.support.programs import Programs, real_program
+from tests.support.waiting import eventually
+
 from .api import Api
-from .polling import eventually
-from .ports import free_port
-from .programs import Programs, real_program
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

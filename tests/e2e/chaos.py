@@ -10,10 +10,10 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from amfast.sim.contract.promises import Promises
+from tests.support.sink import Sink
 
 from .api import call, in_seconds
 from .settings import CLUSTER_FLAGS, GROUP_WAIT_S, PEER_TIMEOUT_S
-from .sink import Sink
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

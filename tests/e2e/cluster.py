@@ -5,14 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
+from tests.support.waiting import eventually
+
 from .node import Node
-from .polling import eventually
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from .programs import Programs
-    from .sink import Notification
+    from tests.support.programs import Programs
+    from tests.support.sink import Notification
 
 
 class Cluster:

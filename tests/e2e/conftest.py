@@ -7,11 +7,12 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from tests.support.programs import Programs, alertmanager_command
+from tests.support.sink import Sink
+
 from .amtool import Amtool
 from .cluster import Cluster, StartCluster
-from .programs import Programs, alertmanager_command
 from .prometheus import Target, start_prometheus
-from .sink import Sink
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator, Sequence

@@ -8,10 +8,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from tests.support.node_process import NodeProcess
+from tests.support.ports import free_port
+from tests.support.programs import Program, Programs, alertmanager_command
+from tests.support.waiting import eventually
+
 from .api import Api
-from .polling import eventually
-from .ports import free_port
-from .programs import Program, Programs, alertmanager_command
 from .settings import CLUSTER_FLAGS, SPREAD_S
 
 if TYPE_CHECKING:
@@ -82,7 +84,6 @@ class Node:
         if peers is not None:
             self._peers = peers
         usual = [
-            f"--config.file={self.config_file}",
             f"--storage.path={self.data_folder}",
             f"--web.listen-address={self.address}",
             f"--web.external-url=http://{self.address}",
@@ -90,13 +91,11 @@ class Node:
             *(f"--cluster.peer={peer}" for peer in self._peers),
             *self.timers,
         ]
-        command = [
-            *self._place.prefix,
-            *alertmanager_command(self.kind),
-            *(flag for flag in usual if _name(flag) not in map(_name, self.flags)),
-            *self.flags,
-        ]
-        self._program = self._programs.start(f"{self.name} ({self.kind})", command, self._folder)
+        flags = [*(flag for flag in usual if _name(flag) not in map(_name, self.flags)), *self.flags]
+        command = [*self._place.prefix, *alertmanager_command(self.kind)]
+        self._program = self._programs.keep(
+            NodeProcess(self._folder, *flags, config=None, command=command, name=f"{self.name} ({self.kind})")
+        )
 
     def wait_ready(self, members: int) -> None:
         """Wait until the node serves, has settled and sees this many members, itself among them."""

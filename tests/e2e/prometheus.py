@@ -7,10 +7,11 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import TYPE_CHECKING, Any
 
+from tests.support.ports import free_port
+from tests.support.programs import Programs, real_program
+from tests.support.waiting import eventually
+
 from .api import call
-from .polling import eventually
-from .ports import free_port
-from .programs import Programs, real_program
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence

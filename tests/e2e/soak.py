@@ -18,6 +18,10 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from tests.support.ports import free_port
+from tests.support.programs import Programs
+from tests.support.waiting import eventually
+
 from .api import call, in_seconds
 from .balancer import Balancer
 from .chaos import (
@@ -34,9 +38,6 @@ from .chaos import (
 )
 from .cluster import Cluster
 from .node import Node, Place
-from .polling import eventually
-from .ports import free_port
-from .programs import Programs
 from .settings import config_text
 from .wall_clock import WallClock
 

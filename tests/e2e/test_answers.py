@@ -11,18 +11,18 @@ import pytest
 
 from amfast.tool.__main__ import main
 from tests.support.certificates import Authority, tls_file
+from tests.support.sink import Answer
+from tests.support.waiting import eventually
 
 from .api import alert, call, in_seconds
 from .node import Node
-from .polling import eventually
 from .settings import config_text
-from .sink import Answer
 
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from .programs import Programs
-    from .sink import Sink
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
 
 AT_ONCE = "--cluster.settle-timeout=0s"
 

@@ -5,15 +5,17 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING
 
+from tests.support.waiting import stays_quiet
+
 from .balancer import Balancer
-from .polling import stays_quiet
 from .prometheus import Target, start_prometheus
 from .settings import PEER_TIMEOUT_S, config_text
 
 if TYPE_CHECKING:
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
+
     from .cluster import StartCluster
-    from .programs import Programs
-    from .sink import Sink
 
 RESEND_S = 3
 """Prometheus then repeats an alert every 4 s, and each repeat is valid for 12 s."""

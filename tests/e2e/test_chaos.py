@@ -13,8 +13,9 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.support.waiting import eventually
+
 from .chaos import GROUP_INTERVAL_S, Chaos, Listener, Prometheus, Rule, copies, is_right, missed, promises
-from .polling import eventually
 from .settings import config_text
 
 if TYPE_CHECKING:

@@ -12,16 +12,18 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.support.sink import Answer
+from tests.support.waiting import eventually, stays_quiet
+
 from .api import alert, in_seconds, matcher, silence
 from .node import Node
-from .polling import eventually, stays_quiet
 from .settings import config_text, quiet_s
-from .sink import Answer
 
 if TYPE_CHECKING:
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
+
     from .cluster import StartCluster
-    from .programs import Programs
-    from .sink import Sink
 
 LIVES = int(os.environ.get("AMFAST_E2E_LIVES", "4"))
 REPEATED_S = 240

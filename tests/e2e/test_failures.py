@@ -7,17 +7,19 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.support.sink import Answer
+from tests.support.waiting import eventually, stays_quiet
+
 from .api import alert
 from .compositions import EVERY, HOMOGENEOUS, MIXED
-from .polling import eventually, stays_quiet
 from .settings import PEER_TIMEOUT_S, config_text, quiet_s
-from .sink import Answer
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from tests.support.sink import Sink
+
     from .cluster import StartCluster
-    from .sink import Sink
 
 _LONG_GROUP_WAIT_S = 5
 _UPDATES_SENT = 'alertmanager_cluster_messages_sent_total{msg_type="update"}'

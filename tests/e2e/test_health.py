@@ -10,15 +10,15 @@ import pytest
 
 from amfast.tool.__main__ import main
 from tests.support.certificates import Authority, tls_file
+from tests.support.waiting import eventually
 
 from .node import Node
-from .polling import eventually
 from .settings import config_text
 
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from .programs import Programs
+    from tests.support.programs import Programs
 
 CONFIG = config_text("http://127.0.0.1:1/")
 AT_ONCE = "--cluster.settle-timeout=0s"

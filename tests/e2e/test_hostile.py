@@ -15,9 +15,10 @@ from .hostile import packets, streams
 from .settings import RSS_GROWTH_MAX_KIB, config_text
 
 if TYPE_CHECKING:
+    from tests.support.sink import Sink
+
     from .cluster import Cluster, StartCluster
     from .node import Node
-    from .sink import Sink
 
 _PACKETS_PER_NODE = 650
 _STREAMS_PER_NODE = 60

@@ -10,9 +10,10 @@ import sys
 
 import pytest
 
+from tests.support.programs import environment, last_release, released_command
+from tests.support.waiting import eventually, stays_quiet
+
 from .api import alert, call, in_seconds, matcher, silence
-from .polling import eventually, stays_quiet
-from .programs import environment, last_release, released_command
 from .settings import config_text, quiet_s
 
 TOOL = (sys.executable, "-m", "amfast.tool")

@@ -6,16 +6,18 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.support.waiting import stays_quiet
+
 from .api import alert, matcher, silence
 from .compositions import MIXED
-from .polling import stays_quiet
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from tests.support.sink import Sink
+
     from .cluster import Cluster, StartCluster
-    from .sink import Sink
 
 
 def _everywhere(cluster: Cluster, silence_id: str, state: str) -> None:

@@ -9,13 +9,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote
 
+from tests.support.node_process import NodeProcess
+from tests.support.ports import free_port
+from tests.support.programs import Programs, alertmanager_command, real_program
+from tests.support.waiting import eventually
+
 from .api import Api, call
-from .polling import eventually
-from .ports import free_port
-from .programs import Programs, alertmanager_command, real_program
 
 if TYPE_CHECKING:
-    from .sink import Sink
+    from tests.support.sink import Sink
 
 ROOT = Path(__file__).parents[2]
 MONITORING = ROOT / "examples" / "monitoring"
@@ -61,20 +63,15 @@ def test_prometheus_stores_native_histograms_and_every_panel_shows_something(
     programs: Programs, sink: Sink
 ) -> None:
     prometheus = real_program("prometheus", "prometheus")
-    node, server = (f"127.0.0.1:{free_port()}" for _ in range(2))
-    (programs.folder / "am.yml").write_text(NODE.format(url=sink.url("/a")))
+    process = NodeProcess(
+        programs.folder / "node",
+        "--cluster.listen-address=127.0.0.1:0",
+        config=NODE.format(url=sink.url("/a")),
+        command=alertmanager_command("amfast"),
+    )
+    node, server = programs.keep(process).address, f"127.0.0.1:{free_port()}"
     (programs.folder / "prometheus.yml").write_text(
         PROMETHEUS.format(rules=MONITORING / "rules.yml", address=node)
-    )
-    programs.start(
-        "node",
-        [
-            *alertmanager_command("amfast"),
-            f"--config.file={programs.folder / 'am.yml'}",
-            f"--storage.path={programs.folder / 'data'}",
-            f"--web.listen-address={node}",
-            "--cluster.listen-address=127.0.0.1:0",
-        ],
     )
     programs.start(
         "prometheus",

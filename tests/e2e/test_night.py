@@ -9,18 +9,20 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from tests.support.programs import alertmanager_command, environment
+from tests.support.waiting import eventually
+
 from .api import alert, in_seconds
 from .cluster import Cluster
-from .polling import eventually
-from .programs import alertmanager_command, environment
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
+
     from .amtool import Amtool
     from .node import Node
-    from .programs import Programs
-    from .sink import Sink
 
 MIN_AGE_S = 6
 CONFIG = """\

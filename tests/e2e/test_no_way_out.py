@@ -16,18 +16,18 @@ from amfast.config.receivers import BUILT
 from tests.support.certificates import Authority
 from tests.support.every_kind import Friendly, FriendlyMail
 from tests.support.name_server import ASKING_IT, NameServer
+from tests.support.ports import free_port
 from tests.support.recording_server import Neighbourhood
 from tests.support.seclusion import dialled, seclude
+from tests.support.waiting import eventually
 
 from .api import alert, in_seconds
 from .node import Node, Place
-from .polling import eventually
-from .ports import free_port
 from .settings import RSS_GROWTH_MAX_KIB
 
 if TYPE_CHECKING:
-    from .programs import Programs
-    from .sink import Sink
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
 
 ENTRIES = {
     "webhook": "url: 'https://hooks.example/'",

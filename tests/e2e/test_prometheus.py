@@ -6,17 +6,19 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.support.waiting import stays_quiet
+
 from .compositions import EVERY, MIXED
-from .polling import stays_quiet
 from .settings import GROUP_INTERVAL_WITH_RESOLVE_S, config_text, quiet_s
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
+    from tests.support.sink import Sink
+
     from .amtool import Amtool
     from .cluster import Cluster, StartCluster
     from .prometheus import Target
-    from .sink import Sink
 
 _RUNS = 5
 

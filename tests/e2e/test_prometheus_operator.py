@@ -8,18 +8,19 @@ from typing import TYPE_CHECKING
 import pytest
 
 from tests.support.certificates import Authority
+from tests.support.node_process import NodeProcess
+from tests.support.programs import alertmanager_command
+from tests.support.waiting import eventually
 
 from .api import Api, alert
 from .compositions import HOMOGENEOUS
 from .node import on_loopback
-from .polling import eventually
-from .programs import alertmanager_command
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from .programs import Programs
-    from .sink import Sink
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
 
 CONFIG = """\
 global: {{resolve_timeout: 5m}}
@@ -73,8 +74,7 @@ def test_a_stateful_set_of_three_becomes_ready_and_notifies(
     for name, text in files.items():
         (programs.folder / name).write_text(text)
     for number, (kind, place) in enumerate(zip(kinds, places, strict=True)):
-        command = [
-            *alertmanager_command(kind),
+        flags = [
             f"--config.file={programs.folder / 'alertmanager.env.yaml'}",
             f"--storage.path={programs.folder / f'alertmanager-{number}'}",
             "--data.retention=120h",
@@ -88,7 +88,8 @@ def test_a_stateful_set_of_three_becomes_ready_and_notifies(
             "--cluster.reconnect-timeout=5m",
             f"--web.config.file={programs.folder / 'web-config.yaml'}",
         ]
-        programs.start(f"alertmanager-main-{number}", command)
+        name, command = f"alertmanager-main-{number}", alertmanager_command(kind)
+        programs.keep(NodeProcess(programs.folder / name, *flags, config=None, command=command, name=name))
     nodes = [Api(f"{scheme}://{place.ip}:{place.http_port}") for place in places]
     members = {f"alertmanager-main-{number}" for number in range(len(kinds))}
     for node in nodes:

@@ -6,16 +6,18 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.support.waiting import eventually, stays_quiet
+
 from .api import alert
 from .compositions import SINGLE
-from .polling import eventually, stays_quiet
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from tests.support.sink import Sink
+
     from .cluster import StartCluster
-    from .sink import Sink
 
 _LAST_RELOAD = "alertmanager_config_last_reload_successful"
 

@@ -6,19 +6,21 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.support.waiting import eventually, stays_quiet
+
 from .api import alert, matcher, silence
 from .compositions import EVERY, REFERENCE, SINGLE
 from .node import Node
-from .polling import eventually, stays_quiet
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
+
     from .cluster import Cluster, StartCluster
-    from .programs import Programs
     from .prometheus import Target
-    from .sink import Sink
 
 
 @pytest.mark.parametrize("kinds", [*SINGLE, *EVERY])

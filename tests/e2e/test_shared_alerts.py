@@ -9,12 +9,13 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.support.programs import Programs
+from tests.support.sink import Sink
+from tests.support.waiting import eventually, stays_quiet
+
 from .api import alert, in_seconds
 from .cluster import Cluster
-from .polling import eventually, stays_quiet
-from .programs import Programs
 from .settings import GROUP_INTERVAL_WITH_RESOLVE_S, config_text, quiet_s
-from .sink import Sink
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -6,18 +6,20 @@ from typing import TYPE_CHECKING
 
 import bcrypt
 
+from tests.support.waiting import eventually, stays_quiet
+
 from .api import alert, call, in_seconds
 from .cluster import Cluster
 from .node import Node
-from .polling import eventually, stays_quiet
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
+
     from .cluster import StartCluster
-    from .programs import Programs
-    from .sink import Sink
 
 UPDATES = 'alertmanager_cluster_messages_received_total{msg_type="update"}'
 

@@ -12,15 +12,15 @@ import pytest
 import yaml
 
 from tests.support.manual import ROOT, blocks
+from tests.support.ports import free_port
+from tests.support.programs import real_program
+from tests.support.waiting import eventually
 from tests.support.web import ask
 
 from .node import Node
-from .polling import eventually
-from .ports import free_port
-from .programs import real_program
 
 if TYPE_CHECKING:
-    from .programs import Programs
+    from tests.support.programs import Programs
 
 CONFIG = """
 route: {receiver: nobody, group_by: [cluster, alertname]}

@@ -11,18 +11,18 @@ import yaml
 from tests.support.certificates import Authority, tls_file
 from tests.support.gossip_key import block_with, make_shared_files, type_in
 from tests.support.manual import ROOT
+from tests.support.programs import alertmanager_command
+from tests.support.waiting import eventually, stays_quiet
 
 from .api import alert, matcher, silence
 from .node import Node
-from .polling import eventually, stays_quiet
-from .programs import alertmanager_command
 from .settings import config_text, quiet_s
 
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from .programs import Programs
-    from .sink import Sink
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
 
 KINDS = ("amfast", "go", "amfast")
 BIG = silence(

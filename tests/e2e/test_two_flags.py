@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from tests.support.waiting import eventually, stays_quiet
+
 from .api import alert, in_seconds
 from .cluster import Cluster
-from .polling import eventually, stays_quiet
 from .settings import config_text
 
 if TYPE_CHECKING:
-    from .programs import Programs
-    from .sink import Sink
+    from tests.support.programs import Programs
+    from tests.support.sink import Sink
 
 VALID_S = 8
 RULES = 'inhibit_rules: [{source_matchers: [case="source"], target_matchers: [case="target"]}]\n'

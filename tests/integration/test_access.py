@@ -63,6 +63,9 @@ def test_every_route_needs_its_permission_and_no_other(node: GuardedNode, way: s
     @node.with_rules(access, web)
     async def _() -> None:
         needs = {request: name for name, requests in NEEDS.items() for request in requests.split(", ")}
+        requests = [f"{route.method} {route.path}" for route in node._app._site.routes]
+        if way == "certificate":  # Handshakes are slow, so one route stands for each permission.
+            requests = list({needs.get(request, "read"): request for request in requests}.values())
         for user in (*names, ""):
             headers = {
                 "token": [bearer(user)],
@@ -76,8 +79,7 @@ def test_every_route_needs_its_permission_and_no_other(node: GuardedNode, way: s
                 if way == "certificate"
                 else {}
             )
-            for route in node._app._site.routes:
-                request = f"{route.method} {route.path}"
+            for request in requests:
                 for _ in ("parsed", "cached"):
                     status = await node.status(request, headers, **tls)
                     if user == needs.get(request, "read"):

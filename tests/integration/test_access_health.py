@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.ports import free_port
 from tests.support.certificates import Authority
 from tests.support.gossip_key import make_shared_files
 from tests.support.guarded_node import (
@@ -19,6 +18,7 @@ from tests.support.guarded_node import (
     bearer,
     person,
 )
+from tests.support.ports import free_port
 
 
 @pytest.fixture

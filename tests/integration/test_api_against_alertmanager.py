@@ -16,7 +16,7 @@ import pytest
 
 from amfast.web.access.origins import AllowedOrigins
 from amfast.web.site_options import SiteOptions
-from tests.support.started import PARTNERS, Started, program, started
+from tests.support.reference import PARTNERS, ReferenceAlertmanager
 from tests.support.web import BUILD, Answer, RealClock, ServerThread, StandIns, ask, make_site
 
 CONFIG = """
@@ -501,13 +501,15 @@ QUERIES = [
 
 
 @pytest.fixture(scope="module", params=PARTNERS)
-def real(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Started]:
-    with started(program(request.param), tmp_path_factory.mktemp("alertmanager"), CONFIG) as one:
+def real(
+    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[ReferenceAlertmanager]:
+    with request.param(tmp_path_factory.mktemp("alertmanager"), CONFIG) as one:
         yield one
 
 
 @pytest.fixture(scope="module")
-def ours(real: Started) -> Iterator[int]:  # noqa: ARG001 - each partner gets a fresh node
+def ours(real: ReferenceAlertmanager) -> Iterator[int]:  # noqa: ARG001 - each partner gets a fresh node
     clock = RealClock()
     options = SiteOptions(
         BUILD, origins=AllowedOrigins(["*"])
@@ -537,7 +539,7 @@ _OLD_TEXTS = (
 )
 
 
-def comparable(answer: Answer, real: Started) -> tuple[int, dict[str, str | None], str]:
+def comparable(answer: Answer, real: ReferenceAlertmanager) -> tuple[int, dict[str, str | None], str]:
     """Status, the headers that matter, and the body, without what differs from run to run."""
     text = _TIME.sub("TIME", answer.text)
     text = _UUID.sub('"silenceID":"ID"', text)
@@ -564,7 +566,9 @@ def comparable(answer: Answer, real: Started) -> tuple[int, dict[str, str | None
     [PATHS, FRAMEWORK, ALERTS, SILENCES, QUERIES],
     ids=["paths", "framework", "alerts", "silences", "queries"],
 )
-def test_the_same_requests_bring_the_same_answers(rows: list[Row], real: Started, ours: int) -> None:
+def test_the_same_requests_bring_the_same_answers(
+    rows: list[Row], real: ReferenceAlertmanager, ours: int
+) -> None:
     differences = []
     for row in rows:
         if row.new and real.is_old:
@@ -578,7 +582,7 @@ def test_the_same_requests_bring_the_same_answers(rows: list[Row], real: Started
     assert not differences, "\n".join(differences)
 
 
-def test_a_listed_alert_looks_the_same(real: Started, ours: int) -> None:
+def test_a_listed_alert_looks_the_same(real: ReferenceAlertmanager, ours: int) -> None:
     posted = [
         {
             "labels": {"alertname": "A<", "x": '<&>\u2028\u00fc"\\', "job": name, "none": ""},
@@ -609,7 +613,7 @@ def test_a_listed_alert_looks_the_same(real: Started, ours: int) -> None:
     assert "2026-01-02T03:04:05.123+02:30" in listed[1][0]
 
 
-def test_silences_live_the_same_life(real: Started, ours: int) -> None:
+def test_silences_live_the_same_life(real: ReferenceAlertmanager, ours: int) -> None:
     """Create, see, change, replace, end: the states and texts agree at each step."""
     lives = []
     for port in (real.port, ours):

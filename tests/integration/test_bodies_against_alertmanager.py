@@ -26,7 +26,7 @@ from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import RequestRefused
 from amfast.web.message import RequestTarget, WebRequest
 from tests.support.posts import Poster, spoilt
-from tests.support.started import PARTNERS, Started, program, started
+from tests.support.reference import PARTNERS, ReferenceAlertmanager
 from tests.support.web import ask, exchange, parse_answer, request_bytes
 
 CONFIG = "{route: {receiver: d}, receivers: [{name: d}]}"
@@ -54,12 +54,12 @@ JSON_ONLY = (
 
 
 @pytest.fixture(params=PARTNERS)
-def partner(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Started]:
-    with started(program(request.param), tmp_path, CONFIG) as one:
+def partner(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[ReferenceAlertmanager]:
+    with request.param(tmp_path, CONFIG) as one:
         yield one
 
 
-def theirs(partner: Started, body: bytes) -> tuple[int, str] | None:
+def theirs(partner: ReferenceAlertmanager, body: bytes) -> tuple[int, str] | None:
     """Alertmanager's status and text for a body; None if it ended the connection."""
     raw = exchange(partner.port, request_bytes("POST", "/api/v2/alerts", body))
     return (answer.status, answer.text) if raw and (answer := parse_answer(raw)) else None
@@ -89,7 +89,7 @@ class Ours:
         return answer.status, answer.body.decode()
 
 
-def differences(partner: Started, bodies: list[bytes]) -> Iterator[str]:
+def differences(partner: ReferenceAlertmanager, bodies: list[bytes]) -> Iterator[str]:
     ours = Ours(classic=partner.is_old)
     for body in bodies:
         mine, other = ours.answer(body), theirs(partner, body)
@@ -100,7 +100,7 @@ def differences(partner: Started, bodies: list[bytes]) -> Iterator[str]:
             yield f"{body[:2000]!r}\n  theirs {other}\n  ours   {mine}"
 
 
-def _comparable(status: int, text: str, partner: Started) -> tuple[int, str]:
+def _comparable(status: int, text: str, partner: ReferenceAlertmanager) -> tuple[int, str]:
     if partner.go_version >= (1, 27):
         # Go's reader of JSON has other words from this version on.
         text = text.partition("failed, because")[0]
@@ -134,19 +134,21 @@ def random_bodies(seed: int, count: int, *, is_old: bool) -> list[bytes]:
     return bodies
 
 
-def test_bodies_that_are_no_json_or_hold_wrong_types_are_refused_in_the_same_words(partner: Started) -> None:
+def test_bodies_that_are_no_json_or_hold_wrong_types_are_refused_in_the_same_words(
+    partner: ReferenceAlertmanager,
+) -> None:
     bodies = [text.encode() for text in JSON_ONLY] + [b"[" + bytes((code,)) for code in range(128, 256)]
     found = list(differences(partner, bodies))
     assert not found, "\n".join(found)
 
 
-def test_random_bodies_are_answered_alike(partner: Started) -> None:
+def test_random_bodies_are_answered_alike(partner: ReferenceAlertmanager) -> None:
     """``python -m tests.integration.test_bodies_against_alertmanager SEED COUNT`` compares as many as you like."""
     found = list(differences(partner, random_bodies(SEED, BODIES, is_old=partner.is_old)))
     assert not found, f"seed {SEED}\n" + "\n".join(found)
 
 
-def test_the_same_alerts_are_stored(partner: Started) -> None:
+def test_the_same_alerts_are_stored(partner: ReferenceAlertmanager) -> None:
     """After the same bodies both list the same annotations, starts and URLs."""
     ours = Ours(classic=partner.is_old)
     for body in random_bodies(SEED, BODIES, is_old=partner.is_old):
@@ -164,6 +166,6 @@ def test_the_same_alerts_are_stored(partner: Started) -> None:
 if __name__ == "__main__":
     import tempfile
 
-    with tempfile.TemporaryDirectory() as folder, started(program(), Path(folder), CONFIG) as one:
+    with tempfile.TemporaryDirectory() as folder, ReferenceAlertmanager(Path(folder), CONFIG) as one:
         for text in differences(one, random_bodies(int(sys.argv[1]), int(sys.argv[2]), is_old=one.is_old)):
             sys.stdout.write(text + "\n")

@@ -13,7 +13,7 @@ from amfast.alerts import store
 from amfast.daemon.app import App
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
-from tests.integration.test_upkeep import run
+from tests.integration.upkeep import run
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.virtual import START_NS, VirtualClock

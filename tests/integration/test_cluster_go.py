@@ -1,231 +1,25 @@
 """Our Peer in one cluster with the real Alertmanager."""
 
 import asyncio
-import json
-import logging
-import os
-import random
 import re
-import shutil
 import signal
-import subprocess
 import time
-import urllib.request
-from types import SimpleNamespace
 
 import pytest
 
-from amfast._ext.codec.pb import decode_silences, encode_silence
-from amfast.cluster.options import ClusterOptions
-from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.cluster.transport import Sockets
-from amfast.daemon.loop_clock import LoopClock
-from tests.e2e.ports import free_port
-from tests.integration.test_cluster_sockets import until, uvloop_loop
-from tests.support.waiting import PATIENCE_S
-
-PROGRAM = os.environ.get("AMFAST_ALERTMANAGER") or shutil.which("prometheus-alertmanager")
-pytestmark = pytest.mark.skipif(
-    PROGRAM is None, reason="needs prometheus-alertmanager (Debian package prometheus-alertmanager)"
+from tests.integration.go_peers import (
+    EmptyLog,
+    Our,
+    gone,
+    has,
+    lists,
+    pinged_and_healthy,
+    silence_body,
+    until_true,
 )
-
-CONFIG = "route:\n  receiver: nobody\nreceivers:\n  - name: nobody\n"
-NS = 1_000_000_000
-
-
-class GoNode:
-    """One running Alertmanager with short gossip intervals."""
-
-    def __init__(self, folder, peers=(), flags=(), push_pull="1s"):
-        folder.mkdir()
-        (folder / "config.yml").write_text(CONFIG)
-        self.cluster = f"127.0.0.1:{free_port()}"
-        self.web = f"127.0.0.1:{free_port()}"
-        command = [
-            PROGRAM,
-            f"--config.file={folder / 'config.yml'}",
-            f"--storage.path={folder / 'data'}",
-            f"--web.listen-address={self.web}",
-            f"--cluster.listen-address={self.cluster}",
-            "--cluster.gossip-interval=50ms",
-            "--cluster.probe-interval=200ms",
-            "--cluster.probe-timeout=100ms",
-            f"--cluster.pushpull-interval={push_pull}",
-            "--cluster.reconnect-interval=300ms",
-            "--log.level=debug",
-            *(f"--cluster.peer={peer}" for peer in peers),
-            *flags,
-        ]
-        self.log = (folder / "log").open("wb")
-        self.process = subprocess.Popen(command, stdout=self.log, stderr=subprocess.STDOUT)
-
-    async def ready(self):
-        await until_true(self._answers)
-
-    async def _answers(self):
-        try:
-            await self.get("/api/v2/status")
-        except OSError:
-            return False
-        return True
-
-    async def get(self, path, body=None):
-        def fetch():
-            data = None if body is None else json.dumps(body).encode()
-            request = urllib.request.Request(
-                f"http://{self.web}{path}", data, {"Content-Type": "application/json"}
-            )
-            with urllib.request.urlopen(request, timeout=30) as answer:
-                return json.loads(answer.read() or "null")
-
-        return await asyncio.to_thread(fetch)
-
-    async def peers(self):
-        status = await self.get("/api/v2/status")
-        return {peer["name"]: peer["address"] for peer in status["cluster"]["peers"]}
-
-    async def silences(self):
-        return {silence["comment"] for silence in await self.get("/api/v2/silences")}
-
-    async def metric(self, start):
-        def fetch():
-            with urllib.request.urlopen(f"http://{self.web}/metrics", timeout=30) as answer:
-                return answer.read().decode()
-
-        text = await asyncio.to_thread(fetch)
-        return [float(line.rpartition(" ")[2]) for line in text.splitlines() if line.startswith(start)]
-
-    def stop(self, number):
-        if self.process.poll() is None:
-            self.process.send_signal(number)
-            self.process.wait(PATIENCE_S)
-        self.log.close()
-
-
-async def until_true(condition, timeout_s=30.0):
-    async with asyncio.timeout(timeout_s):
-        while not await condition():  # noqa: ASYNC110 - what is waited for is another process
-            await asyncio.sleep(0.05)
-
-
-class Silences:
-    """Silences by id, decoded by the codec that the product uses."""
-
-    def __init__(self):
-        self.by_id = {}
-
-    def marshalling(self):
-        return iter(self.by_id.values())
-
-    def merge(self, data):
-        changed = 0
-        for silence in decode_silences(data):
-            encoded = encode_silence(silence, silence.expires_at_ns)
-            changed += self.by_id.get(silence.id) != encoded
-            self.by_id[silence.id] = encoded
-        return changed
-
-    def comments(self):
-        return {silence.comment for silence in decode_silences(b"".join(self.by_id.values()))}
-
-    def add(self, number, comment):
-        now_ns = time.time_ns()
-        silence = SimpleNamespace(
-            id=f"00000000-0000-4000-8000-{number:012d}",
-            matcher_sets=(((0, "job", "test"),),),
-            starts_at_ns=now_ns,
-            ends_at_ns=now_ns + 3600 * NS,
-            updated_at_ns=now_ns,
-            created_by="test",
-            comment=comment,
-            annotations={},
-            unknown=b"",
-        )
-        encoded = encode_silence(silence, now_ns + 7200 * NS)
-        self.by_id[silence.id] = encoded
-        return encoded
-
-
-class EmptyLog:
-    def marshalling(self):
-        return iter(())
-
-    def merge(self, _data):
-        return 0
-
-
-class Our:
-    """Our Peer with silences."""
-
-    def __init__(self, peers=(), listen=None, **options):
-        chosen = {
-            "listen_address": listen or f"127.0.0.1:{free_port()}",
-            "peer_name": "ours",
-            "peers": tuple(peers),
-            "gossip_interval_s": 0.05,
-            "probe_interval_s": 0.2,
-            "probe_timeout_s": 0.1,
-            "push_pull_interval_s": 1.0,
-            "reconnect_interval_s": 0.3,
-        }
-        self.peer = Peer(
-            ClusterOptions(**(chosen | options)),
-            clock=LoopClock(),
-            log=logging.getLogger("test.cluster"),
-            random=random.Random(1),
-        )
-        self.silences = Silences()
-        self.broadcast = None
-
-    async def start(self):
-        await self.peer.start()
-        self.peer.add_state("nfl", EmptyLog())
-        self.broadcast = self.peer.add_state("sil", self.silences)
-        await self.peer.join()
-
-    @property
-    def members(self):
-        return dict(self.peer.members())
-
-
-@pytest.fixture
-def world(tmp_path):
-    """Run ``body(start_go, start_our)`` on uvloop; ends every process and peer that it started."""
-    nodes, ours = [], []
-
-    async def start_go(peers=(), flags=(), **options):
-        node = GoNode(tmp_path / f"go{len(nodes)}", peers, flags, **options)
-        nodes.append(node)
-        await node.ready()
-        return node
-
-    async def start_our(peers=(), **options):
-        our = Our(peers, **options)
-        ours.append(our)
-        await our.start()
-        return our
-
-    async def main(body):
-        try:
-            async with asyncio.timeout(120):
-                await body(start_go, start_our)
-        finally:
-            for our in ours:
-                await our.peer.close()
-
-    try:
-        with asyncio.Runner(loop_factory=uvloop_loop) as runner:
-            yield lambda body: runner.run(main(body))
-    finally:
-        for node in nodes:
-            node.stop(signal.SIGKILL)
-
-
-def silence_body(comment):
-    starts, ends = (time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + s)) for s in (1, 3600))
-    matcher = {"name": "job", "value": "test", "isRegex": False, "isEqual": True}
-    return {"matchers": [matcher], "startsAt": starts, "endsAt": ends, "createdBy": "t", "comment": comment}
+from tests.integration.peers import until
 
 
 def test_ours_joins_go_and_each_lists_the_other(world):
@@ -238,10 +32,6 @@ def test_ours_joins_go_and_each_lists_the_other(world):
         assert await go.peers() == our.members
 
     world(body)
-
-
-async def lists(go, address):
-    return (await go.peers()).get("ours") == address
 
 
 def test_go_joins_ours_and_each_lists_the_other(world):
@@ -283,10 +73,6 @@ def test_alertmanager_takes_the_batches_of_a_burst(world):
     world(body)
 
 
-async def has(go, *comments):
-    return set(comments) <= await go.silences()
-
-
 def test_full_state_is_exchanged_both_ways_when_joining(world):
     async def body(start_go, _start_our):
         go = await start_go()
@@ -314,7 +100,7 @@ def test_a_killed_go_node_is_noticed(world):
         go = await start_go()
         our = await start_our([go.cluster])
         await until(lambda: len(our.members) == 2)
-        go.process.kill()
+        go.kill()
         await until(lambda: list(our.members) == ["ours"])
 
     world(body)
@@ -335,18 +121,8 @@ def test_our_killed_node_is_noticed_by_go_and_found_again(world):
     world(body)
 
 
-async def pinged_and_healthy(go, count):
-    """Whether ours has answered the Go node that often, and its health is good. A stall lowers that for a while."""
-    pings = sum(await go.metric('alertmanager_cluster_pings_seconds_count{peer="ours"}'))
-    return pings >= count and await go.metric("alertmanager_cluster_health_score") == [0]
-
-
 def metrics_of(our):
     return {family.name: family.samples for family in our.peer.metrics()}
-
-
-async def gone(go):
-    return "ours" not in await go.peers()
 
 
 def test_an_orderly_leave_is_noticed_in_both_directions(world, caplog):
@@ -355,7 +131,7 @@ def test_an_orderly_leave_is_noticed_in_both_directions(world, caplog):
         goes = await start_go([stays.cluster])
         our = await start_our([stays.cluster])
         await until(lambda: len(our.members) == 3)
-        goes.process.terminate()
+        goes.signal(signal.SIGTERM)
         await until(lambda: goes.cluster not in our.members.values())
         await until_true(lambda: lists(stays, our.peer.address))
         await our.peer.leave(3)

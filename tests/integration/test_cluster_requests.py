@@ -1,14 +1,12 @@
 """Fields and requests between amfast members, over real sockets with and without TLS."""
 
-# ruff: noqa: F811 - an imported fixture is an argument of the same name
-
 import asyncio
 
 import pytest
 
 from amfast.cluster.requests import BODY_BYTES_MAX, IN_FLIGHT_MAX, RefusedError, RequestError
-from tests.integration.test_cluster_sockets import on_loop, until  # noqa: F401 - a fixture
-from tests.integration.test_cluster_tls import authority, counts, tls  # noqa: F401 - fixtures
+from tests.integration.peers import until
+from tests.integration.tls_peers import counts
 
 
 @pytest.fixture(params=["tcp", "tls"])

@@ -1,7 +1,5 @@
 """Peers that gossip over TLS on the loopback, on both event loops, among friends, strangers and vandals."""
 
-# ruff: noqa: F811 - an imported fixture is an argument of the same name
-
 import asyncio
 import logging
 import os
@@ -20,39 +18,13 @@ from amfast.cluster.tls.frame import packet_frame, stream_frame
 from amfast.cluster.tls.names import host_names, is_valid_for
 from amfast.cluster.tls.outbound import Outbound
 from amfast.cluster.tls.session import Session
-from amfast.config.cluster_tls import load_cluster_tls
 from amfast.model.errors import AmfastError
-from tests.e2e.ports import free_port
-from tests.integration.test_cluster_sockets import (  # noqa: F401 - a fixture
-    QUICK,
-    Node,
-    hand_over_after_the_end,
-    on_loop,
-    record,
-    until,
-)
-from tests.support.certificates import Authority, tls_file
+from tests.integration.peers import QUICK, Node, hand_over_after_the_end, record, until
+from tests.integration.tls_peers import counts
+from tests.support.certificates import Authority
+from tests.support.ports import free_port
 
 LOG = logging.getLogger("test.cluster")
-
-
-@pytest.fixture
-def authority(tmp_path):
-    return Authority(tmp_path)
-
-
-@pytest.fixture
-def tls(tmp_path, authority):
-    """The TLS settings of a node by its name."""
-
-    def make(name, signer=authority, trusted=authority, *, as_client=True, server="", client="", **sign):
-        pair = signer.sign(name, **sign)
-        path = tls_file(
-            tmp_path, name, trusted=trusted.file, pair=pair, as_client=as_client, server=server, client=client
-        )
-        return load_cluster_tls(path)
-
-    return make
 
 
 @pytest.fixture
@@ -68,14 +40,6 @@ async def three(cluster, tls, **options):
     nodes = [first] + [await cluster.start(name, [first], tls=tls(name), **options) for name in "bc"]
     await until(lambda: all(node.names == ["a", "b", "c"] for node in nodes))
     return nodes
-
-
-def counts(node):
-    """Metrics without labels, by what follows the common prefix."""
-    prefix = "alertmanager_tls_transport_"
-    return {
-        f.name.removeprefix(prefix): dict(f.samples).get(()) for f in node.peer.metrics() if prefix in f.name
-    }
 
 
 def refusals(caplog):

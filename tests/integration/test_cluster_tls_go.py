@@ -1,44 +1,17 @@
 """Our Peer and the real Alertmanager in one cluster under mutual TLS."""
 
-# ruff: noqa: F811 - an imported fixture is an argument of the same name
-
 import asyncio
 import logging
-import subprocess
+import signal
 import time
 
 import pytest
 
 from amfast.config.cluster_tls import load_cluster_tls
-from tests.integration.test_cluster_go import (  # noqa: F401 - world is a fixture
-    PROGRAM,
-    gone,
-    has,
-    lists,
-    pinged_and_healthy,
-    silence_body,
-    until_true,
-    world,
-)
-from tests.integration.test_cluster_sockets import until
+from tests.integration.go_peers import gone, has, lists, pinged_and_healthy, silence_body, until_true
+from tests.integration.peers import until
 from tests.support.certificates import Authority, tls_file
-
-pytestmark = pytest.mark.skipif(
-    PROGRAM is None, reason="needs prometheus-alertmanager (Debian package prometheus-alertmanager)"
-)
-
-
-def knows(flag):
-    """Whether the installed Alertmanager has a flag."""
-    if PROGRAM is None:
-        return False
-    shown = subprocess.run([PROGRAM, "--help"], capture_output=True, text=True, check=False)
-    return flag in shown.stdout + shown.stderr
-
-
-NEEDS_LABEL = pytest.mark.skipif(
-    not knows("--cluster.label"), reason="needs an Alertmanager with --cluster.label"
-)
+from tests.support.partners import go_program, versions_of
 
 
 @pytest.fixture
@@ -88,9 +61,12 @@ def pair_up(world, file):
     return run
 
 
-@pytest.mark.parametrize("label", ["", pytest.param("prod", marks=NEEDS_LABEL)])
+@pytest.mark.parametrize("label", ["", "prod"])
 @pytest.mark.parametrize("size", [10, 680, 60_000])
 def test_a_silence_of_any_size_reaches_the_other_kind(pair_up, size, label):
+    if label and versions_of(go_program())[0] < (0, 26):
+        pytest.skip("needs an Alertmanager with --cluster.label")
+
     async def body(go, our, _start_our):
         comment = "ours ".ljust(size, "x")
         our.broadcast(our.silences.add(1, comment))
@@ -133,7 +109,7 @@ def test_an_idle_pair_stays_healthy_and_counts_as_the_reference_does(pair_up):
 
 def test_a_killed_go_node_is_noticed(pair_up):
     async def body(go, our, _start_our):
-        go.process.kill()
+        go.kill()
         await until(lambda: list(our.members) == ["ours"])
 
     pair_up(body)
@@ -165,7 +141,7 @@ def test_an_orderly_leave_is_noticed_in_both_directions(pair_up, world, file, ca
         await until(lambda: len(our.members) == 2)
         # Alertmanager 0.25 answers requests before it handles signals, and would die without leaving.
         await until_true(lambda: pinged_and_healthy(go, 2))
-        go.process.terminate()
+        go.signal(signal.SIGTERM)
         await until(lambda: len(our.members) == 1)
 
     world(other_way)

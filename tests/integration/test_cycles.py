@@ -14,10 +14,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
 from tests.support.certificates import Authority
-from tests.support.waiting import PATIENCE_S
+from tests.support.node_process import NodeProcess
+from tests.support.ports import free_port
+from tests.support.waiting import PATIENCE_S, eventually
 
 PROGRAM = """
 import gc, json, signal, sys
@@ -41,8 +41,8 @@ TIMES = 20
 
 
 class Node:
-    def __init__(self, process: subprocess.Popen[bytes], port: int, trusted: ssl.SSLContext) -> None:
-        self._process, self.port, self._trusted = process, port, trusted
+    def __init__(self, process: NodeProcess, trusted: ssl.SSLContext) -> None:
+        self._process, self.port, self._trusted = process, process.port, trusted
 
     def ask(self, method: str, path: str, body: object = None) -> str:
         connection = HTTPSConnection("127.0.0.1", self.port, context=self._trusted, timeout=PATIENCE_S)
@@ -54,39 +54,26 @@ class Node:
         finally:
             connection.close()
 
-    def listens(self) -> bool:
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", self.port)) == 0
-
     def cycles(self) -> list[str]:
         """The types of all that only a search for cycles has found, since the first call."""
-        self._process.send_signal(signal.SIGUSR1)
-        return json.loads(self._process.stdout.readline())
+        self._process.signal(signal.SIGUSR1)
+        return json.loads(self._process.read_line())
 
 
 @pytest.fixture
 def node(tmp_path: Path) -> Iterator[Node]:
-    authority, port = Authority(tmp_path), free_port()
+    authority = Authority(tmp_path)
     certificate, key = authority.sign("node")
     (tmp_path / "web.yml").write_text(f"tls_server_config: {{cert_file: {certificate}, key_file: {key}}}")
-    command = [
-        *(sys.executable, "-c", PROGRAM, "--cluster.listen-address="),
-        f"--config.file={tmp_path / 'am.yml'}",
-        f"--web.config.file={tmp_path / 'web.yml'}",
-        f"--storage.path={tmp_path / 'data'}",
-        f"--web.listen-address=127.0.0.1:{port}",
-    ]
+    command, flag = [sys.executable, "-c", PROGRAM], "--web.config.file=web.yml"
     with socket.create_server(("127.0.0.1", 0), backlog=1000) as silent:
-        (tmp_path / "am.yml").write_text(CONFIG.format(refusing=free_port(), silent=silent.getsockname()[1]))
-        with subprocess.Popen(command, cwd=Path(__file__).parents[2], stdout=subprocess.PIPE) as process:
-            try:
-                found = Node(process, port, authority.trusted())
-                eventually(found.listens, "the node listens")
-                found.ask("GET", "/-/ready")
-                found.cycles()
-                yield found
-            finally:
-                process.kill()
+        config = CONFIG.format(refusing=free_port(), silent=silent.getsockname()[1])
+        with NodeProcess(tmp_path, flag, config=config, command=command, stdout=subprocess.PIPE) as process:
+            found = Node(process, authority.trusted())
+            found.ask("GET", "/-/ready")
+            found.cycles()
+            yield found
+            process.kill()
 
 
 def test_connections_with_tls_leave_none_whether_the_handshake_works_or_not(node: Node) -> None:

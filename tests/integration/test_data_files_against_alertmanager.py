@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +14,7 @@ import pytest
 from amfast.storage.recovery import record_end
 from tests.support.fallbacks import Site
 from tests.support.official_records import OFFICIAL, delimited, undelimited
-from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
+from tests.support.reference import PARTNERS, OurAlertmanager, ReferenceAlertmanager, StableAlertmanager
 from tests.support.virtual import VirtualClock, run_virtual
 
 CONFIG = "route: {receiver: d}\nreceivers: [{name: d}]\n"
@@ -37,7 +38,7 @@ def silence(silence_id: str, **fields: Any) -> Any:
     return mesh
 
 
-def old_and_new_silences() -> dict[str, bytes]:
+def old_and_new_silences(beside_the_first: bytes) -> dict[str, bytes]:
     """The encoded silences, each followed by a field that no version of this library knows."""
     plain = silence("1", created_by="me", comment="why")
     commented = silence("2")
@@ -59,7 +60,7 @@ def old_and_new_silences() -> dict[str, bytes]:
         mesh.silence.id: mesh.SerializeToString()
         for mesh in (plain, commented, every_type, newer, several, bad_regex)
     }
-    found[plain.silence.id] += FUTURE
+    found[plain.silence.id] += beside_the_first
     return found
 
 
@@ -119,22 +120,30 @@ def listed(program: ReferenceAlertmanager) -> dict[str, dict[str, Any]]:
     return shown
 
 
-@pytest.mark.parametrize("first", [ReferenceAlertmanager, OurAlertmanager])
+@contextmanager
+def one_life(program: type[ReferenceAlertmanager], folder: Path) -> Iterator[ReferenceAlertmanager]:
+    with program(folder, CONFIG) as node:
+        yield node
+        # Alertmanager answers before it handles SIGTERM, and would end without writing. It reloads only afterwards.
+        node.reload(CONFIG)
+        assert node.terminate() == 0
+
+
+@pytest.mark.parametrize("partner", PARTNERS)
+@pytest.mark.parametrize("begins", ["Alertmanager", "amfast"])
 def test_nothing_is_lost_on_the_way_from_one_program_to_the_other_and_back(
-    tmp_path: Path, first: type[ReferenceAlertmanager]
+    tmp_path: Path, begins: str, partner: type[ReferenceAlertmanager]
 ) -> None:
-    ReferenceAlertmanager.command(first.__new__(ReferenceAlertmanager))  # skips here
-    second = OurAlertmanager if first is ReferenceAlertmanager else ReferenceAlertmanager
+    first, second = (OurAlertmanager, partner) if begins == "amfast" else (partner, OurAlertmanager)
     (tmp_path / "data").mkdir()
-    (tmp_path / "data" / "silences").write_bytes(b"".join(map(delimited, old_and_new_silences().values())))
+    # Newer Alertmanagers keep an unknown field inside a silence, but drop one that stands beside it.
+    written = old_and_new_silences(FUTURE if partner is StableAlertmanager else b"")
+    (tmp_path / "data" / "silences").write_bytes(b"".join(map(delimited, written.values())))
     (tmp_path / "data" / "nflog").write_bytes(b"".join(map(delimited, old_and_new_entries().values())))
     lists, silences, entries = [], [], []
     for program in (first, second, first, second):
-        running = program(tmp_path, CONFIG)
-        try:
+        with one_life(program, tmp_path) as running:
             lists.append(listed(running))
-        finally:
-            running.close()
         silences.append(silences_in(tmp_path))
         entries.append(entries_in(tmp_path))
     assert lists[0] == lists[1] == lists[2] == lists[3]
@@ -151,7 +160,10 @@ def test_nothing_is_lost_on_the_way_from_one_program_to_the_other_and_back(
     }
 
 
-def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(tmp_path: Path) -> None:
+@pytest.mark.parametrize("partner", PARTNERS)
+def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(
+    tmp_path: Path, partner: type[ReferenceAlertmanager]
+) -> None:
     async def main(clock: VirtualClock) -> bytes:
         clock.skew_ns = NOW_S * 10**9 - clock.now_ns() - 200 * 10**9
         async with Site(clock) as site:
@@ -160,7 +172,9 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(tmp_path: P
             return site.nodes[0].nflog.marshal()
 
     def entries() -> dict[str, Any]:
-        found = map(OFFICIAL["MeshEntry"].FromString, records(tmp_path / "data" / "nflog"))
+        found = list(map(OFFICIAL["MeshEntry"].FromString, records(tmp_path / "data" / "nflog")))
+        for mesh in found:  # Go writes a map in any order.
+            mesh.entry.receiver_data.sort(key=lambda pair: pair.key)
         return {mesh.entry.receiver.group_name: mesh for mesh in found}
 
     (tmp_path / "data").mkdir()
@@ -168,11 +182,8 @@ def test_alertmanager_keeps_what_a_fallback_has_written_into_the_log(tmp_path: P
     before = entries()
     # The second name keeps the inode in use, or a file that is written twice could get it again.
     (tmp_path / "ours").hardlink_to(tmp_path / "data" / "nflog")
-    # On a busy machine Alertmanager may answer before it handles SIGTERM, and then ends without writing.
-    for _ in range(3):
-        ReferenceAlertmanager(tmp_path, CONFIG).close()
-        if not (tmp_path / "data" / "nflog").samefile(tmp_path / "ours"):
-            break
+    with one_life(partner, tmp_path):
+        pass
     assert not (tmp_path / "data" / "nflog").samefile(tmp_path / "ours"), "it has written the file anew"
     assert entries() == before
     assert before.keys() == {"pager (failing)", "pager (outage)", "sms (fallback of pager)"}

@@ -6,8 +6,6 @@ import asyncio
 import json
 import socket
 import ssl
-import subprocess
-import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -18,12 +16,12 @@ import pytest
 
 from amfast.config.receivers import BUILT
 from amfast.notify.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
 from tests.support.certificates import Authority
 from tests.support.every_kind import entry, friendly
+from tests.support.node_process import NodeProcess
 from tests.support.recording_server import Neighbourhood, RecordingServer
-from tests.support.sink import PostSink
+from tests.support.sink import Sink
+from tests.support.waiting import eventually
 from tests.support.web import ask
 
 GROUPS = 1000
@@ -92,32 +90,10 @@ class DeadServer:
 
 @contextmanager
 def node(folder: Path, config: str) -> Iterator[int]:
-    """A node of one's own; gives its port."""
-    (folder / "alertmanager.yml").write_text(config)
-    port = free_port()
-    command = [
-        *(sys.executable, "-m", "amfast", "--cluster.listen-address="),
-        f"--config.file={folder / 'alertmanager.yml'}",
-        f"--storage.path={folder / 'data'}",
-        f"--web.listen-address=127.0.0.1:{port}",
-    ]
-    with (folder / "log").open("wb") as log:
-        process = subprocess.Popen(command, cwd=Path(__file__).parents[2], stderr=log)
-    try:
-        while True:
-            try:
-                socket.create_connection(("127.0.0.1", port)).close()
-                break
-            except OSError:
-                assert process.poll() is None, (folder / "log").read_text()
-                time.sleep(0.05)
-        yield port
-    finally:
-        process.terminate()
-        try:
-            assert process.wait(timeout=30) == 0
-        finally:
-            process.kill()
+    """The port of a node that has to stop cleanly, whatever its receivers do."""
+    with NodeProcess(folder, config=config) as running:
+        yield running.port
+        assert running.terminate() == 0
 
 
 def post(port: int, kind: str, count: int) -> None:
@@ -129,15 +105,15 @@ def post(port: int, kind: str, count: int) -> None:
 def test_a_thousand_groups_of_a_dead_receiver_cost_little_and_delay_no_other(
     tmp_path: Path, how: str
 ) -> None:
-    dead, healthy = DeadServer(how), PostSink()
+    dead, healthy = DeadServer(how), Sink()
     try:
-        with node(tmp_path, CONFIG.replace("GOOD", healthy.url).replace("BAD", dead.url)) as port:
+        with node(tmp_path, CONFIG.replace("GOOD", healthy.url("/hook")).replace("BAD", dead.url)) as port:
             began_s = time.monotonic()
             post(port, "dead", GROUPS)
             post(port, "both", OTHERS)
             time.sleep(2)  # by now all have tried, and many are about to try again
             post(port, "healthy", OTHERS)
-            notified = {json.loads(body)["groupLabels"]["g"] for _, body in healthy.wait_for(2 * OTHERS)}
+            notified = {json.loads(body)["groupLabels"]["g"] for _, body in healthy.posts(2 * OTHERS)}
             lasted_s = time.monotonic() - began_s
             text = ask(port, "GET", "/metrics").body.decode()
     finally:

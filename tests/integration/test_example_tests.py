@@ -8,13 +8,11 @@ from __future__ import annotations
 import json
 import os
 import re
-import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import replace
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
@@ -30,7 +28,7 @@ from amfast.tool.__main__ import main
 from tests.e2e.api import matcher
 from tests.support.manual import ROOT
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
-from tests.support.scenario_player import GoNode
+from tests.support.sink import Answer, Sink
 from tests.support.waiting import wait_until
 
 FOLDER = ROOT / "examples" / "tests"
@@ -125,24 +123,12 @@ def plays(request: pytest.FixtureRequest) -> list[Play]:
 
 @pytest.fixture
 def port(plays: list[Play]) -> Iterator[int]:
-    class Handler(BaseHTTPRequestHandler):
-        def do_POST(self) -> None:
-            text = self.rfile.read(int(self.headers["Content-Length"])).decode()
-            number = re.findall(r'"test\\?":\\?"(\d+)', text)[0]
-            self.send_response(plays[int(number)].take(self.path[1:], json.loads(text)))
-            self.send_header("Content-Length", "2")
-            self.end_headers()
-            self.wfile.write(b"ok")
+    def answer(path: str, body: bytes) -> Answer:
+        number = re.findall(rb'"test\\?":\\?"(\d+)', body)[0]
+        return Answer(plays[int(number)].take(path[1:], json.loads(body)), body=b"ok")
 
-        def log_message(self, *_args: object) -> None:
-            """Log nothing."""
-
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05})
-        thread.start()
-        yield server.server_port
-        server.shutdown()
-        thread.join()
+    with closing(Sink(answer=answer)) as sink:
+        yield sink.port
 
 
 def shorter(duration: str) -> str:
@@ -173,7 +159,7 @@ def faster(port: int) -> str:
 
 
 @pytest.mark.parametrize("plays", ["routing.test.yml"], indirect=True)
-@pytest.mark.parametrize("kind", [OurAlertmanager, GoNode], ids=["amfast", "alertmanager"])
+@pytest.mark.parametrize("kind", [OurAlertmanager, ReferenceAlertmanager], ids=["amfast", "alertmanager"])
 def test_a_real_node_meets_the_expectations_of_the_examples(
     kind: type[ReferenceAlertmanager], plays: list[Play], port: int, tmp_path: Path
 ) -> None:

@@ -12,7 +12,7 @@ import pytest
 from amfast.config.receivers.robots import ROBOTS
 from amfast.tool.__main__ import main
 from tests.support.recording_server import Neighbourhood
-from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
+from tests.support.reference import OurAlertmanager, StableAlertmanager
 from tests.support.services.base import ServiceServer
 from tests.support.services.robots import SERVICES, robot_url
 from tests.support.waiting import wait_until
@@ -93,7 +93,7 @@ def test_the_status_has_the_second_file_apart_and_without_secrets(
 
 
 def test_the_hash_of_the_first_file_is_that_of_alertmanager(node: OurAlertmanager, tmp_path: Path) -> None:
-    reference = ReferenceAlertmanager(tmp_path, FIRST)
+    reference = StableAlertmanager(tmp_path, FIRST)
     try:
         assert node.config_hash() == reference.config_hash() != node.metric("amfast_config_hash")
     finally:

@@ -12,9 +12,9 @@ import pytest
 
 from amfast.tool.__main__ import main
 from tests.e2e.api import in_seconds
-from tests.e2e.polling import eventually
 from tests.support.reference import OurAlertmanager
-from tests.support.sink import PostSink
+from tests.support.sink import Sink
+from tests.support.waiting import eventually
 
 CONFIG = """
 route: {receiver: team, group_by: [alertname], group_wait: 1s, group_interval: 2s}
@@ -26,15 +26,15 @@ Notified = list[tuple[list[str], list[str]]]
 
 
 @pytest.fixture
-def sink() -> Iterator[PostSink]:
-    sink = PostSink()
+def sink() -> Iterator[Sink]:
+    sink = Sink()
     yield sink
     sink.close()
 
 
-def took(sink: PostSink) -> Notified:
+def took(sink: Sink) -> Notified:
     """The fingerprints of the firing and the resolved alerts of each notification that came."""
-    return sorted(_by_state(json.loads(body)["alerts"], "status") for _, body in sink.wait_for(0))
+    return sorted(_by_state(json.loads(body)["alerts"], "status") for _, body in sink.posts())
 
 
 def _by_state(alerts: list[dict[str, Any]], key: str) -> tuple[list[str], list[str]]:
@@ -55,20 +55,20 @@ def remembered(node: OurAlertmanager) -> Notified:
 
 
 def test_the_history_has_every_notification_that_a_receiver_took(
-    sink: PostSink, tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
+    sink: Sink, tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes]
 ) -> None:
-    node = OurAlertmanager(tmp_path, CONFIG.replace("URL", sink.url))
+    node = OurAlertmanager(tmp_path, CONFIG.replace("URL", sink.url("/hook")))
     try:
         alerts: list[dict[str, Any]] = [
             {"labels": {"alertname": f"A{number % 30}", "instance": f"{number}"}, "startsAt": in_seconds(0)}
             for number in range(300)
         ]
         node.post_alerts(alerts)
-        sink.wait_for(30)
+        sink.posts(30)
         node.post_alerts(
             [{**one, "endsAt": in_seconds(0)} for one in alerts if one["labels"]["instance"] < "2"]
         )
-        sink.wait_for(60)
+        sink.posts(60)
         eventually(lambda: remembered(node) == took(sink), "the history has what was notified")
         assert len(took(sink)) == 60
         url = f"--alertmanager.url={node.url}"
@@ -78,22 +78,22 @@ def test_the_history_has_every_notification_that_a_receiver_took(
         assert b"Nothing changes for team/webhook[0]." in capsysbinary.readouterr().out
     finally:
         node.close()
-    again = OurAlertmanager(tmp_path, CONFIG.replace("URL", sink.url))
+    again = OurAlertmanager(tmp_path, CONFIG.replace("URL", sink.url("/hook")))
     try:
         eventually(lambda: remembered(again) == took(sink), "the next life knows it, too")
     finally:
         again.close()
 
 
-def test_a_killed_node_remembers_all_but_the_last_seconds(sink: PostSink, tmp_path: Path) -> None:
-    config = CONFIG.replace("URL", sink.url)
+def test_a_killed_node_remembers_all_but_the_last_seconds(sink: Sink, tmp_path: Path) -> None:
+    config = CONFIG.replace("URL", sink.url("/hook"))
     node = OurAlertmanager(tmp_path, config)
     try:
         node.post_alerts([{"labels": {"alertname": "A"}, "startsAt": in_seconds(0)}])
-        sink.wait_for(1)
+        sink.posts(1)
         eventually(lambda: len(remembered(node)) == 1, "the history has it")
     finally:
-        node._process.kill()
+        node.kill()
         node.close()
     again = OurAlertmanager(tmp_path, config)
     try:

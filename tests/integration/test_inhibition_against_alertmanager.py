@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from tests.support.random_matchers import NAMES, any_labels, any_matchers
-from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
-from tests.support.sink import PostSink
+from tests.support.reference import OurAlertmanager, ReferenceAlertmanager, StableAlertmanager
+from tests.support.sink import Sink
 
 RULES = [
     {
@@ -40,11 +40,11 @@ class Pair(NamedTuple):
     """Both programs, each with a sink of its own."""
 
     programs: tuple[ReferenceAlertmanager, ReferenceAlertmanager]
-    sinks: tuple[PostSink, PostSink]
+    sinks: tuple[Sink, Sink]
 
     def reload(self, rules: list[dict[str, Any]]) -> None:
         for program, sink in zip(self.programs, self.sinks, strict=True):
-            program.reload(config(sink.url, rules))
+            program.reload(config(sink.url("/hook"), rules))
 
     def post(self, alerts: list[dict[str, Any]]) -> None:
         for program in self.programs:
@@ -64,13 +64,13 @@ def config(url: str, rules: list[dict[str, Any]]) -> str:
 @pytest.fixture(scope="module")
 def pair(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pair]:
     with ExitStack() as stack:
-        sinks = PostSink(), PostSink()
+        sinks = Sink(), Sink()
         for sink in sinks:
             stack.callback(sink.close)
         programs: list[ReferenceAlertmanager] = []
-        for kind, sink in zip((ReferenceAlertmanager, OurAlertmanager), sinks, strict=True):
+        for kind, sink in zip((StableAlertmanager, OurAlertmanager), sinks, strict=True):
             folder: Path = tmp_path_factory.mktemp(kind.__name__)
-            programs.append(stack.enter_context(closing(kind(folder, config(sink.url, RULES)))))
+            programs.append(stack.enter_context(closing(kind(folder, config(sink.url("/hook"), RULES)))))
         yield Pair((programs[0], programs[1]), sinks)
 
 
@@ -91,8 +91,8 @@ def inhibited(program: ReferenceAlertmanager) -> dict[str, tuple[str, list[str]]
     }
 
 
-def notified(sink: PostSink) -> set[str]:
-    return {text_of(one["labels"]) for _, body in sink.wait_for(0) for one in json.loads(body)["alerts"]}
+def notified(sink: Sink) -> set[str]:
+    return {text_of(one["labels"]) for _, body in sink.posts() for one in json.loads(body)["alerts"]}
 
 
 def until(fulfilled: Callable[[], bool], within_s: float = 30.0) -> bool:
@@ -110,7 +110,7 @@ def complete(program: ReferenceAlertmanager, count: int) -> dict[str, tuple[str,
     return inhibited(program)
 
 
-def came(sink: PostSink, count: int) -> bool:
+def came(sink: Sink, count: int) -> bool:
     return until(lambda: len(notified(sink)) >= count)
 
 

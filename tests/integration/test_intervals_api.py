@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import json
-import re
-import subprocess
-import sys
-import time
 import urllib.request
 from collections.abc import Callable, Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
+
+from tests.support.node_process import NodeProcess
+from tests.support.waiting import wait_until
 
 CONFIG = """
 route:
@@ -32,7 +30,6 @@ time_intervals:
 - {name: last-century, time_intervals: [{years: ['1900:1999']}]}
 """
 ALERTS = [{"team": "muted"}, {"team": "muted", "deep": "yes"}, {"team": "inactive"}, {"team": "active"}, {}]
-FLUSHED_S = 60.0
 
 Get = Callable[[str], Any]
 
@@ -40,37 +37,19 @@ Get = Callable[[str], Any]
 @pytest.fixture(scope="module")
 def get(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Get]:
     """Asks a node whose groups have been flushed."""
-    folder = tmp_path_factory.mktemp("node")
-    (folder / "am.yml").write_text(CONFIG)
-    flags = [f"--config.file={folder / 'am.yml'}", f"--storage.path={folder / 'data'}"]
-    flags += ["--web.listen-address=127.0.0.1:0", "--cluster.listen-address="]
-    process = subprocess.Popen(
-        [sys.executable, "-m", "amfast", *flags],
-        cwd=Path(__file__).parents[2],
-        stderr=subprocess.PIPE,
-        text=True,
-    )
-    assert process.stderr is not None
-    found = next(filter(None, (re.search(r"address=127\.0\.0\.1:(\d+)", line) for line in process.stderr)))
 
     def ask(path: str, body: bytes | None = None) -> Any:
-        url = f"http://127.0.0.1:{found[1]}{path}"
+        url = node.url + path
         request = urllib.request.Request(url, data=body, headers={"Content-Type": "application/json"})
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as answer:
             text = answer.read().decode()
             return json.loads(text) if path.startswith("/api") and text else text
 
-    try:
+    with NodeProcess(tmp_path_factory.mktemp("node"), config=CONFIG) as node:
         alerts = [{"labels": {"alertname": "x", **labels}} for labels in ALERTS]
         ask("/api/v2/alerts", json.dumps(alerts).encode())
-        deadline = time.monotonic() + FLUSHED_S
-        while ask("/metrics").count('_time_interval"} 1') < 2:  # one of each kind
-            assert time.monotonic() < deadline
-            time.sleep(0.05)
+        wait_until(lambda: ask("/metrics").count('_time_interval"} 1') >= 2)  # one of each kind
         yield ask
-    finally:
-        process.terminate()
-        process.communicate(timeout=30)
 
 
 def by_team(groups: list[Any], value: Callable[[Any], object]) -> dict[str, object]:

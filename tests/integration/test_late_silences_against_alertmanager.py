@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.api import matcher, silence
-from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
-from tests.support.sink import PostSink
+from tests.support.reference import PARTNERS, OurAlertmanager
+from tests.support.sink import Sink
 
 CONFIG = """
 route: {receiver: r, group_by: [alertname], group_wait: 0s, group_interval: 200ms}
@@ -24,21 +24,21 @@ def alerts(*hosts: str) -> list[dict[str, object]]:
     return [{"labels": {"alertname": "A", "host": host}} for host in hosts]
 
 
-def wait_notified(sink: PostSink, *hosts: str) -> set[str]:
+def wait_notified(sink: Sink, *hosts: str) -> set[str]:
     """Wait for a notification that has these hosts, and give all of its hosts."""
     count = 1
     while True:
-        found = {one["labels"]["host"] for one in json.loads(sink.wait_for(count)[count - 1][1])["alerts"]}
+        found = {one["labels"]["host"] for one in json.loads(sink.posts(count)[count - 1][1])["alerts"]}
         if found.issuperset(hosts):
             return found
         count += 1
 
 
-@pytest.mark.parametrize("kind", [ReferenceAlertmanager, OurAlertmanager], ids=["go", "amfast"])
+@pytest.mark.parametrize("kind", [*PARTNERS, OurAlertmanager])
 def test_a_later_silence_mutes_values_in_another_case_and_with_line_breaks(
     kind: type, tmp_path: Path
 ) -> None:
-    with closing(PostSink()) as sink, closing(kind(tmp_path, CONFIG.replace("URL", sink.url))) as node:
+    with closing(Sink()) as sink, closing(kind(tmp_path, CONFIG.replace("URL", sink.url("/hook")))) as node:
         node.post_silence(silence(matcher("job", "other-.*", is_regex=True)))
         node.post_alerts(alerts(*SILENCED, *PAGING))
         wait_notified(sink, *SILENCED, *PAGING)

@@ -19,8 +19,8 @@ import pytest
 
 from amfast.load.process import server_pid
 from amfast.load.target import Target
-from tests.e2e.ports import free_port
-from tests.integration.test_load_tool import LOAD, OPENER, ROOT, counted, program, server
+from tests.integration.loaded_servers import LOAD, OPENER, ROOT, counted, program, server
+from tests.support.ports import free_port
 
 SMALL = (
     "--alerts=20",

@@ -4,77 +4,15 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import shutil
 import signal
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
-from urllib.request import ProxyHandler, build_opener
 
 import pytest
 
-from tests.e2e.ports import free_port
-from tests.e2e.programs import real_program
-
-ROOT = Path(__file__).parents[2]
-CONFIG = "route: {receiver: nobody, group_by: [alertname]}\nreceivers: [{name: nobody}]\n"
-LOAD = (sys.executable, "-m", "amfast.load")
-OPENER = build_opener(ProxyHandler({}))
-
-
-def program(kind: str) -> list[str]:
-    if kind == "amfast":
-        return [sys.executable, "-m", "amfast"]
-    return [real_program("prometheus-alertmanager", "prometheus-alertmanager")]
-
-
-@contextmanager
-def server(kind: str, folder: Path, config: str = CONFIG) -> Iterator[int]:
-    """A server on its own; gives its port."""
-    (folder / "alertmanager.yml").write_text(config)
-    port = free_port()
-    flags = [
-        f"--config.file={folder}/alertmanager.yml",
-        f"--storage.path={folder}/data",
-        f"--web.listen-address=127.0.0.1:{port}",
-        "--cluster.listen-address=",
-    ]
-    process = subprocess.Popen([*program(kind), *flags], cwd=ROOT, stderr=subprocess.DEVNULL)
-    try:
-        deadline = time.monotonic() + 60
-        while True:
-            try:
-                page(port, "/-/ready")
-                break
-            except OSError:
-                assert process.poll() is None, "the server ended"
-                assert time.monotonic() < deadline, "the server does not answer"
-                time.sleep(0.05)
-        yield port
-    finally:
-        process.terminate()
-        process.wait(timeout=60)
-
-
-def page(port: int, path: str) -> str:
-    with OPENER.open(f"http://127.0.0.1:{port}{path}", timeout=10) as answer:
-        return answer.read().decode()
-
-
-def counted(port: int, **labels: str) -> float:
-    """What the server counts as received, over all series with these labels."""
-    lines = re.findall(
-        r"^alertmanager_alerts_received_total\{(.*)\} (\S+)$", page(port, "/metrics"), re.MULTILINE
-    )
-    return sum(
-        float(value)
-        for text, value in lines
-        if all(f'{name}="{is_}"' in text for name, is_ in labels.items())
-    )
+from tests.integration.loaded_servers import CONFIG, LOAD, ROOT, counted, page, server
 
 
 def load(*flags: str, status: int = 0) -> subprocess.CompletedProcess[str]:

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from amfast.model.timestamp import Time, format_ms
-from tests.e2e.polling import eventually
 from tests.support.expressions import words
-from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
+from tests.support.reference import OurAlertmanager, ReferenceAlertmanager, StableAlertmanager
+from tests.support.waiting import eventually
 
 RNG = random.Random(1)
 ROUTED, INHIBITING, SILENCED = (sorted(words(RNG, 3_000)) for _ in range(3))
@@ -37,7 +37,7 @@ CONFIG = {
 }
 
 
-@pytest.mark.parametrize("program", [ReferenceAlertmanager, OurAlertmanager])
+@pytest.mark.parametrize("program", [StableAlertmanager, OurAlertmanager])
 def test_one_of_thousands_of_names_is_found_at_the_end_of_a_long_message(
     tmp_path: Path, program: type[ReferenceAlertmanager]
 ) -> None:

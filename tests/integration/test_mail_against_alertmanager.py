@@ -13,7 +13,6 @@ from pathlib import Path
 
 from tests.support.mail_server import MailServer, mail_server
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
-from tests.support.started import program
 from tests.support.waiting import until
 from tests.support.web import ask
 
@@ -30,11 +29,6 @@ receivers:
     require_tls: false
     headers: {Subject: '{{ .GroupLabels.g }}'}
 """
-
-
-class Partner(ReferenceAlertmanager):
-    def command(self) -> list[str]:
-        return [program()]
 
 
 @asynccontextmanager
@@ -86,7 +80,7 @@ def test_the_node_mails_the_other_at_once_and_counts_as_notified_only_when_both_
 
 def test_alertmanager_mails_nobody_until_the_server_accepts_both(tmp_path: Path) -> None:
     async def main() -> None:
-        async with refusing(Partner, tmp_path) as (_, server):
+        async with refusing(ReferenceAlertmanager, tmp_path) as (_, server):
             assert server.mails == []
             server.refused = {}
             await until(lambda: subjects(server, ANN) == subjects(server, BOB) == GROUPS)

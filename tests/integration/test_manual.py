@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.polling import eventually
 from tests.support.manual import PAGES, ROOT, Shell, blocks, commands, starts_nodes
 from tests.support.seclusion import seclude
+from tests.support.waiting import eventually
 
 README = ROOT / "README.md"
 TOOL = ROOT / "docs" / "tool.md"

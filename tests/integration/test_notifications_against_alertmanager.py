@@ -6,6 +6,7 @@ seeds. Where the two differ on purpose, ``tests/support/scenario_model.py`` says
 
 from __future__ import annotations
 
+import json
 import os
 import re
 from collections import Counter
@@ -15,21 +16,22 @@ from typing import NamedTuple
 
 import pytest
 
+from tests.support.partners import go_program, versions_of
 from tests.support.scenario_model import Attempt, predicted
 from tests.support.scenario_player import Record, play_on_amfast, play_on_go
 from tests.support.scenarios import Scenario, scenarios
-from tests.support.started import program, versions_of
 
 SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "32").split()]
 SCENARIOS = 64
 ROUNDS = 32
+SPLITS_MAX = 2
+"""A step seldom falls into a flush of its own group, whereas a fault shows in many scenarios."""
 NEWER_FIELDS = {(0, 33): r'"notification_reason":"[a-z ]+",', (0, 34): r'"routeLabels":\{\},'}
 """Fields that an older Alertmanager may not write, by the first version that was seen to have them."""
 
 
 class Difference(NamedTuple):
-    scenario: str
-    can_split: bool
+    is_split: bool
     report: str
 
 
@@ -43,6 +45,19 @@ def as_of(version: tuple[int, ...], record: Record) -> Record:
 
 def only_in(one: list[Attempt], other: list[Attempt]) -> Counter[Attempt]:
     return Counter(one) - Counter(other)
+
+
+def has_all_of(sent: list[Attempt], due: list[Attempt]) -> bool:
+    """Whether each webhook has heard of all that was due, in however many parts."""
+
+    def told(attempts: list[Attempt]) -> set[tuple[str, str, str]]:
+        return {
+            (one.path, alert["fingerprint"], alert["status"])
+            for one in attempts
+            for alert in json.loads(one.body)["alerts"]
+        }
+
+    return told(sent) >= told(due)
 
 
 def first_difference(scenario: Scenario, *records: Record) -> Difference | None:
@@ -63,7 +78,11 @@ def first_difference(scenario: Scenario, *records: Record) -> Difference | None:
                     lines += [
                         f"    {one.status} {one.path} {one.body.strip()}" for one in attempts.elements()
                     ]
-            return Difference(scenario.name, scenario.steps[number].can_split, "\n".join(lines))
+            is_complete = has_all_of(go, go_model) and has_all_of(ours, our_model)
+            has_more_parts = len(go + ours) > len(go_model + our_model)
+            return Difference(
+                scenario.steps[number].can_split and is_complete and has_more_parts, "\n".join(lines)
+            )
     return None
 
 
@@ -78,7 +97,7 @@ def differences(played: list[Scenario], folder: Path, *, is_old: bool) -> list[D
         ours = play_on_amfast(folder / "amfast", played, our_model, is_old=is_old)
         go = playing.result()
     assert sum(len(attempts) for rounds in go.values() for attempts in rounds) > SCENARIOS * ROUNDS / 4
-    version, _ = versions_of(program())
+    version, _ = versions_of(go_program())
     ours, go_model, our_model = (as_of(version, record) for record in (ours, go_model, our_model))
     return [found for one in played if (found := first_difference(one, go, ours, go_model, our_model))]
 
@@ -87,14 +106,9 @@ def differences(played: list[Scenario], folder: Path, *, is_old: bool) -> list[D
 def test_a_warm_node_notifies_as_alertmanager_does_but_for_the_documented_differences(
     seed: int, tmp_path: Path
 ) -> None:
-    is_old = versions_of(program())[0] == (0, 25)
+    is_old = versions_of(go_program())[0] == (0, 25)
     played = scenarios(seed, SCENARIOS, ROUNDS, is_old=is_old)
-    found = differences(played, tmp_path / "first", is_old=is_old)
-    if found and all(one.can_split for one in found):
-        # A step seldom falls into a flush of its own group, and not twice in the same scenario.
-        suspects = {one.scenario for one in found}
-        again = differences(played, tmp_path / "second", is_old=is_old)
-        found = [one for one in again if one.scenario in suspects or not one.can_split]
-    if found:
+    found = differences(played, tmp_path, is_old=is_old)
+    if len(found) > SPLITS_MAX or not all(one.is_split for one in found):
         shortest = "\n\n".join(sorted((one.report for one in found), key=len)[:3])
         pytest.fail(f"AMFAST_SEEDS={seed}: {len(found)} of the scenarios differ\n\n{shortest}", pytrace=False)

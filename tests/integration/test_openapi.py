@@ -19,13 +19,12 @@ from schemathesis.specs.openapi.checks import (
 )
 
 from tests.e2e.node import Node
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
-from tests.e2e.programs import Programs
-from tests.e2e.sink import Sink
 from tests.support.manual import ROOT
 from tests.support.nodes import Nodes
-from tests.support.waiting import PATIENCE_S
+from tests.support.ports import free_port
+from tests.support.programs import Programs
+from tests.support.sink import Sink
+from tests.support.waiting import PATIENCE_S, eventually
 
 DOCUMENT = yaml.load((ROOT / "amfast" / "web" / "openapi.yml").read_bytes(), yaml.CSafeLoader)
 OPERATIONS = {

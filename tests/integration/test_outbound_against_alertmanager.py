@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.outbound import WAYS, Seen, known, run
-from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
+from tests.support.reference import OurAlertmanager, StableAlertmanager
 
 
 @pytest.fixture(scope="module")
@@ -22,5 +22,5 @@ def test_the_outside_sees_the_same_requests_as_from_alertmanager(name: str, ours
 
 def test_the_facts_are_those_of_the_alertmanager_at_hand_where_it_knows_the_keys(tmp_path: Path) -> None:
     names = tuple(name for name, way in WAYS.items() if way.since == "0.25")
-    seen = run(ReferenceAlertmanager, tmp_path, known(), names, one_by_one=True)
+    seen = run(StableAlertmanager, tmp_path, known(), names, one_by_one=True)
     assert seen == {name: known()[name] for name in names}

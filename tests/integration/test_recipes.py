@@ -18,8 +18,8 @@ import bcrypt
 import pytest
 
 from amfast.tool.__main__ import main
-from tests.e2e.ports import free_port
 from tests.support.manual import ROOT, blocks
+from tests.support.ports import free_port
 from tests.support.recording_server import Neighbourhood
 from tests.support.services.base import Service, ServiceServer
 from tests.support.services.recipes import TOKEN, GoogleChatService, GotifyService

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import shutil
 import signal
 import ssl
@@ -17,12 +16,12 @@ import pytest
 
 from amfast.config.receivers import BUILT
 from amfast.web.page import without_comments
-from tests.e2e.polling import eventually
 from tests.support.aws import environment
 from tests.support.certificates import Authority
 from tests.support.every_kind import entry, friendly
+from tests.support.node_process import NodeProcess
 from tests.support.recording_server import Neighbourhood
-from tests.support.waiting import PATIENCE_S
+from tests.support.waiting import eventually
 from tests.support.web import Answer, ask
 
 PACKAGE = Path(__file__).parents[2] / "amfast"
@@ -42,65 +41,40 @@ TEMPLATE = """{{ define "slack.default.title" -}}
 ALERT = '[{"labels": {"alertname": "disk füll"}, "annotations": {"summary": "<b>&#150;</b>"}}]'
 
 
-class Node:
+class Node(NodeProcess):
     """A node that runs from a copy of the package, and lists its modules on request."""
 
     def __init__(self, folder: Path) -> None:
         self.package = folder / "installed" / "amfast"
         shutil.copytree(PACKAGE, self.package, ignore=shutil.ignore_patterns("*.c"))
-        self._config = folder / "alertmanager.yml"
-        self._config.write_text(EMPTY)
-        self._log = folder / "log"
-        command = [
-            *(sys.executable, "-c", PROGRAM),
-            f"--config.file={self._config}",
-            f"--storage.path={folder / 'data'}",
-            "--web.listen-address=127.0.0.1:0",
-            "--cluster.listen-address=",
+        super().__init__(
+            folder,
             "--enable-feature=event-recorder",
-        ]
-        with self._log.open("wb") as log:
-            self._process = subprocess.Popen(
-                command, cwd=self.package.parent, env=environment(folder), stdout=subprocess.PIPE, stderr=log
-            )
-
-    def wait_until_ready(self) -> None:
-        listening = eventually(lambda: re.search(r"Listening on.*:(\d+)", self.log()), "the node listens")
-        self._port = int(listening[1])
-        eventually(lambda: self.get("/-/ready").status == 200, "the node is ready")
-
-    def log(self) -> str:
-        return self._log.read_text()
+            config=EMPTY,
+            command=[sys.executable, "-c", PROGRAM],
+            cwd=self.package.parent,
+            env=environment(folder),
+            stdout=subprocess.PIPE,
+        )
 
     def modules(self) -> set[str]:
-        assert self._process.stdout is not None
-        self._process.send_signal(signal.SIGUSR1)
-        return set(json.loads(self._process.stdout.readline()))
+        self.signal(signal.SIGUSR1)
+        return set(json.loads(self.read_line()))
 
     def get(self, target: str, *headers: str) -> Answer:
-        return ask(self._port, "GET", target, headers=headers)
+        return ask(self.port, "GET", target, headers=headers)
 
     def post(self, target: str, body: str | None = None) -> Answer:
-        return ask(self._port, "POST", target, body)
+        return ask(self.port, "POST", target, body)
 
     def reload(self, config: str) -> Answer:
-        self._config.write_text(config)
+        self.config_file.write_text(config)
         return self.post("/-/reload")
-
-    def stop(self) -> int:
-        self._process.terminate()
-        self._process.wait(PATIENCE_S)
-        return self._process.returncode
-
-    def close(self) -> None:
-        self._process.kill()
-        self._process.communicate()
 
 
 @pytest.fixture
 def node(tmp_path: Path) -> Iterator[Node]:
-    with closing(Node(tmp_path)) as started:
-        started.wait_until_ready()
+    with Node(tmp_path) as started:
         yield started
 
 
@@ -152,7 +126,7 @@ def test_a_node_notifies_through_every_kind_after_its_files_have_changed(
         assert "disk füll" in str(json.loads(node.get("/api/v2/explain?filter=alertname=~d.%2B").body))
         assert "JST Disk+F%C3%BCll-" in str(servers["slack"].seen)
         assert node.modules() - at_start == set()
-        assert node.stop() == 0, node.log()
+        assert node.terminate() == 0, node.log
 
 
 @pytest.mark.parametrize("change", [shutil.rmtree, replace_files])
@@ -183,7 +157,7 @@ def test_extras_are_the_only_packages_that_a_reload_loads(tmp_path: Path, node: 
         assert reloaded.status == 200, reloaded.text
         assert node.post("/api/v2/alerts", ALERT).status == 200
         eventually(lambda: any("body" in event for event in sns.seen), "sns is notified")
-        assert node.stop() == 0, node.log()
+        assert node.terminate() == 0, node.log
 
 
 def test_a_reload_names_an_extra_that_cannot_be_loaded(tmp_path: Path, node: Node) -> None:

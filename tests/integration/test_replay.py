@@ -12,9 +12,9 @@ import pytest
 from amfast.model.timestamp import Time, format_nano
 from amfast.tool.__main__ import main
 from amfast.tool.api import Api, ApiError
-from tests.e2e.ports import free_port
+from tests.support.ports import free_port
 from tests.support.reference import OurAlertmanager
-from tests.support.sink import PostSink
+from tests.support.sink import Sink
 from tests.support.waiting import wait_until
 
 CONFIG = """
@@ -34,12 +34,12 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
         return status, capsysbinary.readouterr().out.decode()
 
     with (
-        closing(PostSink()) as sink,
-        closing(OurAlertmanager(tmp_path, CONFIG.replace("URL", sink.url))) as node,
+        closing(Sink()) as sink,
+        closing(OurAlertmanager(tmp_path, CONFIG.replace("URL", sink.url("/hook")))) as node,
     ):
-        config = CONFIG.replace("URL", sink.url)
+        config = CONFIG.replace("URL", sink.url("/hook"))
         node.post_alerts([{"labels": {"alertname": "Disk"}}])
-        sink.wait_for(1)
+        sink.posts(1)
         wait_until(lambda: replay(config)[1].endswith("\nNothing changes for team/webhook[0].\n"))
 
         assert replay(f"# A comment\n{config}")[0] == 0
@@ -77,7 +77,7 @@ def test_a_replay_foresees_the_page_of_a_reload_and_admits_what_it_does_not_know
         assert replay(config.replace("0s", "9m"), events)[0] == 2, "the alert began before the export"
 
         node.reload(routed)
-        sink.wait_for(2)
+        sink.posts(2)
 
 
 def test_a_slack_app_is_compared_although_the_node_prints_keys_that_no_file_may_have(
@@ -96,17 +96,15 @@ def test_a_slack_app_is_compared_although_the_node_prints_keys_that_no_file_may_
 def test_a_node_without_a_history_is_asked_for_its_alerts_and_the_tool_needs_none_of_its_variables(
     tmp_path: Path, capsysbinary: pytest.CaptureFixture[bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    class WithoutHistory(OurAlertmanager):
-        def command(self) -> list[str]:
-            return [*super().command(), "--history.size=0", "--config.expand-env"]
-
     config, new = CONFIG.replace("URL", "${HOOK}"), tmp_path / "new.yml"
-    with closing(PostSink()) as sink:
-        monkeypatch.setenv("HOOK", sink.url)
-        with closing(WithoutHistory(tmp_path, config)) as node:
+    with closing(Sink()) as sink:
+        monkeypatch.setenv("HOOK", sink.url("/hook"))
+        with closing(
+            OurAlertmanager(tmp_path, config, more=["--history.size=0", "--config.expand-env"])
+        ) as node:
             monkeypatch.delenv("HOOK")
             node.post_alerts([{"labels": {"alertname": "Disk"}}])
-            sink.wait_for(1)
+            sink.posts(1)
             for routes, expected in (
                 ("[] # A comment\n", 0),
                 ("[{matchers: [alertname=Other]}]", 3),

@@ -7,11 +7,12 @@ import json
 import subprocess
 import sys
 from base64 import b64encode
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from tests.e2e.ports import free_port
+from tests.support.node_process import NodeProcess
 from tests.support.recording_server import Neighbourhood, RecordingServer, Reply
 from tests.support.waiting import PATIENCE_S, wait_until
 from tests.support.web import ask
@@ -27,38 +28,29 @@ class Echo(RecordingServer):
 
 
 def test_no_secret_shows_in_the_api_explain_the_history_the_log_or_receivers_test(tmp_path: Path) -> None:
-    server, port, config, log = Echo(), free_port(), tmp_path / "am.yml", tmp_path / "log"
+    server, config = Echo(), tmp_path / "alertmanager.yml"
     outside = Neighbourhood([server])
     url = f"http://me:{quote(PASSWORD, safe='')}@127.0.0.1:{server.port}/webhook/send?key={TOKEN}"
     receiver = {"name": "team", "webhook_configs": [{"url": url}], "discord_configs": [{"webhook_url": url}]}
     config.write_text(
         json.dumps({"route": {"receiver": "team", "group_wait": "0s"}, "receivers": [receiver]})
     )
-    flags = [f"--config.file={config}", f"--storage.path={tmp_path / 'data'}", "--log.level=debug"]
-    flags += [f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address="]
 
     def tool(*argv: str) -> str:
-        command = [sys.executable, "-m", "amfast.tool", f"--alertmanager.url=http://127.0.0.1:{port}", *argv]
+        command = [sys.executable, "-m", "amfast.tool", f"--alertmanager.url={node.url}", *argv]
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=PATIENCE_S)
         return done.stdout + done.stderr
 
-    with log.open("wb") as file:
-        node = subprocess.Popen([sys.executable, "-m", "amfast", *flags], stderr=file)
-    try:
-        wait_until(lambda: "Listening on" in log.read_text())
-        ask(port, "POST", "/api/v2/alerts", json.dumps([{"labels": {"alertname": "X"}}]))
-        wait_until(lambda: tool("history", "-o", "json").count(SAID) >= 2)
+    with closing(outside), NodeProcess(tmp_path, "--log.level=debug", config=None) as node:
+        ask(node.port, "POST", "/api/v2/alerts", json.dumps([{"labels": {"alertname": "X"}}]))
+        wait_until(lambda: ask(node.port, "GET", "/api/v2/history").text.count(SAID) >= 2)
         shown = {
-            "api": ask(port, "GET", "/api/v2/receivers").body.decode(),
+            "api": ask(node.port, "GET", "/api/v2/receivers").body.decode(),
             "explain": tool("explain", "alertname=X"),
             "history": tool("history", "-o", "json"),
             "receivers test": tool("receivers", "test", f"--config.file={config}"),
         }
-    finally:
-        node.terminate()
-        node.wait(PATIENCE_S)
-        outside.close()
     secrets = ["hunter", TOKEN, b64encode(f"me:{PASSWORD}".encode()).decode()]
-    for place, text in (shown | {"log": log.read_text()}).items():
+    for place, text in (shown | {"log": node.log}).items():
         assert " ".join(text.split()).count(SAID) >= 2, (place, text)
         assert [secret for secret in secrets if secret in text] == [], (place, text)

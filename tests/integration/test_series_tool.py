@@ -15,8 +15,8 @@ from amfast.model.timestamp import NS, Time
 from amfast.tool import times
 from amfast.tool.__main__ import main
 from tests.e2e.node import Node
-from tests.e2e.polling import eventually
-from tests.e2e.programs import Programs
+from tests.support.programs import Programs
+from tests.support.waiting import eventually
 
 Run = Callable[..., str]
 

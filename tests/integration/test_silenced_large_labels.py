@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from amfast.model.timestamp import Time, format_ms
-from tests.e2e.polling import eventually
 from tests.support.reference import OurAlertmanager
-from tests.support.sink import PostSink
+from tests.support.sink import Sink
+from tests.support.waiting import eventually
 
 SILENCES = 300
 CHARS = 300_000
@@ -31,16 +31,16 @@ CONFIG = {
 
 
 @pytest.fixture
-def sink() -> Iterator[PostSink]:
-    with closing(PostSink()) as sink:
+def sink() -> Iterator[Sink]:
+    with closing(Sink()) as sink:
         yield sink
 
 
 @pytest.mark.parametrize("text", [".*disk{0}:.* {0} is full.*", ".*disk{0}:(-[0-9]+)*.* {0} is full.*"])
 def test_nobody_is_notified_of_an_alert_that_one_of_many_silences_mutes(
-    tmp_path: Path, sink: PostSink, text: str
+    tmp_path: Path, sink: Sink, text: str
 ) -> None:
-    receivers = {"receivers": [{"name": "r", "webhook_configs": [{"url": sink.url}]}]}
+    receivers = {"receivers": [{"name": "r", "webhook_configs": [{"url": sink.url("/hook")}]}]}
     message = " ".join(f"disk{number}:" for number in range(SILENCES)).ljust(CHARS)
     now_ns = time.time_ns()
     with ExitStack() as stack:
@@ -65,5 +65,5 @@ def test_nobody_is_notified_of_an_alert_that_one_of_many_silences_mutes(
         }
 
 
-def notified(sink: PostSink) -> set[str]:
-    return {json.loads(body)["groupLabels"]["alertname"] for _, body in sink.wait_for(0)}
+def notified(sink: Sink) -> set[str]:
+    return {json.loads(body)["groupLabels"]["alertname"] for _, body in sink.posts()}

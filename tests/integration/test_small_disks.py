@@ -20,7 +20,7 @@ import pytest
 from tests.e2e.api import in_seconds, matcher, silence
 from tests.support.reference import OurAlertmanager
 from tests.support.seclusion import seclude
-from tests.support.sink import PostSink
+from tests.support.sink import Sink
 from tests.support.waiting import wait_until
 
 MIB = 1 << 20
@@ -47,8 +47,8 @@ class SmallDisk:
         node = Node(self._folder, CONFIG, more=flags)
         try:
             yield node
-            node._process.send_signal(end)
-            node._process.wait(60)
+            node.signal(end)
+            node.wait()
         finally:
             node.close()
 
@@ -164,11 +164,11 @@ def test_a_history_whose_write_ahead_log_has_filled_the_disk_keeps_its_newest_en
 
 
 def test_the_notification_log_gets_room_from_the_history(disk: SmallDisk) -> None:
-    with contextlib.closing(PostSink()) as sink, disk.node("--no-storage.alerts") as node:
+    with contextlib.closing(Sink()) as sink, disk.node("--no-storage.alerts") as node:
         fire(node, "Old", 2)
         route = "route: {receiver: nobody, routes: [{receiver: hook, matchers: [alertname=Page], group_wait: 0s}]}"
         node.reload(
-            f"{route}\nreceivers: [{{name: nobody}}, {{name: hook, webhook_configs: [{{url: '{sink.url}'}}]}}]"
+            f"{route}\nreceivers: [{{name: nobody}}, {{name: hook, webhook_configs: [{{url: '{sink.url('/hook')}'}}]}}]"
         )
         disk.fill()
         node.post_alerts([{"labels": {"alertname": "Page"}}])

@@ -4,18 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import os
+import signal
 import socket
-import subprocess
-import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import pytest
 
 from amfast.daemon.systemd import Systemd
-
-CONFIG = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
+from tests.support.node_process import NodeProcess
 
 
 @contextmanager
@@ -27,29 +25,18 @@ def listening(address: str) -> Iterator[socket.socket]:
 
 
 def test_a_node_notifies_systemd_that_it_is_up_that_it_lives_and_that_it_ends(tmp_path: Path) -> None:
-    (tmp_path / "alertmanager.yml").write_text(CONFIG)
-    flags = (
-        "--cluster.listen-address=",
-        "--web.listen-address=127.0.0.1:0",
-        f"--storage.path={tmp_path}/data",
-    )
-    with listening(str(tmp_path / "notify")) as listener:
-        process = subprocess.Popen(
-            [sys.executable, "-m", "amfast", f"--config.file={tmp_path}/alertmanager.yml", *flags],
-            env={**os.environ, "NOTIFY_SOCKET": str(tmp_path / "notify"), "WATCHDOG_USEC": "200000"},
-            stderr=subprocess.DEVNULL,
-        )
-        try:
-            while listener.recv(100) != b"READY=1":
-                pass
-            assert listener.recv(100) == b"WATCHDOG=1"
-            process.terminate()
-            while (message := listener.recv(100)) != b"STOPPING=1":
-                assert message == b"WATCHDOG=1"
-            assert process.wait(60) == 0
-        finally:
-            process.kill()
-            process.wait()
+    environment = os.environ | {"NOTIFY_SOCKET": str(tmp_path / "notify"), "WATCHDOG_USEC": "200000"}
+    with (
+        listening(str(tmp_path / "notify")) as listener,
+        closing(NodeProcess(tmp_path, env=environment)) as node,
+    ):
+        while listener.recv(100) != b"READY=1":
+            pass
+        assert listener.recv(100) == b"WATCHDOG=1"
+        node.signal(signal.SIGTERM)
+        while (message := listener.recv(100)) != b"STOPPING=1":
+            assert message == b"WATCHDOG=1"
+        assert node.wait() == 0
 
 
 def test_an_abstract_address_is_one(tmp_path: Path) -> None:

@@ -24,8 +24,8 @@ from amfast.model.timestamp import NS, ZERO, Time
 from amfast.template.data import Data
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.plain_mail_server import PostOffice
-from tests.support.reference import ReferenceAlertmanager
-from tests.support.sink import PostSink
+from tests.support.reference import StableAlertmanager
+from tests.support.sink import Sink
 from tests.support.templates import Mail, data_of, renderer
 
 KINDS = ("slack", "pagerduty", "opsgenie", "email")
@@ -126,16 +126,16 @@ class Received:
 
 @pytest.fixture(scope="module")
 def received(tmp_path_factory: pytest.TempPathFactory) -> Received:
-    sink, office = PostSink(), PostOffice()
+    sink, office = Sink(), PostOffice()
     try:
-        text = configuration(sink.url.removesuffix("/hook"), office.address)
-        alertmanager = ReferenceAlertmanager(tmp_path_factory.mktemp("am"), text)
+        text = configuration(sink.url(""), office.address)
+        alertmanager = StableAlertmanager(tmp_path_factory.mktemp("am"), text)
         try:
             alertmanager.post_alerts(list(_posted(ended=False)))
-            sink.wait_for(3 * len(CASES))
+            sink.posts(3 * len(CASES))
             office.wait_for(len(CASES))
             alertmanager.post_alerts(list(_posted(ended=True)))
-            posts, mails = sink.wait_for(3 * POSTS), office.wait_for(POSTS)
+            posts, mails = sink.posts(3 * POSTS), office.wait_for(POSTS)
         finally:
             alertmanager.close()
     finally:

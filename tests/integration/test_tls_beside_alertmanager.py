@@ -7,7 +7,6 @@ import asyncio
 import ctypes
 import json
 import random
-import signal
 import socketserver
 import ssl
 import threading
@@ -20,12 +19,9 @@ from amfast.client.http import NetworkClient
 from amfast.config.http import HttpConfig
 from amfast.config.tls import TlsConfig
 from amfast.daemon.loop_clock import LoopClock
-from tests.integration import test_cluster_go
-from tests.integration.test_cluster_sockets import until
 from tests.support.certificate_shapes import IS_AUTHORITY, PIN, Shape, issue, key_usage, server, shapes
-from tests.support.waiting import PATIENCE_S
-
-pytestmark = test_cluster_go.pytestmark
+from tests.support.reference import ReferenceAlertmanager
+from tests.support.waiting import PATIENCE_S, wait_until
 
 ROOT = issue("root", None, IS_AUTHORITY)
 USUAL = Shape("", [server(ROOT)], [ROOT])
@@ -125,7 +121,7 @@ def status_from(hook, path=""):
     return asyncio.run(ask()).status
 
 
-def test_alertmanager_reaches_all_these_servers(serve, tmp_path, monkeypatch):
+def test_alertmanager_reaches_all_these_servers(serve, tmp_path):
     hooks = [*map(serve, SHAPES.values()), *(serve(USUAL, priorities) for priorities in HANDSHAKES)]
     hooks.append(serve(FOR_AGREEMENT, TLS_12))
     webhooks = [{"url": hook.url, "http_config": {"tls_config": hook.tls_config}} for hook in hooks]
@@ -133,18 +129,9 @@ def test_alertmanager_reaches_all_these_servers(serve, tmp_path, monkeypatch):
         "route": {"receiver": "all", "group_wait": "0s"},
         "receivers": [{"name": "all", "webhook_configs": webhooks}],
     }
-    monkeypatch.setattr(test_cluster_go, "CONFIG", json.dumps(config))
-    node = test_cluster_go.GoNode(tmp_path / "go", flags=["--cluster.settle-timeout=0s"])
-
-    async def notify():
-        await node.ready()
-        await node.get("/api/v2/alerts", [{"labels": {"alertname": "Down"}}])
-        await until(lambda: all(hook.requests for hook in hooks))
-
-    try:
-        asyncio.run(notify())
-    finally:
-        node.stop(signal.SIGKILL)
+    with ReferenceAlertmanager(tmp_path / "go", json.dumps(config)) as node:
+        node.post_alerts([{"labels": {"alertname": "Down"}}])
+        wait_until(lambda: all(hook.requests for hook in hooks))
 
 
 @pytest.mark.parametrize("priorities", HANDSHAKES)

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -16,12 +15,9 @@ from pathlib import Path
 import pytest
 
 from tests.support.amtool import Node, noted, prepare, run
+from tests.support.partners import go_program
 from tests.support.reference import OurAlertmanager, ReferenceAlertmanager
 
-AMTOOL = os.environ.get("AMFAST_AMTOOL") or shutil.which("amtool") or ""
-pytestmark = pytest.mark.skipif(
-    not AMTOOL, reason="needs amtool (Debian package prometheus-alertmanager) or AMFAST_AMTOOL"
-)
 ROOT = Path(__file__).parents[2]
 OURS = (sys.executable, "-m", "amfast.tool")
 CONFIG = """\
@@ -64,13 +60,9 @@ config routes test --config.file=am.yml team=x --tree --verify.receivers=db
 """.splitlines()
 
 
-class NamedAlertmanager(ReferenceAlertmanager):
-    def command(self) -> list[str]:
-        named = os.environ.get("AMFAST_ALERTMANAGER")
-        return [named] if named else super().command()
-
-
-@pytest.fixture(scope="module", params=[OurAlertmanager, NamedAlertmanager], ids=["amfast", "Alertmanager"])
+@pytest.fixture(
+    scope="module", params=[OurAlertmanager, ReferenceAlertmanager], ids=["amfast", "Alertmanager"]
+)
 def url(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     server = request.param(tmp_path_factory.mktemp("server"), CONFIG)
     yield server.url
@@ -96,7 +88,7 @@ def test_what_either_tool_did_both_print_alike(
 ) -> None:
     (tmp_path / "am.yml").write_text(CONFIG)
     monkeypatch.chdir(tmp_path)
-    both = (AMTOOL,), OURS
+    both = (go_program("amtool"),), OURS
     for number, tool in enumerate(both):
         for words in (
             ("High", "instance=a", "team=db", "severity=page"),
@@ -122,11 +114,13 @@ def test_what_either_tool_did_both_print_alike(
 
 def test_what_is_noted_of_amtool_is_true(tmp_path: Path) -> None:
     known = subprocess.run(
-        [AMTOOL, "silence", "query", "--help"], capture_output=True, text=True, check=False
+        [go_program("amtool"), "silence", "query", "--help"], capture_output=True, text=True, check=False
     )
     if "--id=" not in known.stdout:
         pytest.skip("needs amtool 0.34, not an older one")
     prepare(tmp_path)
     with Node() as node:
-        wrong = [call.words for call, was in noted() if run(AMTOOL, call, node, tmp_path) != was]
+        wrong = [
+            call.words for call, was in noted() if run(go_program("amtool"), call, node, tmp_path) != was
+        ]
     assert wrong == []

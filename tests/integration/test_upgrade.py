@@ -20,17 +20,16 @@ from typing import Any
 import pytest
 
 from tests.e2e.api import in_seconds
-from tests.e2e.ports import free_port
-from tests.e2e.programs import released_command
 from tests.e2e.settings import config_text
-from tests.e2e.sink import Sink
+from tests.support.node_process import NodeProcess
+from tests.support.programs import AMFAST, released_command
+from tests.support.sink import Sink
 from tests.support.waiting import wait_until
 from tests.support.web import ask
 
 RELEASED = Path(__file__).parents[1] / "vectors" / "released"
 CONFIG = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
 RETENTION_S = 120 * 3600
-THIS = (sys.executable, "-m", "amfast")
 SILENCE = {
     "matchers": [{"name": "stadt", "value": "Zürich|東京", "isRegex": True, "isEqual": False}],
     "startsAt": "2026-01-01T00:00:00Z",
@@ -47,29 +46,10 @@ def node(
     command: Sequence[str], data: Path, end: signal.Signals = signal.SIGTERM, text: str = CONFIG
 ) -> Iterator[int]:
     """A node on its own that keeps its data there; gives its port."""
-    config = data.parent / "alertmanager.yml"
-    config.write_text(text)
-    port = free_port()
-    flags = (f"--config.file={config}", f"--storage.path={data}", f"--web.listen-address=127.0.0.1:{port}")
-    with (data.parent / "log").open("ab") as log:
-        process = subprocess.Popen([*command, *flags, "--cluster.listen-address="], stderr=log)
-    try:
-        while not _is_ready(port):
-            assert process.poll() is None, (data.parent / "log").read_text()
-            time.sleep(0.1)
-        yield port
-        process.send_signal(end)
-        process.wait(60)
-    finally:
-        process.kill()
-        process.wait()
-
-
-def _is_ready(port: int) -> bool:
-    try:
-        return ask(port, "GET", "/-/ready").status == 200
-    except OSError:
-        return False
+    with NodeProcess(data.parent, f"--storage.path={data}", config=text, command=command) as running:
+        yield running.port
+        running.signal(end)
+        running.wait()
 
 
 def contents(port: int) -> dict[str, Any]:
@@ -103,7 +83,7 @@ def test_what_a_release_has_written_is_all_there(release: str, end: str, tmp_pat
     shutil.copytree(RELEASED / release / end, tmp_path / "data")
     expected = json.loads((RELEASED / release / f"{end}.json").read_text())
     entries = expected.pop("history", [])
-    with node([*THIS, "--history.retention=876000h"], tmp_path / "data") as port:
+    with node([*AMFAST, "--history.retention=876000h"], tmp_path / "data") as port:
         kept = contents(port)
         assert kept["alerts"] == expected["alerts"]
         # The day comes when a silence of a release has ended so long ago that every node removes it.
@@ -122,7 +102,7 @@ def test_what_a_release_has_written_is_all_there(release: str, end: str, tmp_pat
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL])
 def test_a_release_takes_over_what_we_have_written(end: signal.Signals, tmp_path: Path) -> None:
     old = released_command("amfast")
-    with node(THIS, tmp_path / "data", end) as port:
+    with node(AMFAST, tmp_path / "data", end) as port:
         assert ask(port, "POST", "/api/v2/silences", json.dumps(SILENCE).encode()).status == 200
         assert ask(port, "POST", "/api/v2/alerts", json.dumps([ALERT]).encode()).status == 200
         before = contents(port)
@@ -132,7 +112,7 @@ def test_a_release_takes_over_what_we_have_written(end: signal.Signals, tmp_path
         after = contents(port)
     assert after["silences"] == before["silences"]
     assert after["alerts"] == (before["alerts"] if end is signal.SIGTERM else {})
-    with node(THIS, tmp_path / "data") as port:
+    with node(AMFAST, tmp_path / "data") as port:
         assert contents(port) == after
 
 
@@ -144,7 +124,7 @@ def keep_folder(target: Path, end: signal.Signals) -> None:
         "annotations": {"amfast_repeat": "tue 02:00-04:00 Europe/Berlin", "amfast_until": "2099-01-01"},
     }
     with tempfile.TemporaryDirectory() as folder, closing(Sink()) as sink:
-        with node(THIS, Path(folder, "data"), end, config_text(sink.url())) as port:
+        with node(AMFAST, Path(folder, "data"), end, config_text(sink.url())) as port:
             alerts = [ALERT | {"startsAt": in_seconds(0)}, ALERT | {"labels": {"alertname": "Muted"}}]
             for path, body in (("silences", SILENCE), ("silences", series), ("alerts", alerts)):
                 assert ask(port, "POST", f"/api/v2/{path}", json.dumps(body).encode()).status == 200

@@ -5,84 +5,23 @@ from __future__ import annotations
 import asyncio
 import os
 import random
-from collections.abc import Callable, Coroutine
 from pathlib import Path
-from typing import Any, cast
 
 import pytest
 
-from amfast.cli.flags import parse
 from amfast.daemon.app import App
 from amfast.daemon.environment import Environment
 from amfast.model.silence import MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import NS
 from amfast.notify.log_keys import LogKey
 from amfast.storage.atomic_files import lock_folder
-from amfast.storage.disk import MACHINE, Disk
+from tests.integration.upkeep import CONFIG, Threads, run
 from tests.support.alert_restarts import at_once
 from tests.support.alert_side import body_of, post
 from tests.support.alerts import alert
-from tests.support.virtual import VirtualClock, run_virtual
+from tests.support.virtual import VirtualClock
 
-Main = Callable[[App, VirtualClock, Path], Coroutine[Any, Any, None]]
 HOUR_S = 3600
-CONFIG = "route: {receiver: d}\nreceivers: [{name: d}]\n"
-
-
-class Threads:
-    """The machine's disk, and what waits for it: what is asked of it otherwise would hold up the event loop."""
-
-    def __init__(self) -> None:
-        self.works = asyncio.Event()
-        self.works.set()
-        self.held_up: list[str] = []
-        self._is_in_thread = False
-
-    async def run(self, work: Callable[[], Any]) -> Any:
-        await self.works.wait()
-        self._is_in_thread = True
-        try:
-            return work()
-        finally:
-            self._is_in_thread = False
-
-    def __getattr__(self, name: str) -> Any:
-        def call(*args: Any) -> Any:
-            if not self._is_in_thread:
-                self.held_up.append(name)
-            return getattr(MACHINE, name)(*args)
-
-        return call
-
-
-def run(main: Main, folder: Path, *flags: str, text: str = CONFIG, threads: Threads | None = None) -> None:
-    """Run a node with these flags; it is stopped afterwards."""
-    outside = (
-        Environment(run=at_once)
-        if threads is None
-        else Environment(run=threads.run, disk=cast(Disk, threads))
-    )
-    config = folder / "am.yml"
-    config.write_text(text)
-
-    async def whole(clock: VirtualClock) -> None:
-        options = parse(
-            [
-                f"--config.file={config}",
-                f"--storage.path={folder / 'data'}",
-                "--cluster.listen-address=",
-                "--web.listen-address=127.0.0.1:0",
-                *flags,
-            ]
-        )
-        app = App(options, clock, random.Random(1), outside)
-        await app.start()
-        try:
-            await main(app, clock, folder / "data")
-        finally:
-            await app.stop()
-
-    run_virtual(whole)
 
 
 def wish(clock: VirtualClock, text: str = "why", ends_s: int = HOUR_S) -> Silence:

@@ -9,54 +9,23 @@ import shlex
 import shutil
 import socket
 import subprocess
-import sys
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
 from pathlib import Path
 from textwrap import indent
 
 import pytest
 
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
-from tests.e2e.programs import Programs, real_program
 from tests.support.certificates import Authority
+from tests.support.node_process import NodeProcess
+from tests.support.ports import free_port
+from tests.support.programs import AMFAST, Programs, real_program
+from tests.support.waiting import eventually
 
 ROOT = Path(__file__).parents[2]
 CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
 MANUAL = (ROOT / "docs" / "web-config.md").read_text()
 FILES = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)
 """What stands there for the node, and for who asks."""
-
-
-@contextmanager
-def node(folder: Path, *flags: str, before: Sequence[str] = (), **options: object) -> Iterator[list[str]]:
-    """A node that is ready; what it logged until then."""
-    (folder / "am.yml").write_text("route: {receiver: r}\nreceivers: [{name: r}]\n")
-    command = [
-        *(*before, sys.executable, "-m", "amfast"),
-        f"--config.file={folder / 'am.yml'}",
-        f"--storage.path={folder / 'data'}",
-        "--cluster.listen-address=",
-    ]
-    process = subprocess.Popen(
-        [*command, *flags],
-        cwd=ROOT,
-        stderr=subprocess.PIPE,
-        text=True,
-        **options,  # type: ignore[call-overload]
-    )
-    assert process.stderr is not None
-    try:
-        logged = []
-        while "TLS is" not in "".join(logged[-1:]):
-            line = process.stderr.readline()
-            assert line, "".join(logged)
-            logged.append(line)
-        yield logged
-    finally:
-        process.terminate()
-        process.communicate(timeout=30)
 
 
 def curl(url: str, *options: str) -> str:
@@ -76,8 +45,8 @@ def port_of_example(tmp_path: Path) -> Iterator[int]:
     (tmp_path / "web.yml").write_text(FILES[0])
     port = free_port()
     flags = [f"--web.config.file={tmp_path / 'web.yml'}", f"--web.listen-address=localhost:{port}"]
-    with node(tmp_path, *flags) as logged:
-        assert "TLS is enabled" in logged[-1]
+    with NodeProcess(tmp_path, *flags) as node:
+        assert "TLS is enabled" in node.log
         yield port
 
 
@@ -174,7 +143,9 @@ def test_a_browser_shows_the_page_to_who_has_a_certificate(tmp_path: Path) -> No
     )
     mount = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
     mount += ["sh", "-c", f'mount --bind {settings} /etc/chromium && exec "$@"', "sh"]
-    with node(tmp_path, f"--web.config.file={tmp_path / 'web.yml'}", f"--web.listen-address={address}"):
+    with NodeProcess(
+        tmp_path, f"--web.config.file={tmp_path / 'web.yml'}", f"--web.listen-address={address}"
+    ):
         for who in ("people", "nobody"):
             (tmp_path / who).mkdir()
             trust(tmp_path / who, authority.file, authority.sign(who) if who == "people" else None)
@@ -223,7 +194,9 @@ def test_a_certificate_is_asked_of_clients_and_only_what_is_configured_is_spoken
         )
         return done.stdout
 
-    with node(tmp_path, f"--web.config.file={tmp_path / 'web.yml'}", f"--web.listen-address={address}"):
+    with NodeProcess(
+        tmp_path, f"--web.config.file={tmp_path / 'web.yml'}", f"--web.listen-address={address}"
+    ):
         url, trust = f"https://{address}/-/ready", ("--cacert", str(authority.file))
         assert curl(url, *trust, "--cert", str(client[0]), "--key", str(client[1])) == "200"
         assert curl(url, *trust) == "000"
@@ -251,14 +224,14 @@ def test_sockets_of_systemd_are_served_and_no_others(tmp_path: Path) -> None:
             for number, given in enumerate((os.dup(first.fileno()), os.dup(second.fileno())), 3):
                 os.dup2(given, number)
 
-        with node(
+        with NodeProcess(
             tmp_path,
             "--web.systemd-socket",
-            before=["sh", "-c", 'LISTEN_FDS=2 LISTEN_PID=$$ exec "$@"', "sh"],
+            command=["sh", "-c", 'LISTEN_FDS=2 LISTEN_PID=$$ exec "$@"', "sh", *AMFAST],
             preexec_fn=hand_over,
             close_fds=False,
-        ) as logged:
-            assert f"address=127.0.0.1:{first.getsockname()[1]}" in "".join(logged)
+        ) as node:
+            assert f"address=127.0.0.1:{first.getsockname()[1]}" in node.log
             assert ready(socket.AF_INET, first.getsockname())
             assert ready(socket.AF_UNIX, str(tmp_path / "socket"))
 
@@ -266,12 +239,12 @@ def test_sockets_of_systemd_are_served_and_no_others(tmp_path: Path) -> None:
 def test_without_sockets_of_systemd_the_start_ends(tmp_path: Path) -> None:
     with (
         pytest.raises(AssertionError, match="systemd has handed over no sockets"),
-        node(tmp_path, "--web.systemd-socket"),
+        NodeProcess(tmp_path, "--web.systemd-socket"),
     ):
         pass
 
 
 def test_every_address_is_served(tmp_path: Path) -> None:
     ports = [free_port(), free_port()]
-    with node(tmp_path, *(f"--web.listen-address=127.0.0.1:{port}" for port in ports)):
+    with NodeProcess(tmp_path, *(f"--web.listen-address=127.0.0.1:{port}" for port in ports)):
         assert [ready(socket.AF_INET, ("127.0.0.1", port)) for port in ports] == [True, True]

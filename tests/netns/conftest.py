@@ -11,8 +11,8 @@ import pytest
 
 from tests.e2e.conftest import programs, pytest_runtest_makereport
 from tests.e2e.node import Node, Place
-from tests.e2e.programs import alertmanager_command
-from tests.e2e.sink import Sink
+from tests.support.programs import alertmanager_command
+from tests.support.sink import Sink
 
 from .hosts import Host, why_not
 from .switch import Switch
@@ -20,7 +20,7 @@ from .switch import Switch
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
-    from tests.e2e.programs import Programs
+    from tests.support.programs import Programs
 
 __all__ = ["programs", "pytest_runtest_makereport"]
 

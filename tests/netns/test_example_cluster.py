@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING
 import pytest
 
 from tests.e2e.api import Api
-from tests.e2e.polling import eventually
-from tests.e2e.programs import real_program
+from tests.support.programs import real_program
+from tests.support.waiting import eventually
 
 if TYPE_CHECKING:
-    from tests.e2e.programs import Programs
+    from tests.support.programs import Programs
 
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "cluster"

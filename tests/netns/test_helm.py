@@ -12,16 +12,15 @@ from typing import TYPE_CHECKING, Any
 import pytest
 import yaml
 
-from tests.e2e.polling import eventually
-from tests.e2e.programs import alertmanager_command
 from tests.support.gossip_key import make_shared_files
-from tests.support.waiting import PATIENCE_S
+from tests.support.programs import alertmanager_command
+from tests.support.waiting import PATIENCE_S, eventually
 from tests.support.web import Answer, parse_answer, read_all, request_bytes
 
-from .test_kubernetes import WITH_HOSTS, members
+from .pods import WITH_HOSTS, members
 
 if TYPE_CHECKING:
-    from tests.e2e.programs import Program, Programs
+    from tests.support.programs import Program, Programs
 
     from .conftest import Network
 

@@ -2,41 +2,23 @@
 
 from __future__ import annotations
 
-import json
-import socket
 import time
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import yaml
 
-from tests.e2e.programs import alertmanager_command
 from tests.support.gossip_key import make_shared_files
-from tests.support.web import parse_answer, request_bytes
+from tests.support.programs import alertmanager_command
+
+from .pods import WITH_HOSTS, ask, members
 
 if TYPE_CHECKING:
-    from tests.e2e.programs import Programs
+    from tests.support.programs import Programs
 
     from .conftest import Network
-    from .hosts import Host
 
 MANIFEST = Path(__file__).parents[2] / "examples" / "kubernetes" / "alertmanager.yml"
-WITH_HOSTS = 'mount --bind "$0" /etc/hosts && exec "$@"'
-
-
-def ask(host: Host, path: str) -> tuple[int, Any]:
-    with host.entered(), socket.create_connection((host.ip, 9093), 10) as connection:
-        connection.sendall(request_bytes("GET", path))
-        answer = parse_answer(b"".join(iter(lambda: connection.recv(1 << 16), b"")))
-    return answer.status, answer.body
-
-
-def members(host: Host) -> set[str]:
-    try:
-        status, body = ask(host, "/api/v2/status")
-    except OSError:
-        return set()
-    return {peer["name"] for peer in json.loads(body)["cluster"]["peers"]} if status == 200 else set()
 
 
 def test_three_pods_find_one_another_by_name_and_are_ready(

@@ -7,8 +7,8 @@ import time
 from typing import TYPE_CHECKING, Any
 
 from tests.e2e.api import alert, matcher, silence
-from tests.e2e.polling import eventually, stays_quiet
 from tests.e2e.settings import config_text, quiet_s
+from tests.support.waiting import eventually, stays_quiet
 
 from .switch import Link
 

@@ -12,10 +12,10 @@ import pytest
 
 from amfast.cli import flags as declared
 from tests.e2e.conftest import programs
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
-from tests.e2e.programs import Programs, alertmanager_command, real_program
 from tests.support.certificates import Authority
+from tests.support.node_process import NodeProcess
+from tests.support.programs import Programs, alertmanager_command, real_program
+from tests.support.waiting import eventually
 
 __all__ = ["programs"]
 
@@ -32,16 +32,14 @@ def test_the_health_check_finds_a_node_below_a_path(programs: Programs, tmp_path
         "tls": f"tls_server_config: {{cert_file: {certificate}, key_file: {key}}}",
     }
     (tmp_path / "web.yml").write_text(settings[web])
-    (tmp_path / "alertmanager.yml").write_text("route: {receiver: a}\nreceivers: [{name: a}]")
     flags = ["--web.external-url=http://am.invalid/alerts", "--web.config.file=web.yml"]
-    flags += [f"--web.listen-address=127.0.0.1:{free_port()}", "--cluster.listen-address="]
-    node = programs.start("node", [*alertmanager_command("amfast"), *flags], tmp_path)
+    node = programs.keep(NodeProcess(tmp_path, *flags, command=alertmanager_command("amfast")))
 
     def is_healthy() -> bool:
         check = [PACKAGING / "healthcheck", str(node.pid)]
         return subprocess.run(check, capture_output=True, check=False).returncode == 0
 
-    eventually(lambda: "Listening on" in node.log_tail, "the node listens")
+    node.wait_ready()
     eventually(is_healthy, "the node is healthy")
     if web == "open":
         node.signal(signal.SIGSTOP)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -16,7 +17,7 @@ import pytest
 from packaging.requirements import Requirement
 
 from amfast.web.page import without_comments
-from tests.support.started import started
+from tests.support.node_process import NodeProcess
 from tests.support.web import ask
 
 ROOT = Path(__file__).parents[2]
@@ -97,7 +98,7 @@ def test_a_node_in_one_file_serves_its_page_and_has_its_templates(tmp_path: Path
     copy_dependencies(tmp_path / "packages")
     program = build_program(python, linked, tmp_path)
     shutil.rmtree(tmp_path / "packages")
-    with started(str(program), tmp_path, "route: {receiver: a}\nreceivers: [{name: a}]\n") as node:
+    with NodeProcess(tmp_path, command=[str(program)], env=os.environ) as node:
         served = ask(node.port, "GET", "/page/alerts/alerts.js").body
     assert served == without_comments((ROOT / "amfast/page/alerts/alerts.js").read_bytes())
     (tmp_path / "amtool").hardlink_to(program)

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.support.reference import ReferenceAlertmanager
-from tests.support.sink import PostSink
+from tests.support.sink import Sink
 
 FACTS = Path(__file__).parents[1] / "vectors" / "events.json"
 _WITHIN_S = 60.0
@@ -63,7 +63,7 @@ class Recorded:
 
 def events_of(program: type[ReferenceAlertmanager], folder: Path) -> Recorded:
     """The events of a node through a day of alerts, from its start to its end."""
-    sink = PostSink()
+    sink = Sink()
     file = folder / "events.jsonl"
 
     def lines() -> list[Event]:
@@ -76,13 +76,13 @@ def events_of(program: type[ReferenceAlertmanager], folder: Path) -> Recorded:
             time.sleep(0.02)
 
     try:
-        config = _CONFIG.replace("URL", sink.url)
+        config = _CONFIG.replace("URL", sink.url("/hook"))
         alertmanager = program(folder, config, more=["--enable-feature=event-recorder"])
         try:
             _day(alertmanager, config, wait_for)
         finally:
             alertmanager.close()
-        posts = [(path.removeprefix("/hook"), json.loads(body)) for path, body in sink.wait_for(1)]
+        posts = [(path.removeprefix("/hook"), json.loads(body)) for path, body in sink.posts(1)]
         return Recorded(lines(), [(path, body) for path, body in posts if path != "/tell"])
     finally:
         sink.close()

@@ -17,7 +17,7 @@ from typing import Any, TypedDict
 from tests.support.certificates import Authority, tls_file
 from tests.support.reference import ReferenceAlertmanager
 from tests.support.scrapes import families
-from tests.support.sink import PostSink
+from tests.support.sink import Sink
 
 FACTS = Path(__file__).parents[1] / "vectors" / "metrics.json"
 FEATURES = {
@@ -96,15 +96,15 @@ def metrics_of(program: type[ReferenceAlertmanager], folder: Path, features: str
         "--alerts.per-alertname-limit=1",
         f"--enable-feature={features}",
     ]
-    sink = PostSink()
+    sink = Sink()
     try:
-        node = program(folder, _CONFIG.replace("URL", sink.url), more=flags)
+        node = program(folder, _CONFIG.replace("URL", sink.url("/hook")), more=flags)
         try:
             _happen(node)
             places = {
                 str(folder): "FOLDER",
-                sink.url: "URL",
-                f"{sink.url[: -len('/hook')]}/<secret>": "URL/secret",
+                sink.url("/hook"): "URL",
+                f"{sink.url('')}/<secret>": "URL/secret",
             }
             found = families(node.scrape())
             return {name: _fact(family, places) for name, family in found.items() if name[:3] != "go_"}

@@ -1,37 +1,30 @@
-"""Starts an installed Alertmanager, to compare with, and the node of this tree in the same way."""
+"""An Alertmanager to compare with, and the node of this tree, with the same flags and the same calls."""
 
 from __future__ import annotations
 
 import json
-import shutil
-import subprocess
-import sys
-import time
-import urllib.error
+import os
 import urllib.request
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-import pytest
-
-from tests.e2e.ports import free_port
+from tests.support.node_process import NodeProcess
+from tests.support.partners import go_program, versions_of
+from tests.support.programs import AMFAST
 from tests.support.waiting import PATIENCE_S
 
-_PROGRAM = "prometheus-alertmanager"
 PROTOBUF = "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited"
+_OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 _ROOT = Path(__file__).parents[2]
 
 
-class ReferenceAlertmanager:
-    """Debian's Alertmanager (0.25) without a cluster; ``close`` ends it."""
+class ReferenceAlertmanager(NodeProcess):
+    """The Alertmanager that AMFAST_ALERTMANAGER names, or else the installed one. It is ready once it is made."""
 
     def command(self) -> list[str]:
         """How the program is called."""
-        program = shutil.which(_PROGRAM)
-        if program is None:
-            pytest.skip(f"needs {_PROGRAM} (Debian package {_PROGRAM})")
-        return [program]
+        return [go_program()]
 
     def __init__(
         self,
@@ -40,66 +33,34 @@ class ReferenceAlertmanager:
         environment: Mapping[str, str] | None = None,
         more: Sequence[str] = (),
     ) -> None:
-        command = self.command()
-        self._config = folder / "alertmanager.yml"
-        self._config.write_text(config)
-        address = f"127.0.0.1:{free_port()}"
-        self._url = f"http://{address}"
-        flags = [
-            f"--config.file={self._config}",
-            f"--storage.path={folder / 'data'}",
-            f"--web.listen-address={address}",
-            *([] if any(flag.startswith("--cluster.") for flag in more) else ["--cluster.listen-address="]),
-            "--web.external-url=http://am.example/base",
-            "--web.route-prefix=/",
-            *more,
-        ]
-        self._process = subprocess.Popen(
-            [*command, *flags],
-            cwd=_ROOT,
-            env=environment,
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-        )
-        try:
-            self._wait()
-        except BaseException:
-            self.close()
-            raise
+        flags = ["--web.external-url=http://am.example/base", "--web.route-prefix=/", *more]
+        super().__init__(folder, *flags, config=config, command=self.command(), cwd=_ROOT, env=environment)
+        self.wait_ready()
 
-    def _wait(self) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while True:
-            try:
-                self._request("/-/ready")
-            except urllib.error.URLError:
-                if time.monotonic() > deadline or self._process.poll() is not None:
-                    raise
-                time.sleep(0.05)
-            else:
-                return
+    @property
+    def is_old(self) -> bool:
+        """Whether the program is Debian 12's."""
+        return versions_of(self.command()[0])[0] == (0, 25)
+
+    @property
+    def go_version(self) -> tuple[int, ...]:
+        return versions_of(self.command()[0])[1]
 
     def _request(
         self, path: str, body: bytes | None = None, method: str | None = None, accept: str = "*/*"
     ) -> bytes:
         request = urllib.request.Request(
-            self._url + path,
+            self.url + path,
             data=body,
             headers={"Content-Type": "application/json", "Accept": accept},
             method=method,
         )
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(request, timeout=PATIENCE_S) as response:
+        with _OPENER.open(request, timeout=PATIENCE_S) as response:
             return bytes(response.read())
-
-    @property
-    def url(self) -> str:
-        """Where it answers, without a slash at the end."""
-        return self._url
 
     def reload(self, config: str) -> None:
         """Replace the configuration; raises urllib.error.HTTPError when it is refused."""
-        self._config.write_text(config)
+        self.config_file.write_text(config)
         self._request("/-/reload", method="POST")
 
     def original(self) -> str:
@@ -144,17 +105,20 @@ class ReferenceAlertmanager:
         """The metrics in protobuf."""
         return self._request("/metrics", accept=PROTOBUF)
 
-    def close(self) -> None:
-        self._process.terminate()
-        try:
-            self._process.wait(timeout=PATIENCE_S)
-        except subprocess.TimeoutExpired:
-            self._process.kill()
-            self._process.wait()
+
+class StableAlertmanager(ReferenceAlertmanager):
+    """Debian 12's Alertmanager, 0.25, whichever other one is named."""
+
+    def command(self) -> list[str]:
+        return [go_program(is_stable=True)]
+
+
+PARTNERS = [StableAlertmanager, *([ReferenceAlertmanager] if "AMFAST_ALERTMANAGER" in os.environ else [])]
+"""For a test that runs beside each Alertmanager."""
 
 
 class OurAlertmanager(ReferenceAlertmanager):
     """The node from this tree, run with the same flags."""
 
     def command(self) -> list[str]:
-        return [sys.executable, "-m", "amfast"]
+        return list(AMFAST)

@@ -16,7 +16,7 @@ import pytest
 
 from amfast.cli.flags import Options
 from amfast.daemon.app import App
-from tests.e2e.ports import free_port
+from tests.support.ports import free_port
 from tests.support.virtual import START_S, VirtualClock
 from tests.support.waiting import until
 from tests.support.web import Answer, parse_answer, request_bytes

@@ -33,7 +33,6 @@ from tests.support.scenarios import (
     Silence,
     Step,
 )
-from tests.support.started import program
 from tests.support.waiting import wait_until
 
 Record = dict[str, list[list[Attempt]]]
@@ -50,11 +49,6 @@ _COLLECTING: Final = ("--alerts.gc-interval=150ms",)
 """For amfast when the partner is 0.25. A reload puts resolved alerts into their groups again, and 0.25 drops them,
 because its reloads are muted. With this flag amfast has none. 0.25 itself may hang if it collects during a reload."""
 _HEARTBEAT: Final = {"labels": {"alertname": "Heartbeat"}}
-
-
-class GoNode(ReferenceAlertmanager):
-    def command(self) -> list[str]:
-        return [program()]
 
 
 class _Receivers(RecordingServer):
@@ -90,7 +84,9 @@ def play_on_go(folder: Path, scenarios: Sequence[Scenario], predicted: Record, *
     with ExitStack() as stack:
         receivers = _listening(stack)
         environment = {**os.environ, "GOMAXPROCS": "1"}
-        node = stack.enter_context(closing(GoNode(folder, _config(receivers, []), environment)))
+        node = stack.enter_context(
+            closing(ReferenceAlertmanager(folder, _config(receivers, []), environment))
+        )
         return _Player(node, receivers, mutes_reloads=is_old).play(scenarios, predicted)
 
 

@@ -5,9 +5,17 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable
+from typing import TypeVar
 
 PATIENCE_S = 60.0
 _LOOK_S = 0.005
+_PAUSE_MAX_S = 0.1
+T = TypeVar("T")
+
+
+def _pause(began_s: float) -> None:
+    """Look less often the longer it takes, as each look takes the processor from what is waited for."""
+    time.sleep(min(max(time.monotonic() - began_s, _LOOK_S), _PAUSE_MAX_S))
 
 
 def wait_until(is_so: Callable[[], object], what: str = "it did not come about") -> None:
@@ -15,7 +23,7 @@ def wait_until(is_so: Callable[[], object], what: str = "it did not come about")
     deadline = time.monotonic() + PATIENCE_S
     while not is_so():
         assert time.monotonic() < deadline, what
-        time.sleep(_LOOK_S)
+        _pause(deadline - PATIENCE_S)
 
 
 async def until(is_so: Callable[[], object], what: str = "it did not come about") -> None:
@@ -24,3 +32,29 @@ async def until(is_so: Callable[[], object], what: str = "it did not come about"
     while not is_so():
         assert time.monotonic() < deadline, what
         await asyncio.sleep(_LOOK_S)
+
+
+def eventually(look: Callable[[], T], what: str, within_s: float = PATIENCE_S) -> T:
+    """The first true value `look` returns; AssertionError naming `what` when `within_s` seconds pass first.
+
+    A `look` that raises OSError (connection refused, reset) or an AssertionError counts as not yet.
+    """
+    deadline = time.monotonic() + within_s
+    last: object = None
+    while True:
+        try:
+            seen = look()
+        except (OSError, AssertionError) as error:
+            last = error
+        else:
+            if seen:
+                return seen
+            last = seen
+        if time.monotonic() >= deadline:
+            raise AssertionError(f"not within {within_s:g} s: {what} (last seen: {last!r})")
+        _pause(deadline - within_s)
+
+
+def stays_quiet(seconds: float) -> None:
+    """Let the time pass in which something that must not happen would happen."""
+    time.sleep(seconds)

@@ -5,11 +5,14 @@
 
 from __future__ import annotations
 
-import subprocess
 import sys
 import tempfile
+import time
+from contextlib import closing
 from pathlib import Path
 
+from tests.support.node_process import NodeProcess
+from tests.support.waiting import wait_until
 from tests.support.web_configs import FILE, Case, cases, folder_of, write
 
 LAST_WORDS_S = 0.5
@@ -18,26 +21,11 @@ LAST_WORDS_S = 0.5
 
 def is_taken(program: str, folder: Path, case: Case) -> bool:
     """Whether Alertmanager begins to serve with this file."""
-    (folder / "am.yml").write_text("route: {receiver: r}\nreceivers: [{name: r}]\n")
-    flags = [
-        f"--web.config.file={write(folder, case)}",
-        f"--config.file={folder / 'am.yml'}",
-        f"--storage.path={folder / 'data'}",
-        "--web.listen-address=127.0.0.1:0",
-        "--cluster.listen-address=",
-    ]
-    process = subprocess.Popen([program, *flags], stderr=subprocess.PIPE, text=True)
-    assert process.stderr is not None
-    try:
-        if any("TLS is " in line for line in process.stderr):
-            process.wait(LAST_WORDS_S)
-    except subprocess.TimeoutExpired:
-        return True
-    else:
-        return False
-    finally:
-        process.kill()
-        process.communicate()
+    flag = f"--web.config.file={write(folder, case)}"
+    with closing(NodeProcess(folder, flag, command=[program], cwd=None)) as node:
+        wait_until(lambda: "TLS is " in node.log or not node.is_running)
+        time.sleep(LAST_WORDS_S)
+        return node.is_running
 
 
 def main(program: str) -> None:

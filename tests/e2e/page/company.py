@@ -15,11 +15,11 @@ import yaml
 
 from tests.e2e.api import call
 from tests.e2e.balancer import start_nginx
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
 from tests.e2e.prometheus import Target, start_prometheus
 from tests.support.certificates import Authority, tls_file
 from tests.support.manual import ROOT, blocks
+from tests.support.ports import free_port
+from tests.support.waiting import eventually
 
 from .installation import PATIENT, SINK, Installation
 

@@ -7,8 +7,8 @@ from pathlib import Path
 from examples.cluster import demo, sink
 from tests.e2e.api import Api
 from tests.e2e.balancer import start_nginx
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
+from tests.support.ports import free_port
+from tests.support.waiting import eventually
 
 from .installation import Installation
 

@@ -7,10 +7,10 @@ from pathlib import Path
 from typing import Any
 
 from tests.e2e.cluster import Cluster
-from tests.e2e.polling import eventually
-from tests.e2e.programs import Programs
 from tests.e2e.settings import config_text
-from tests.e2e.sink import Sink
+from tests.support.programs import Programs
+from tests.support.sink import Sink
+from tests.support.waiting import eventually
 
 SINK = "http://sink/"
 """In a configuration, this stands for the address of the receiver."""

@@ -6,7 +6,7 @@ from typing import Any
 
 from playwright.sync_api import Locator
 
-from tests.e2e.polling import eventually
+from tests.support.waiting import eventually
 
 BOX = "(element) => element.getBoundingClientRect().toJSON()"
 

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
-from playwright.sync_api import Browser, Page
+from playwright.sync_api import Browser
 
 from tests.e2e.api import alert, matcher
 from tests.e2e.api import silence as silence_of
 
+from .accessibility import AXE, faults
 from .conftest import PHONE
 from .installation import Installation
 
-AXE = Path(__file__).parents[3] / "scripts/page/node_modules/axe-core/axe.min.js"
 CONFIG = "route: {receiver: people, group_by: [severity]}\nreceivers: [{name: people}]\n"
 SEVERITIES = ("critical", "error", "warning", "info", "odd")
 
@@ -49,13 +47,3 @@ def test_axe_finds_nothing_in_any_view(installation: Installation, browser: Brow
             found[address] = faults(page)
         context.close()
         assert {view: its_faults for view, its_faults in found.items() if its_faults} == {}, scheme
-
-
-def faults(page: Page) -> list[str]:
-    """The faults that axe finds, each with its place."""
-    if not page.evaluate("'axe' in window"):
-        page.evaluate(AXE.read_text())
-    return page.evaluate(
-        "axe.run({ resultTypes: ['violations'] })"
-        ".then(({ violations }) => violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`))"
-    )

@@ -10,13 +10,12 @@ from playwright.sync_api import Page, Route, expect
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.model.labels import make_labels
-from tests.e2e.api import alert, call, matcher, silence
-from tests.e2e.polling import eventually
+from tests.e2e.api import alert, call, ended, matcher, silence
+from tests.support.waiting import eventually
 
+from .accessibility import AXE, faults
 from .conftest import Visitor
 from .installation import SINK, Installation
-from .test_access import AXE, faults
-from .test_night import ended
 
 CONFIG = f"""
 route:

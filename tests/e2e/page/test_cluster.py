@@ -8,12 +8,12 @@ import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.e2e.api import alert, matcher, silence
-from tests.e2e.polling import eventually
-from tests.e2e.sink import Answer
+from tests.support.sink import Answer
+from tests.support.waiting import eventually
 
+from .accessibility import AXE, faults
 from .conftest import PHONE, Visitor
 from .installation import Installation
-from .test_access import AXE, faults
 
 FLAGS = ()
 """These nodes notice soon that one is lost."""

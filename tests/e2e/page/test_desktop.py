@@ -11,9 +11,9 @@ from playwright.sync_api import Page, expect
 
 from tests.e2e.api import matcher, silence
 
+from .accessibility import AXE, faults
 from .installation import Installation
 from .layout import BOX, measured
-from .test_access import AXE, faults
 
 CONFIG = """
 route:

@@ -8,9 +8,9 @@ import pytest
 
 from tests.e2e.api import alert
 from tests.e2e.node import Node
-from tests.e2e.polling import eventually
-from tests.e2e.programs import Programs
 from tests.support.firefox import firefox
+from tests.support.programs import Programs
+from tests.support.waiting import eventually
 
 OVERHANG = "document.documentElement.scrollWidth - document.documentElement.clientWidth"
 CONFIG = "route: {receiver: people, group_by: [case]}\nreceivers: [{name: people}]\n"

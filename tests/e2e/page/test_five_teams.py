@@ -10,11 +10,11 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from examples.cluster.demo import night
-from tests.e2e.polling import eventually
+from tests.support.waiting import eventually
 
+from .accessibility import AXE, faults
 from .conftest import PHONE
 from .five_teams import FiveTeams
-from .test_access import AXE, faults
 
 LAPTOP = {"width": 1366, "height": 768}
 ORDER = [

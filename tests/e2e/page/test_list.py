@@ -12,12 +12,12 @@ from playwright.sync_api import Page, expect
 
 from tests.e2e.api import alert, call, matcher, silence
 from tests.e2e.node import Node
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
-from tests.e2e.programs import Programs
-from tests.e2e.sink import Sink
+from tests.support.ports import free_port
+from tests.support.programs import Programs
+from tests.support.sink import Sink
+from tests.support.waiting import eventually
 
-from .test_access import AXE, faults
+from .accessibility import AXE, faults
 
 CONFIG = """
 route:

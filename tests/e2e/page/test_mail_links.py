@@ -7,8 +7,8 @@ import json
 from playwright.sync_api import Page, expect
 
 from tests.e2e.api import alert
-from tests.e2e.polling import eventually
 from tests.support.templates import Mail, data_of_case, renderer
+from tests.support.waiting import eventually
 
 from .installation import SINK, Installation
 

@@ -12,13 +12,13 @@ import pytest
 from playwright.sync_api import expect
 
 from amfast.tool.__main__ import main
-from tests.e2e.api import alert, call, matcher, silence
-from tests.e2e.polling import eventually
-from tests.e2e.sink import Answer
+from tests.e2e.api import alert, call, ended, matcher, silence
+from tests.support.sink import Answer
+from tests.support.waiting import eventually
 
+from .accessibility import AXE, faults
 from .conftest import Visitor
 from .installation import SINK, Installation
-from .test_access import AXE, faults
 
 CONFIG = f"""
 route:
@@ -52,10 +52,6 @@ def nodes(installation: Installation) -> Iterator[Installation]:
         )
     yield installation
     installation.sink.forget_plan()
-
-
-def ended(one: dict[str, Any]) -> dict[str, Any]:
-    return one | {"endsAt": datetime.now(UTC).isoformat()}
 
 
 def test_one_tap_acknowledges_for_all_three_nodes_and_another_takes_it_back(

@@ -16,37 +16,19 @@ from tests.e2e.api import alert, call, matcher
 from tests.e2e.api import silence as silence_of
 from tests.e2e.cluster import StartCluster
 from tests.e2e.node import Node
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
-from tests.e2e.programs import Programs, real_program
 from tests.e2e.settings import config_text
-from tests.e2e.sink import Answer, Sink
+from tests.support.ports import free_port
+from tests.support.programs import Programs, real_program
+from tests.support.sink import Answer, Sink
+from tests.support.waiting import eventually
 
 from .conftest import PHONE, Visitor
+from .single_nodes import CONFIG, PROXY, await_answer, silence, start
 
-CONFIG = "route: {receiver: people, group_by: [case]}\nreceivers: [{name: people}]\n"
 LOST_S = 10
 """Within this time the page must show that its content may be old."""
 UPDATED_MS = 30_000
 """A page whose stream is open polls far more seldom, so an update within this time came through an event."""
-
-
-def silence(page: Page, case: str, comment: str) -> None:
-    """Make a silence as somebody does who comes from a link."""
-    page.goto(f"{page.url.partition('#')[0]}#/silences/new?filter=case%3D%22{case}%22&comment={comment}")
-    page.get_by_label("Your name").fill("night watch")
-    page.get_by_role("button", name="Silence", exact=True).click()
-    page.wait_for_selector("#notices p")
-
-
-def start(programs: Programs, *flags: str) -> Node:
-    node = Node(programs, "node", "amfast", CONFIG, flags=["--cluster.listen-address=", *flags])
-    node.start()
-    return node
-
-
-def await_answer(url: str, status: int = 200) -> None:
-    eventually(lambda: call("GET", url)[0] == status, f"{url} answers {status}")
 
 
 def expect_to_miss_it(page: Page) -> None:
@@ -176,27 +158,6 @@ def test_a_notification_still_leads_to_its_group_when_that_is_over(
     expect(page.get_by_role("heading", name="Resolved at")).to_be_visible()
     expect(page.locator(".history")).to_contain_text("1 alert ended")
     expect(page.locator(".history")).to_contain_text("webhook[0] was notified: 1 firing")
-
-
-PROXY = """\
-daemon off;
-master_process off;  # or a worker would stay when its master is killed
-pid {folder}/pid;
-error_log stderr;
-events {{}}
-http {{
-  access_log off;
-  client_body_temp_path {folder}/body;
-  proxy_temp_path {folder}/proxied;
-  fastcgi_temp_path {folder}/fastcgi;
-  uwsgi_temp_path {folder}/uwsgi;
-  scgi_temp_path {folder}/scgi;
-  server {{
-    listen 127.0.0.1:{port};
-    location /on/call/ {{ proxy_pass {node}; }}
-  }}
-}}
-"""
 
 
 @pytest.mark.parametrize("passed_on", ["/on/call/", "/"])

@@ -15,11 +15,11 @@ from playwright.sync_api import Browser, Page, expect
 from tests.e2e.api import alert, matcher
 from tests.e2e.api import silence as silence_of
 from tests.e2e.node import Node
-from tests.e2e.ports import free_port
-from tests.e2e.programs import Programs, real_program
 from tests.support.browser import NAMED_HOST
+from tests.support.ports import free_port
+from tests.support.programs import Programs, real_program
 
-from .test_nodes import PROXY, await_answer, silence, start
+from .single_nodes import PROXY, await_answer, silence, start
 
 pytestmark = pytest.mark.parametrize("host", ["127.0.0.1", NAMED_HOST])
 

@@ -11,7 +11,7 @@ from playwright.sync_api import Page, expect
 
 from tests.e2e.api import matcher, silence
 from tests.e2e.node import Node
-from tests.e2e.polling import eventually
+from tests.support.waiting import eventually
 
 from .conftest import Visitor
 from .installation import Installation

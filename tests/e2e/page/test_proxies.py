@@ -13,9 +13,9 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.e2e.api import alert, call
-from tests.e2e.polling import eventually
-from tests.e2e.ports import free_port
-from tests.e2e.programs import real_program
+from tests.support.ports import free_port
+from tests.support.programs import real_program
+from tests.support.waiting import eventually
 
 from .conftest import Visitor
 from .installation import Installation

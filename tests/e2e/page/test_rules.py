@@ -13,8 +13,8 @@ from playwright.sync_api import Browser, Locator, Page, Route, expect
 
 from tests.e2e.api import alert, in_seconds, matcher, silence
 from tests.e2e.node import Node
-from tests.e2e.polling import eventually
-from tests.e2e.programs import Programs
+from tests.support.programs import Programs
+from tests.support.waiting import eventually
 
 from .conftest import PHONE, Visitor
 from .slow_answers import hold

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from amfast.config.load import loads
-from tests.support.reference import ReferenceAlertmanager
+from tests.support.reference import StableAlertmanager
 
 PLAIN = """
 route: {receiver: r}
@@ -66,8 +66,8 @@ NEW_LINES = (
 
 
 @pytest.fixture(scope="module")
-def reference(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ReferenceAlertmanager]:
-    running = ReferenceAlertmanager(tmp_path_factory.mktemp("reference"), PLAIN)
+def reference(tmp_path_factory: pytest.TempPathFactory) -> Iterator[StableAlertmanager]:
+    running = StableAlertmanager(tmp_path_factory.mktemp("reference"), PLAIN)
     yield running
     running.close()
 
@@ -86,14 +86,14 @@ def as_in_0_25(text: str) -> str:
 
 
 @pytest.mark.parametrize("config", [PLAIN, ROUTES, INHIBITION], ids=["plain", "routes", "inhibition"])
-def test_the_printed_form_and_the_hash_are_the_same(reference: ReferenceAlertmanager, config: str) -> None:
+def test_the_printed_form_and_the_hash_are_the_same(reference: StableAlertmanager, config: str) -> None:
     reference.reload(config)
     ours = loads(config, "am.yml")
     assert as_in_0_25(ours.original) == reference.original()
     assert ours.hash == reference.config_hash()
 
 
-def test_texts_are_quoted_folded_and_blocked_alike(reference: ReferenceAlertmanager) -> None:
+def test_texts_are_quoted_folded_and_blocked_alike(reference: StableAlertmanager) -> None:
     routes = "".join(f"  - {{match: {{a: {_quoted(name)}}}}}\n" for name in NAMES)
     config = f"route:\n  receiver: r\n  routes:\n{routes}receivers: [{{name: r}}]\n"
     reference.reload(config)

@@ -31,8 +31,8 @@ from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from tests.models.flush_alerts import encode_json
 from tests.support.alerts import alert, at
 from tests.support.http import at_once, notification
-from tests.support.reference import ReferenceAlertmanager
-from tests.support.sink import PostSink
+from tests.support.reference import StableAlertmanager
+from tests.support.sink import Sink
 from tests.support.templates import renderer
 from tests.support.virtual import START_NS
 
@@ -373,13 +373,13 @@ def test_a_payload_over_many_alerts_is_made_in_steps() -> None:
 
 
 @pytest.fixture
-def sink() -> Iterator[PostSink]:
-    running = PostSink()
+def sink() -> Iterator[Sink]:
+    running = Sink()
     yield running
     running.close()
 
 
-def test_the_body_is_what_a_running_alertmanager_posts(tmp_path: Path, sink: PostSink) -> None:
+def test_the_body_is_what_a_running_alertmanager_posts(tmp_path: Path, sink: Sink) -> None:
     # Control characters that have a short escape in one Go release and none in another are left out.
     labels = {"alertname": "X", "job": "a<b>&c", "odd": 'q"\\\n\tü☃😀\u2028\x7f', "host": "h1"}
     # Alerts that began longer ago than the group wait are notified at once, perhaps without those that come next.
@@ -399,12 +399,12 @@ def test_the_body_is_what_a_running_alertmanager_posts(tmp_path: Path, sink: Pos
     config = (
         "route: {receiver: 'a.b (c)', group_by: [alertname], group_wait: 3s}\n"
         "receivers: [{name: 'a.b (c)', webhook_configs: "
-        f"[{{url: '{sink.url}'}}, {{url: '{sink.url}2', max_alerts: 1}}]}}]"
+        f"[{{url: '{sink.url('/hook')}'}}, {{url: '{sink.url('/hook')}2', max_alerts: 1}}]}}]"
     )
-    reference = ReferenceAlertmanager(tmp_path, config)
+    reference = StableAlertmanager(tmp_path, config)
     try:
         reference.post_alerts(sent)
-        posted = dict(sink.wait_for(2))
+        posted = dict(sink.posts(2))
     finally:
         reference.close()
     alerts = tuple(

@@ -8,15 +8,19 @@ import shutil
 import signal
 import subprocess
 import sys
+import threading
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import pytest
+
+from tests.support.partners import go_program
+from tests.support.waiting import PATIENCE_S, wait_until
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-_STOP_S = 15
+AMFAST = (sys.executable, "-m", "amfast")
 _LOG_TAIL_BYTES = 6000
 
 
@@ -47,11 +51,8 @@ def alertmanager_command(kind: str) -> list[str]:
         return released_command("amfast")
     if kind == "amfast":
         packed = os.environ.get("AMFAST_E2E")
-        return [packed] if packed else [sys.executable, "-m", "amfast"]
-    return [
-        os.environ.get("AMFAST_ALERTMANAGER")
-        or real_program("prometheus-alertmanager", "prometheus-alertmanager")
-    ]
+        return [packed] if packed else list(AMFAST)
+    return [go_program()]
 
 
 def environment(home: Path) -> dict[str, str]:
@@ -64,23 +65,19 @@ def environment(home: Path) -> dict[str, str]:
 
 
 class Program:
-    """One running process with its output in a file."""
+    """One running process with its output in a file. `options` are those of `Popen`."""
 
-    def __init__(self, name: str, command: Sequence[str], folder: Path) -> None:
+    def __init__(self, name: str, command: Sequence[str], folder: Path, **options: Any) -> None:
         folder.mkdir(parents=True, exist_ok=True)
         self.name = name
         self.log_file = folder / "log"
-        # The kernel ends it when the test process dies without its cleanup.
-        guard = ["setpriv", "--pdeathsig", "KILL", "--"] if shutil.which("setpriv") else []
+        # The kernel ends it when the test process dies without its cleanup, but would also at the end of a thread.
+        setpriv = threading.current_thread() is threading.main_thread() and shutil.which("setpriv")
+        guard = [setpriv, "--pdeathsig", "KILL", "--"] if setpriv else []
         with self.log_file.open("ab") as log:
-            self._process = subprocess.Popen(
-                [*guard, *command],
-                cwd=folder,
-                env=environment(folder),
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=subprocess.STDOUT,
-            )
+            self._log_start = log.tell()
+            usual = {"cwd": folder, "env": environment(folder), "stdout": log, "stderr": log}
+            self._process = subprocess.Popen([*guard, *command], stdin=subprocess.DEVNULL, **usual | options)
 
     @property
     def pid(self) -> int:
@@ -94,6 +91,29 @@ class Program:
     def log_tail(self) -> str:
         return self.log_file.read_bytes()[-_LOG_TAIL_BYTES:].decode(errors="replace")
 
+    @property
+    def log(self) -> str:
+        """What this process has written, without what earlier ones in its folder have."""
+        return self.log_file.read_bytes()[self._log_start :].decode(errors="replace")
+
+    def wait_logged(self, text: str, times: int = 1) -> str:
+        """Wait until so many lines of the log have a text, and return the last of these."""
+
+        def lines() -> list[str]:
+            return [line for line in self.log.split("\n")[:-1] if text in line][times - 1 :]
+
+        wait_until(lambda: lines() or not self.is_running, f"{self.name} does not log {text!r}")
+        assert lines(), f"{self.name} ended without {text!r}:\n{self.log_tail}"
+        return lines()[0]
+
+    def read_line(self) -> bytes:
+        """The next line of a program that was started with `stdout=PIPE`."""
+        return self._process.stdout.readline()
+
+    def wait(self) -> int:
+        """Its exit code, once it has ended."""
+        return self._process.wait(PATIENCE_S)
+
     def signal(self, number: signal.Signals) -> None:
         self._process.send_signal(number)
 
@@ -101,14 +121,26 @@ class Program:
         """SIGTERM, and its exit code; AssertionError when it does not end in time."""
         self.signal(signal.SIGTERM)
         try:
-            return self._process.wait(_STOP_S)
+            return self.wait()
         except subprocess.TimeoutExpired:
-            raise AssertionError(f"{self.name} did not end within {_STOP_S} s of SIGTERM") from None
+            raise AssertionError(f"{self.name} did not end within {PATIENCE_S} s of SIGTERM") from None
 
     def kill(self) -> None:
         """Send SIGKILL, even if the process has already ended."""
         self._process.kill()
-        self._process.wait(_STOP_S)
+        self.wait()
+        if self._process.stdout:
+            self._process.stdout.close()
+
+    def close(self) -> None:
+        """Stop it, by force if need be."""
+        try:
+            self.terminate()
+        finally:
+            self.kill()
+
+
+P = TypeVar("P", bound=Program)
 
 
 class Programs:
@@ -119,7 +151,9 @@ class Programs:
         self._all: list[Program] = []
 
     def start(self, name: str, command: Sequence[str], folder: Path | None = None) -> Program:
-        program = Program(name, command, folder or self.folder / name)
+        return self.keep(Program(name, command, folder or self.folder / name))
+
+    def keep(self, program: P) -> P:
         self._all.append(program)
         return program
 

@@ -1,0 +1,47 @@
+"""Servers for ``amfast-load``, and what they have counted."""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from urllib.request import ProxyHandler, build_opener
+
+from tests.support.node_process import NodeProcess
+from tests.support.partners import go_program
+from tests.support.programs import AMFAST
+
+ROOT = Path(__file__).parents[2]
+CONFIG = "route: {receiver: nobody, group_by: [alertname]}\nreceivers: [{name: nobody}]\n"
+LOAD = (sys.executable, "-m", "amfast.load")
+OPENER = build_opener(ProxyHandler({}))
+
+
+def program(kind: str) -> list[str]:
+    return list(AMFAST) if kind == "amfast" else [go_program(is_stable=True)]
+
+
+@contextmanager
+def server(kind: str, folder: Path, config: str = CONFIG) -> Iterator[int]:
+    """A server on its own; gives its port."""
+    with NodeProcess(folder, config=config, command=program(kind)) as node:
+        yield node.port
+
+
+def page(port: int, path: str) -> str:
+    with OPENER.open(f"http://127.0.0.1:{port}{path}", timeout=10) as answer:
+        return answer.read().decode()
+
+
+def counted(port: int, **labels: str) -> float:
+    """What the server counts as received, over all series with these labels."""
+    lines = re.findall(
+        r"^alertmanager_alerts_received_total\{(.*)\} (\S+)$", page(port, "/metrics"), re.MULTILINE
+    )
+    return sum(
+        float(value)
+        for text, value in lines
+        if all(f'{name}="{is_}"' in text for name, is_ in labels.items())
+    )
