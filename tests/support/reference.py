@@ -38,9 +38,13 @@ class ReferenceAlertmanager(NodeProcess):
         self.wait_ready()
 
     @property
+    def version(self) -> tuple[int, ...]:
+        return versions_of(self.command()[0])[0]
+
+    @property
     def is_old(self) -> bool:
         """Whether the program is Debian 12's."""
-        return versions_of(self.command()[0])[0] == (0, 25)
+        return self.version == (0, 25)
 
     @property
     def go_version(self) -> tuple[int, ...]:
