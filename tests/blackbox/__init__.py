@@ -18,6 +18,7 @@ resolve at 200 s without having arrived, ``true`` forbids to announce it as firi
 it is over.
 
 ``health_truth.py`` asks the nodes while a plan runs, and holds what they say to the record.
+``kept_plans.py`` reads and writes the plans that once showed a fault.
 
 Alertmanager cannot run on virtual time, so ``test_go_member.py`` makes a record with real processes.
 

@@ -9,20 +9,27 @@ from random import Random
 from typing import Final
 
 from tests.blackbox import on_call, scenarios, situations
-from tests.blackbox.plan import Acknowledgement, Downtime
+from tests.blackbox.plan import Acknowledgement, Downtime, Plan
 from tests.blackbox.play import play
 from tests.blackbox.record import Record, Request
 from tests.blackbox.rules import Violation
 
-SCENARIOS: Final = {draw.__name__: draw for draw in (*scenarios.ALL, *situations.ALL, *on_call.ALL)}
+SCENARIOS: Final = {
+    scenario.__name__: scenario for scenario in (*scenarios.ALL, *situations.ALL, *on_call.ALL)
+}
 _LINES_MAX: Final = 24
 
 Line = tuple[float, str]
 
 
+def draw(scenario: str, seed: int) -> Plan:
+    """Draw the plan of a scenario from a seed."""
+    return SCENARIOS[scenario](Random(f"{scenario}/{seed}"))
+
+
 def run(scenario: str, seed: int) -> Record:
     """Draw the plan of a scenario from a seed, and play it."""
-    return play(SCENARIOS[scenario](Random(f"{scenario}/{seed}")), seed)
+    return play(draw(scenario, seed), seed)
 
 
 def report(scenario: str, seed: int, record: Record, violations: Sequence[Violation]) -> str:

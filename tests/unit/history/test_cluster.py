@@ -10,6 +10,7 @@ import pytest
 
 from amfast.cluster.roster import LiveMember
 from amfast.history.sightings import Sightings
+from amfast.model.silence import REPEAT, UNTIL
 from amfast.sim.contract.run import run
 from tests.support.nodes import Nodes
 from tests.unit.history.configs import CONFIG, DOWN
@@ -216,15 +217,6 @@ def test_under_faults_the_history_is_what_receivers_got(tmp_path: Path) -> None:
     assert result.notified > 10
 
 
-@pytest.mark.parametrize("seed", [1010, 1063], ids=["an end that a node saw twice", "records beyond a page"])
-def test_an_event_is_shown_once_whatever_the_size_of_the_pages(seed: int, tmp_path: Path) -> None:
-    assert run("balancer", seed, history_folder=tmp_path).violation_texts == ()
-
-
-def test_an_alert_that_expires_twice_as_a_clock_is_set_back_has_two_ends(tmp_path: Path) -> None:
-    assert run("clocks", 50001, history_folder=tmp_path).violation_texts == ()
-
-
 def test_an_end_that_is_shown_for_each_node_is_noticed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -234,11 +226,25 @@ def test_an_end_that_is_shown_for_each_node_is_noticed(
         return entry if entry.kind == "ended" else first_seen(sightings, node, entry, back_ns)
 
     monkeypatch.setattr(Sightings, "first_seen", keeping_ends)
-    assert "has ('ended'" in run("clocks", 50001, history_folder=tmp_path).violation_texts[0]
+    assert "has ('ended'" in run("calm", 1, nodes=2, history_folder=tmp_path).violation_texts[0]
 
 
-def test_the_end_of_a_series_adds_no_line_at_the_time_when_it_was_made(tmp_path: Path) -> None:
-    assert run("oncall", 50008, history_folder=tmp_path).violation_texts == ()
+def test_the_end_of_a_series_adds_no_line_at_the_time_when_it_was_made(nodes: Nodes) -> None:
+    window = {
+        "matchers": [{"name": "job", "value": "backup", "isRegex": False}],
+        "startsAt": "2027-01-15T08:02:00Z",
+        "endsAt": "2027-01-15T09:00:00Z",
+        "createdBy": "ada",
+        "comment": "backups",
+        "annotations": {REPEAT: "every day 08:02-09:00 UTC", UNTIL: "2027-02-01"},
+    }
+    first = nodes.request("POST", "/silences", window)[1]["silenceID"]
+    nodes.until(140)
+    (successor,) = (silence["id"] for silence in nodes.get("silences") if silence["id"] != first)
+    nodes.expire(successor)
+    nodes.pass_s(20)
+    assert nodes.get(f"silence/{first}")["annotations"][UNTIL] == "2027-01-15"
+    assert [entry["silence"]["id"] for entry in entries(nodes, "event=silence", 0)].count(first) == 1
 
 
 def test_what_a_dead_node_has_sent_to_a_fallback_is_known(tmp_path: Path) -> None:

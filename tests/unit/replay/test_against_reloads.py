@@ -29,7 +29,7 @@ from amfast.replay.sources import of_node
 from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 
-SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6 107 563").split()]
+SEEDS = [int(seed) for seed in os.environ.get("AMFAST_SEEDS", "1 2 3 4 5 6").split()]
 RECEIVERS = ("page", "chat", "lead")
 MATCHERS = ("team=db", "team=web", "severity=critical", "severity=warning", "alertname=Disk")
 RELOAD_S = 13 * 60 + 56

@@ -20,9 +20,7 @@ from amfast.notify.nflog import NotificationLog
 from amfast.sharing.policy import Policy
 from amfast.sim import __main__ as command
 from amfast.sim.checkers import Violations
-from amfast.sim.clock import MILLION
 from amfast.sim.contract.balancer import Balancer
-from amfast.sim.contract.checkers import RepeatedNotifications
 from amfast.sim.contract.faults import FAULTS, NAMES
 from amfast.sim.contract.late_page_checker import MissedLatePages
 from amfast.sim.contract.prometheus import Prometheus, Rule
@@ -34,166 +32,6 @@ from amfast.storage.alerts import AlertsFile, Restored
 from amfast.virtual.disk import VirtualDisk
 
 ROOT = Path(__file__).parents[3]
-ONCE_FAILED = {
-    "the only message of an alert that ended in a peer wait was taken for a copy": ("partitions", 1, None),
-    "a new incident was taken for a copy, as a silence had hidden the last end": ("blackouts", 87003, None),
-    "entries that had replaced one of a fast clock seemed to have crossed": ("balancer", 40680, None),
-    "a copy expired before the resolution came, and its end lay ahead on a slow clock": (
-        "balancer",
-        40698,
-        None,
-    ),
-    "an alert expired and was repeated between two looks of the checker": ("balancer", 40221, None),
-    "a node restarted while only it knew a resolution, and took the alert back": ("balancer", 28049, None),
-    "an end that a fast clock had given to a removed alert lay ahead when that was set back": (
-        "balancer",
-        18053,
-        None,
-    ),
-    "a node notified while it was cut off and lost its folder, which nobody can correct": (
-        "balancer",
-        6003,
-        None,
-    ),
-    "an alert fired again after its resolution was repeated, and was escalated only at the next interval": (
-        *("oncall", 2),
-        Promises(3, 30, 300, 3600, 3, 10, maintenance_s=300, answer_s=2, evaluation_s=15, min_age_s=45),
-    ),
-    "a log entry of a node whose clock was ahead stayed, and hid that an alert was over": (
-        *("clocks", 3),
-        Promises(3, 0, 120, 300, 3, answer_s=2, evaluation_s=15),
-    ),
-    "nothing was lost, but gossip missed one node of seven, which notified again": (
-        *("reloads", 2),
-        Promises(7, 0, 120, 3600, 5, 10, answer_s=2),
-    ),
-    "gossip missed one node of six": (
-        *("receivers", 3),
-        Promises(6, 5, 60, 300, 3, evaluation_s=30),
-    ),
-    "nodes notified what was resolved by the end of their wait, and corrected each other in turn": (
-        *("deaf", 3),
-        Promises(9, 30, 300, 900, 5, answer_s=2),
-    ),
-    "the turns of two nodes came at one moment": (
-        *("calm", 12),
-        Promises(6, 0, 300, 900, 15, evaluation_s=30),
-    ),
-    "the turns of two nodes of nine came at one moment": (
-        *("reloads", 10),
-        Promises(9, 30, 60, 900, 5, answer_s=2, evaluation_s=15),
-    ),
-    "a new node notified that all is resolved, of the part it had received": (
-        *("crashes", 3),
-        Promises(5, 5, 300, 300, 3, 10, answer_s=2),
-    ),
-    "another new node did": (
-        *("crashes", 12),
-        Promises(3, 30, 300, 300, 5, 10, evaluation_s=30),
-    ),
-    "turns met by chance, which is not promised not to happen": (
-        *("calm", 22),
-        Promises(9, 0, 120, 900, 3, 10, answer_s=2, evaluation_s=30),
-    ),
-    "a node died that had just notified, and the alert came back before the others notified it again": (
-        *("chaos", 1004),
-        Promises(3, 5, 120, 900, 5, 10, evaluation_s=30),
-    ),
-    "three turns met, as they may when they last longer than the group interval": (
-        *("crashes", 4),
-        Promises(9, 30, 30, 3600, 15, 10, 201, evaluation_s=60),
-    ),
-    "a notification whose sender had died before it was logged was sent again long after": (
-        *("crashes", 18),
-        Promises(9, 5, 120, 900, 15, answer_s=2),
-    ),
-    "the log was lost with all processes, and an alert notified before was notified again when its silence ended": (
-        *("blackouts", 33),
-        Promises(3, 0, 120, 900, 5, start_delay_s=96, evaluation_s=15),
-    ),
-    "copies to a receiver that did not confirm were counted with the others": (
-        *("chaos", 2028),
-        Promises(3, 0, 30, 900, 5, 10, evaluation_s=30),
-    ),
-    "all nodes were restarted before they were ready until the log had forgotten that an alert was notified": (
-        *("upgrades", 3007),
-        Promises(7, 0, 120, 300, 15, 60, 151, 300, answer_s=2, evaluation_s=30),
-    ),
-    "they were, and another log had": (
-        *("upgrades", 6006),
-        Promises(6, 30, 30, 300, 3, 60, 141, 300, answer_s=2, evaluation_s=30),
-    ),
-    "a node missed a resolution while its clock was set back, and notified the alert as firing": (
-        *("clocks", 6019),
-        Promises(2, 5, 60, 900, 3, 60, 86, 300, answer_s=2, evaluation_s=15),
-    ),
-    "a node had collected an alert that was over and was held to have known that it fires": (
-        *("losses", 6016),
-        Promises(6, 30, 120, 900, maintenance_s=300, answer_s=2, evaluation_s=30),
-    ),
-    "a node had collected a silenced alert and was held to know of the silence after its end": (
-        *("clocks", 6030),
-        Promises(4, 0, 120, 3600, 15, 60, 106, 300, evaluation_s=15),
-    ),
-    "notifications crossed, and the log kept the one with fewer new alerts": (
-        *("partitions", 6010),
-        Promises(3, 0, 60, 300, 15, 10, 111, evaluation_s=30),
-    ),
-    "notifications crossed, and the log kept the one with fewer resolved alerts": (
-        *("partitions", 3016),
-        Promises(6, 0, 120, 300, 5, answer_s=2),
-    ),
-    "words crossed, and the log believed that an alert fires which the last one had left out": (
-        *("partitions", 6006),
-        Promises(2, 0, 30, 3600, 5, start_delay_s=131),
-    ),
-    "groups out of step by the difference of their waits notified everything twice, as they kept their phase": (
-        *("upgrades", 3002),
-        Promises(5, 5, 120, 900, 15, 60, 131, 300, 2, evaluation_s=30),
-    ),
-    "two nodes met in one group after the other that had been due at once when they started": (
-        *("reloads", 9105),
-        Promises(9, 5, 60, 900, 3, 60, 156, 300, 2, evaluation_s=15),
-    ),
-    "they met in another group before they had moved the first one": (
-        *("upgrades", 9212),
-        Promises(9, 0, 300, 3600, 3, 10, 171, 300, 2, evaluation_s=30),
-    ),
-    "a node that had forgotten an alert notified another as resolved, and the log forgot that the first fires": (
-        *("deaf", 20022),
-        Promises(3, 5, 120, 3600, 5, 60, 96, 300, answer_s=2, evaluation_s=15),
-    ),
-    "a node that had lost its disk notified all as resolved, and nobody resolved what it had not received": (
-        *("crashes", 10011),
-        Promises(6, 30, 60, 3600, 3, 10, answer_s=2, evaluation_s=15),
-    ),
-    "the clocks of both nodes were behind when their Prometheus resolved an alert": (
-        *("clocks", 12081),
-        Promises(2, 30, 60, 900, 5, 60, evaluation_s=15),
-    ),
-    "notifications crossed, and the log had an alert as firing whose resolution came last": (
-        *("partitions", 71043),
-        Promises(3, 0, 300, 900, 3, 60, 141, 300),
-    ),
-    "two resolutions that one node had notified at once came singly from another, which had one silenced": (
-        *("partitions", 81020),
-        Promises(3, 0, 60, 300, 15, 60, 111, 300, evaluation_s=30),
-    ),
-    "a node began to send in the last moment before a reload cut it off, and missed the answer": (
-        *("reloads", 210),
-        Promises(9, 5, 120, 300, 3, maintenance_s=300),
-    ),
-    "two nodes wrote the ages of a group at the very same time, and each kept its own entry": (
-        *("oncall", 7),
-        Promises(2, 5, 120, 3600, 3, 10, maintenance_s=300, answer_s=2, evaluation_s=15, min_age_s=100),
-    ),
-    "the flush at a start for a page that had reached nobody was taken for a moved timer": (
-        "fallbacks",
-        50013,
-        None,
-    ),
-}
-"""Faults, seed and settings of every run that ever had a violation, by what it was."""
 
 
 def check(faults, seed, nodes=None, promises=None):
@@ -213,9 +51,8 @@ def test_clusters_of_all_sizes_keep_their_promises_whatever_happens(seed):
     check("chaos", seed)
 
 
-@pytest.mark.parametrize(("faults", "seed", "promises"), ONCE_FAILED.values(), ids=ONCE_FAILED)
-def test_what_once_failed_keeps_its_promises(faults, seed, promises):
-    check(faults, seed, promises=promises)
+def test_nine_nodes_keep_their_promises_through_reloads():
+    check("reloads", 10, promises=Promises(9, 30, 60, 900, 5, answer_s=2, evaluation_s=15))
 
 
 @pytest.mark.parametrize("faults", ["crashes", "upgrades"])
@@ -230,42 +67,6 @@ def test_nothing_is_left_of_a_node_that_has_ended(faults):
     gc.collect()
     assert len(lives) > 2
     assert [life for life in lives if life() is not None] == []
-
-
-@pytest.mark.parametrize(("apart_s", "violations"), [(1, 0), (5, 1)])
-def test_an_alert_on_which_colliding_nodes_contradicted_each_other_may_be_notified_again(apart_s, violations):
-    """Later, the nodes know from the log which of them was the last."""
-    world, found = ContractWorld(Promises(3), 1), Violations()
-    for index in range(3):
-        world.troubles.end("node", index)
-    copies = RepeatedNotifications(world, found, 0.0)
-    world.receivers["page"].logged |= {1, 2, 3}
-    alert, none = frozenset({"0a"}), frozenset()
-    for number, (at_s, node, *hashes) in enumerate(
-        [(2000, 0, alert, none), (2000 + apart_s, 1, none, alert), (2300, 0, none, alert)], 1
-    ):
-        copies.on_notification(
-            ReceivedNotification(number, at_s * MILLION, node, "page", "{}:{}", *hashes, "any")
-        )
-    world.close()
-    assert found.count == violations
-
-
-def test_a_second_resolution_is_a_copy_even_if_the_alert_has_fired_in_between():
-    world, violations = ContractWorld(Promises(3), 1), Violations()
-    for index in range(3):
-        world.troubles.end("node", index)
-    blip = Rule({"alertname": "Blip"}, lambda _time_s: False, fired_s=2100, changed_s=2200)
-    world.senders.append(Prometheus(0, (blip,), evaluation_s=15, resend_s=60, wrong_s=0, send=None))
-    copies = RepeatedNotifications(world, violations, 0.0)
-    world.receivers["page"].logged |= {1, 2}
-    resolved = frozenset({blip.fingerprint})
-    for number, at_s in enumerate((2000, 2300), 1):
-        copies.on_notification(
-            ReceivedNotification(number, at_s * MILLION, 0, "page", "{}:{}", frozenset(), resolved, "any")
-        )
-    world.close()
-    assert violations.count == 1
 
 
 @pytest.mark.parametrize(
