@@ -23,6 +23,7 @@ from amfast.model.metric import Family, Summary, single
 from amfast.model.timestamp import NS
 from amfast.runtime.arrivals import OWN_WORK_S, Arrivals
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, batches, exhaust
 
 ALERTS_PER_FRAME = 500
@@ -112,6 +113,8 @@ class AlertStore:
         """The store calls this with alerts whose groups are not known yet."""
         self.on_news: Callable[[StoredAlert], None] = _ignore
         """The store calls this with every alert that could inhibit others, when it begins to fire or is resolved."""
+        self.changed = Signal()
+        """This is sent when reports or copies have come, and when the clock was set."""
         self._on_posted: OnPosted | None = None
         self._on_freed: Callable[[Sequence[int]], None] = _ignore
         self._behind: deque[Iterator[None]] = deque()
@@ -190,6 +193,7 @@ class AlertStore:
             # The first step is made at once, unless earlier requests wait. Most requests need no second one.
             if self._behind or next(steps, _IS_OVER) is not _IS_OVER:
                 self._put_off(steps)
+        self.changed.send()
         self._stored += posted.stored
         self._storing_ns += self._stopwatch_ns() - started_ns
         return posted
@@ -204,6 +208,7 @@ class AlertStore:
         posted = self._copy_parser.post(memoryview(body), now_ns, self._local_offset_s(now_ns), 0)
         if posted.needs_follow_up:
             self._put_off(self._follow_up(posted))
+        self.changed.send()
         return len(posted.complaints or ())
 
     @property
@@ -344,6 +349,7 @@ class AlertStore:
         while start:
             start = self.table.clock_set(step_ns, max(start, 0), STEP_ITEMS)
             await self._clock.pause()
+        self.changed.send()
 
     def _give_back(self) -> None:
         """Give the memory of removed alerts back to the system, if there are enough."""

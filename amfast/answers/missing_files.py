@@ -22,6 +22,7 @@ from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.model.metric import Family, single
 from amfast.notify.failing import named_integrations
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import UNTIL_WOKEN, Rounds, Signal
 from amfast.runtime.slices import RunInThread
 
 _WATCH_INTERVAL_S: Final = 15.0
@@ -55,11 +56,12 @@ class MissingFiles:
         self._search_began_us = 0
         self._missing: Sequence[str] = ()
 
-    async def watch(self) -> None:
+    async def watch(self, reloaded: Signal) -> None:
         """Keep the log and the metric true while nobody asks for the health."""
+        rounds = Rounds(self._clock, _WATCH_INTERVAL_S, reloaded)
         while True:
             await self.look()
-            await self._clock.sleep(_WATCH_INTERVAL_S)
+            await rounds.wait(0.0 if self._needs else UNTIL_WOKEN)
 
     async def look(self) -> Sequence[str]:
         """Return a sentence for each missing file, and log those that are new."""

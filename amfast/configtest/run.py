@@ -22,7 +22,6 @@ from amfast.configtest.verdict import (
     loose_entries,
     problems,
 )
-from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.errors import AmfastError
@@ -270,7 +269,6 @@ class _Play:
             templates=messages.templates,
             skips=skips,
             records_listed=True,
-            watch_interval_s=WATCH_INTERVAL_S,
             has_disk=bool(test.restarts_ns),
         )
 

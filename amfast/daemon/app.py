@@ -196,6 +196,8 @@ class App:
         """Connect the parts that have to call ones that were built after them."""
         self._store.report_freed(self._forget_alerts)
         self._silences.check = self._check_silence
+        if self._history is not None:
+            self._store.changed.listen(self._history.rounds.wake)
         if self.sharing is not None:
             self.sharing.watch_clock = self._maintenance.watch_clock
         read_all = partial(self._silences.large.read_all, self._environment.run)
@@ -252,11 +254,11 @@ class App:
         await self._answers.note_restored()
         await self._follow_failures(self._coordinator)
         self.health.serve()
-        self._tasks.keep(self.health.missing_files.watch)
+        self._tasks.keep(partial(self.health.missing_files.watch, self._coordinator.applied))
         self._queue.add(self._answers.begin(self._coordinator))
         if self._installation is not None:
             self._installation.begin(self._tasks, self._coordinator, self._folder, joined_us)
-        await self.on_call.begin(self._tasks, self._cluster)
+        await self.on_call.begin(self._tasks, self._cluster, self._store.changed)
         await self._serve()
         self._is_up = True
         self._maintenance.begin(self._tasks, options, self._coordinator, self._web.settings)

@@ -57,6 +57,7 @@ from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
 from amfast.receivers.template_warnings import typos
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import UNTIL_WOKEN, Rounds, Signal
 from amfast.runtime.slices import RunInThread, batches, in_steps
 from amfast.runtime.tasks import Tasks
 from amfast.runtime.work_queue import WorkQueue
@@ -142,7 +143,8 @@ class Coordinator:
         """See :meth:`amfast.daemon.config_warnings.SafetyNets.holes`."""
         self.templates_digest = ""
         """See :attr:`amfast.template.rendering.Renderer.digest`."""
-        self.on_applied: Callable[[], None] = lambda: None
+        self.applied = Signal()
+        """This is sent when a configuration has come into force."""
 
     @property
     def loaded_ns(self) -> int:
@@ -243,13 +245,19 @@ class Coordinator:
         for name in self.failing():
             renew_outage(self.nflog, key_of_integration(name), self._parts.clock.now_ns())
 
-    async def log_hanging(self) -> None:
+    def watch_hanging(self, tasks: Tasks, interval_s: float) -> None:
         """Put the failures of attempts that hang into the notification log, so that they outlast a kill."""
+        tasks.watch(
+            Rounds(self._parts.clock, interval_s, self._parts.context.outbox.began), self._log_hanging
+        )
+
+    async def _log_hanging(self) -> float:
         for batch in batches(list(self._parts.context.outbox.sending.values())):
             for sending in [sending for by_group in batch for sending in by_group.values()]:
                 if isinstance(sending, Outgoing):
                     sending.note_if_hanging(is_down=False)
             await self._parts.clock.pause()
+        return 0.0 if self._parts.context.outbox.sending else UNTIL_WOKEN
 
     async def reload(self, user: str = "") -> None:
         """Read the configuration again and put it in force. Raises AmfastError; then the old one stays.
@@ -351,7 +359,7 @@ class Coordinator:
         self._warn(new, findings)
         self._succeeded = True
         self._succeeded_at_s = self._parts.clock.now_ns() / NS
-        self.on_applied()
+        self.applied.send()
 
     def _index_matchers(self, config: Config) -> tuple[Route, RouteCache, Inhibitor]:
         """Build the routes and the indexes of matchers.

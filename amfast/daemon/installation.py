@@ -24,6 +24,7 @@ from amfast.daemon.member_rights import MemberRights
 from amfast.daemon.parts import logger
 from amfast.model.errors import ConfigError
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Rounds
 from amfast.runtime.tasks import Tasks
 from amfast.sharing.policy import Policy
 from amfast.sharing.sharing import Sharing
@@ -35,6 +36,8 @@ FILE: Final = "configurations"
 """This file has the hashes of the configurations that the node has lately had in its cluster."""
 _HASH: Final = rb"[0-9a-f]{12}"
 _US: Final = 1_000_000
+_SAVE_AGAIN_S: Final = 60.0
+"""A write of the file that has failed is repeated after this time."""
 
 
 class Installation:
@@ -94,9 +97,12 @@ class Installation:
         """Begin to share, and to follow the configuration in force."""
         is_changed = asyncio.Event()
 
-        async def update() -> None:
+        async def update() -> float:
             self._update(coordinator.config)
             is_changed.set()
+            # Earlier configurations age, and the web server's file may begin to ask for passwords at any time.
+            is_steady = len(self._policy.configurations) == 1 and not self._options.web_config_file
+            return _SAVE_AGAIN_S if is_steady and folder.is_ours() else 0.0
 
         async def save() -> None:
             while True:
@@ -111,7 +117,9 @@ class Installation:
                 self._options.cluster_settle_timeout_s - (self._clock.monotonic_us() - joined_us) / _US
             )
             self.sharing.begin(settle_left_s)
-        tasks.every(WATCH_INTERVAL_S, update)
+        rounds = Rounds(self._clock, WATCH_INTERVAL_S, coordinator.applied)
+        self._peer.roster.watch(lambda _: rounds.wake())
+        tasks.watch(rounds, update)
         # The file is written when the first member is met: without it, a restart can look like another installation.
         self._peer.roster.watch(lambda _: is_changed.set())
         tasks.keep(save)  # It is a task of its own, because the disk may hang.

@@ -49,7 +49,7 @@ class IntegrationChanges:
         self._clock = clock
         self._lines: Sequence[str] = ()
         self._is_changed = asyncio.Event()
-        coordinator.on_applied = self._is_changed.set
+        coordinator.applied.listen(self._is_changed.set)
         if members is not None:
             members.serve(_QUESTION, self._answer)
 

@@ -57,9 +57,8 @@ class Maintenance:
         tasks.every(IDLE_INTERVAL_S, self._store.collect_idle)
         tasks.keep(partial(self._reload_when_asked, coordinator))
         tasks.every(options.data_maintenance_interval_s, coordinator.renew_outages)
-        tasks.every(WATCH_INTERVAL_S, coordinator.log_hanging)
-        tasks.every(WATCH_INTERVAL_S, self.watch_clock)
-        tasks.every(WATCH_INTERVAL_S, self._collect_young)
+        coordinator.watch_hanging(tasks, WATCH_INTERVAL_S)
+        tasks.every(WATCH_INTERVAL_S, self._poll)
         if options.config_auto_reload:
             tasks.every(WATCH_INTERVAL_S, self._watch_config)
         if settings is not None:
@@ -69,7 +68,9 @@ class Maintenance:
         await self._store.collect_garbage()
         await in_steps(self._mutes.inhibitor.collect_garbage(), self._clock.pause)
 
-    async def _collect_young(self) -> None:
+    async def _poll(self) -> None:
+        """Look at the two things whose changes nobody announces."""
+        await self.watch_clock()
         garbage.collect_young()
 
     async def _reload_when_asked(self, coordinator: Coordinator) -> None:

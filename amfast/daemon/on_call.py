@@ -21,6 +21,7 @@ from amfast.model.labels import Labels, label_key
 from amfast.model.own_alerts import HEARTBEAT_MISSING, USUAL_HEARTBEATS
 from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.model.silence import SilenceRefused
+from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
@@ -36,6 +37,7 @@ from amfast.oncall.series import Planned, Series
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Rounds, Signal
 from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.slices import batches, in_steps
 from amfast.runtime.tasks import Tasks
@@ -71,12 +73,15 @@ class OnCall:
         self._series = Series(silences, clock, logger("silences"))
         self.series_edits = SeriesEdits(silences, self._series, clock)
 
-    async def begin(self, tasks: Tasks, cluster: SettlingCluster | None) -> None:
+    async def begin(self, tasks: Tasks, cluster: SettlingCluster | None, alerts_changed: Signal) -> None:
         """Begin the periodic work, after the saved alerts are read and before others are taken."""
         if self._peers is not None and cluster is not None:
             self._peers.begin(tasks, cluster, self._on_older_incidents)
         await self._incident_ends.look()  # The first report may already begin another incident.
-        tasks.every(CHECK_INTERVAL_S, self.check)
+        silences = self._queries.mutes.silences
+        rounds = Rounds(self._clock, CHECK_INTERVAL_S, silences.changed)
+        alerts_changed.listen(lambda: rounds.wake() if self._incident_ends.is_watching else None)
+        tasks.watch(rounds, self._check)
 
     async def _on_older_incidents(self) -> None:
         await self._queries.wait_loaded()
@@ -88,17 +93,28 @@ class OnCall:
                 group.on_older_incidents()
             await self._clock.pause()
 
-    async def check(self) -> None:
+    async def _check(self) -> float:
         """Continue the series, and release the acknowledged alerts whose incidents are over.
 
         If an incident ends before the next check, this waits for it, as the alert may fail again a moment later.
         """
         while True:
             await in_steps(self._series.check(), self._clock.pause)
-            await self._incident_ends.check()
+            is_undecided = await self._incident_ends.check()
             if (until_end_s := self._incident_ends.next_end_s()) >= CHECK_INTERVAL_S:
-                return
+                return 0.0 if is_undecided else self._rest_s(until_end_s)
             await self._clock.sleep(max(until_end_s + TIMER_RESOLUTION_US / 1e6, _CHECK_SPACING_S))
+
+    def _rest_s(self, until_end_s: float) -> float:
+        """The time until a window or an acknowledgement begins, or until the last check before an incident ends."""
+        silences = self._queries.mutes.silences
+        now_ns = self._clock.now_ns()
+        changes_ns = (
+            self._series.next_start_ns,
+            silences.next_change_ns(silences.kinds.acknowledgements, now_ns),
+        )
+        rest_s = (min(filter(None, changes_ns), default=now_ns) - now_ns) / NS
+        return min(rest_s, until_end_s - CHECK_INTERVAL_S) if self._incident_ends.is_watching else rest_s
 
     async def acknowledge(
         self,

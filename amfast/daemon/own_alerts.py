@@ -21,6 +21,7 @@ from amfast.oncall.own_alerts import OwnAlert
 from amfast.oncall.reminders import Reminders
 from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Rounds
 from amfast.runtime.tasks import Tasks
 from amfast.web.ports import AlertFilter
 
@@ -46,6 +47,7 @@ class Watchers:
         self._coordinator = coordinator
         self._queries = queries
         self._peer = peer
+        self._clock = clock
         self._url = url
         self._heartbeats = Heartbeats(
             store,
@@ -74,13 +76,14 @@ class Watchers:
         )
         if self._peer is not None:
             self._peer.questions.serve(_SIGHTINGS, self._answer)
-        tasks.every(WATCH_INTERVAL_S, partial(self._check_heartbeats, is_settled))
-        tasks.every(WATCH_INTERVAL_S, partial(self._check_silences, is_settled))
-
-    async def check(self) -> None:
-        """Make both checks once, for a replay, which has no peers and chooses the times itself."""
-        await self._check_heartbeats(lambda: True)
-        await self._check_silences(lambda: True)
+        coordinator = self._coordinator
+        rounds = partial(Rounds, self._clock, WATCH_INTERVAL_S, coordinator.applied)
+        of_heartbeats = rounds(heartbeats.revived)
+        coordinator.nflog.peer_watchers.append(
+            lambda _: of_heartbeats.wake() if coordinator.config.extra.expect else None
+        )
+        tasks.watch(of_heartbeats, partial(self._check_heartbeats, is_settled))
+        tasks.watch(rounds(self._queries.mutes.silences.changed), partial(self._check_silences, is_settled))
 
     def assume_heartbeats(self) -> None:
         """Miss no further heartbeat, for a replay that looks beyond its last report."""
@@ -91,15 +94,19 @@ class Watchers:
         has_peers = self._peer is not None and bool(self._peer.roster.others() or self._peer.absent())
         return not has_peers and alert.url.partition("/#/")[0] == self._url
 
-    async def _check_heartbeats(self, is_settled: Callable[[], bool]) -> None:
+    async def _check_heartbeats(self, is_settled: Callable[[], bool]) -> float:
         self._heartbeats.expect(self._coordinator.config.extra.expect)
         await self._heartbeats.listener.catch_up()
-        if is_settled():
-            await self._heartbeats.judge()
+        if not is_settled():
+            return 0.0
+        await self._heartbeats.judge()
+        return self._heartbeats.rest_s(has_members=self._peer is not None)
 
-    async def _check_silences(self, is_settled: Callable[[], bool]) -> None:
-        if is_settled():
-            await self._reminders.check(self._coordinator.config.extra.silences.remind_before)
+    async def _check_silences(self, is_settled: Callable[[], bool]) -> float:
+        if not is_settled():
+            return 0.0
+        await self._reminders.check(self._coordinator.config.extra.silences.remind_before)
+        return self._reminders.rest_s()
 
     async def _count(self) -> Mapping[str, int]:
         await self._queries.mutes.silences.wait_indexed()

@@ -161,6 +161,7 @@ def saved_alerts(
         config_hash=config_hash,
         doubted=missed.doubted_ns.items,
         latest_debt=lambda: nflog.unannounced.additions if nflog.unannounced else 0,
+        debt_added=nflog.unannounced.added,
     )
     if sharing is None:
         return contents

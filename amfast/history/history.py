@@ -1,4 +1,4 @@
-"""Collects every second what has happened, and writes it to the database without making anything else wait."""
+"""Collects within a second what has happened, and writes it to the database without making anything else wait."""
 
 from __future__ import annotations
 
@@ -38,13 +38,14 @@ from amfast.model.metric import Family, Kind, single
 from amfast.model.silence import SERIES, Silence
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Rounds
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, RunInThread, batches, emptying, in_steps
 
 T = TypeVar("T")
 
 FILE: Final = "history.db"
 LOOK_S: Final = 1.0
-"""The alerts are scanned for changes at this interval."""
+"""While alerts are reported or run out, they are scanned for changes at this interval."""
 WRITE_S: Final = 5.0
 """Events wait this long for the database, as a row costs a third in a large batch. A query writes them at once."""
 IDLE_NS: Final = 300 * NS
@@ -76,7 +77,7 @@ MENDED_MAX: Final = 3
 END_S: Final = 5.0
 """A stop waits at most this long for the disk."""
 PAUSE_S: Final = 20.0
-"""A process that has not run for this long, as in a frozen machine, has a gap in its record."""
+"""A process that wakes this much too late, as in a frozen machine, has a gap in its record."""
 _PAUSED: Final = "the node was paused"
 _DISK_FAILED: Final = "the disk did not take it"
 _TOO_MANY: Final = "more happened than could be written"
@@ -113,6 +114,7 @@ class History:
         self._waiting_changes: list[Changes] = []
         """These changes of alerts wait for the database too."""
         self._looking = asyncio.Lock()
+        self.rounds = Rounds(clock, LOOK_S)
         self._written_us = clock.monotonic_us()
         self._run: RunInThread | None = None
         self._room_due_us = 0
@@ -157,6 +159,7 @@ class History:
 
     def keep(self, event: Delivered | RareEvent) -> None:
         """Queue an event for the database. It is lost if too many are waiting."""
+        self.rounds.wake()
         if len(self._notified) >= WAITING_MAX or len(self._waiting) >= WAITING_MAX:
             self._lose(1, _TOO_MANY)
         elif isinstance(event, Delivered):
@@ -233,15 +236,22 @@ class History:
                     self._handed_over = 0
                     await self._run(self._store.rest)
             await self._keep_to_room(self._run)
-            await self._sleep(AGAIN_S if self._is_failing else LOOK_S)
+            await self._rest(self._finder)
             if self._is_failing:
                 self._begin_anew(self._finder)  # The database lacks the alerts that began during the failure.
 
-    async def _sleep(self, seconds: float) -> None:
-        """Sleep, and leave a gap if that has taken much longer."""
-        began_us = self._clock.monotonic_us()
-        await self._clock.sleep(seconds)
-        if self._clock.monotonic_us() - began_us > (seconds + PAUSE_S) * 1e6:
+    async def _rest(self, finder: ChangeFinder) -> None:
+        """Wait until there may be work, and leave a gap if that has taken much longer."""
+        if self._is_failing:
+            due_us = self._clock.monotonic_us() + int(AGAIN_S * 1e6)
+            await self._clock.sleep(AGAIN_S)
+        else:
+            rest_us = max(self._room_due_us - self._clock.monotonic_us(), 0)
+            has_unwritten = self._notified or self._waiting or self._waiting_changes or self._needs_write()
+            is_busy = has_unwritten or finder.has_changes(self._now_ns() + rest_us * 1000)
+            await self.rounds.wait(0.0 if is_busy else rest_us / 1e6)
+            due_us = self.rounds.due_us
+        if self._clock.monotonic_us() - due_us > PAUSE_S * 1e6:
             self._lose(0, _PAUSED)
 
     async def _keep_to_room(self, run: RunInThread) -> None:

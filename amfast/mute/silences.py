@@ -45,6 +45,7 @@ from amfast.mute.stored_silences import StoredSilences, decoded, record_of, size
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
+from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import STEP_BYTES, batches, completed, exhaust
 from amfast.runtime.work_queue import WorkQueue
 
@@ -124,6 +125,8 @@ class Silences:
         """Ids of silences that were too large, since the last garbage collection."""
         self._compile_errors = 0
         self._changes = 0
+        self.changed = Signal()
+        """This is sent when a silence is stored or forgotten, and when the clock was set."""
         self.on_change: Callable[[bytes], None] = lambda _record: None
         """It is called with the delimited record of every change made here."""
         self.persistence: Persistence = NoPersistence()
@@ -133,6 +136,10 @@ class Silences:
     def version(self) -> int:
         """Grows whenever an answer may change: a silence was stored or forgotten, or a long search has ended."""
         return self._changes + self._verdicts.late_answers
+
+    def _note_change(self) -> None:
+        self._changes += 1
+        self.changed.send()
 
     # Asking
 
@@ -419,7 +426,7 @@ class Silences:
         arrivals = self._arrivals
         stored, remaining, changed = store_many(records, self._by_id, arrivals, self._clock.now_ns())
         if stored:
-            self._changes += 1
+            self._note_change()
             self._steady_ns = 0, 0
             self._arrivals += len(stored)
             missing = [
@@ -438,6 +445,7 @@ class Silences:
                 if are_news:  # A journal is read before the history begins, and may be taken in after that.
                     self._keep(record)
                 self.kinds.note(self._by_id.get(record.id, record), is_new=record.id in self._unfiled)
+                self.changed.send()  # Only now is it known as a window or an acknowledgement.
                 if record.id not in self._unfiled:
                     continue
                 latest = self._by_id[record.id]
@@ -446,7 +454,7 @@ class Silences:
                 else:
                     self._unfiled.remove(record.id)
                     small.append(latest)
-            self._changes += 1
+            self._note_change()
             self._file(small)
             yield
 
@@ -486,7 +494,7 @@ class Silences:
 
     def _file_large(self, silence_id: str, sets_or_error: MatcherSets | Exception) -> None:
         """Have a large silence mute alerts from now on."""
-        self._changes += 1
+        self._note_change()
         self._verdicts.add(silence_id, self._sets_of(silence_id, sets_or_error))
 
     def _forget_matchers(self, silence_ids: Collection[str]) -> None:
@@ -502,7 +510,7 @@ class Silences:
         self._ended.difference_update(silence_ids)
 
     def _put(self, record: SilenceRecord) -> None:
-        self._changes += 1
+        self._note_change()
         old = self._by_id.get(record.id)
         now_ns = self._clock.now_ns()
         since_ns, until_ns = self._steady_ns
@@ -628,7 +636,7 @@ class Silences:
                 self._store(record, is_lazy=True)
             return
         # What is read at the start is much, and most of it is never looked at again: nothing is decoded.
-        self._changes += 1
+        self._note_change()
         self._steady_ns = 0, 0
         self._by_id = by_id
         self._arrivals = len(records)
@@ -672,6 +680,7 @@ class Silences:
     def clock_set(self) -> None:
         """Have the silences mute again that seemed expired only because the wall clock was ahead."""
         self._run_steps(map(self._update_index, batches(list(self._ended))))
+        self.changed.send()
 
     def _update_index(self, silence_ids: Iterable[str]) -> None:
         """Take those of the silences out of the index that expired a while ago, and put the others back."""
@@ -683,7 +692,7 @@ class Silences:
             has_ended = record.ends_at_ns + kept_ns <= now_ns
             if has_ended == (record.id in self._ended):
                 continue
-            self._changes += 1
+            self._note_change()
             if has_ended:
                 ended.append(record.id)
             else:
@@ -698,7 +707,7 @@ class Silences:
             records = map(self._by_id.get, batch)
             # A peer may have sent a later one meanwhile.
             gone = [record.id for record in records if record is not None and record.expires_at_ns <= now_ns]
-            self._changes += 1
+            self._note_change()
             self._forget_matchers(gone)
             for silence_id in gone:
                 del self._by_id[silence_id]

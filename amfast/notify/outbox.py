@@ -27,6 +27,7 @@ from amfast.notify.nflog import NotificationLog
 from amfast.notify.renamed_groups import RenamedGroups
 from amfast.notify.writer import writer_of
 from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.rounds import Signal
 
 DAY_US: Final = 86_400 * 1_000_000
 _SWEPT_FROM: Final = 1000
@@ -144,6 +145,8 @@ class Outbox:
         self.traffic = Traffic(clock, peer_wait_s)
         self._destinations: dict[bytes, _DestinationState] = {}
         self._swept_from = _SWEPT_FROM
+        self.began = Signal()
+        """This is sent when a notification sets out while no other is on its way."""
         self.sending: dict[Key, dict[FlushedGroup, Sending]] = {}
         """Two routes with the same matchers and receiver have one key, so there may be more than one group."""
         self.waiting: dict[Key, Waiting] = {}
@@ -252,6 +255,8 @@ class Outbox:
 
     def add(self, key: Key, sending: Sending) -> None:
         """Note that a notification is on its way."""
+        if not self.sending:
+            self.began.send()
         self.sending.setdefault(key, {})[sending.flush.group] = sending
 
     def remove(self, key: Key, sending: Sending) -> None:

@@ -12,6 +12,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.notify.entries import firing_in
 from amfast.notify.log_keys import Key, log_key
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import batches
 
 KEPT_US: Final = 86_400 * 1_000_000
@@ -41,6 +42,7 @@ class PendingResolved(dict[Key, frozenset[int]]):
         super().__init__()
         self._clock = clock
         self._until_us: LargeDict[Key, int] = LargeDict()
+        self.added = Signal()
         self.additions = 0
         """How often a key has got further hashes."""
 
@@ -53,7 +55,9 @@ class PendingResolved(dict[Key, frozenset[int]]):
             self.pop(key, None)
             self._until_us.pop(key)
             return
-        self.additions += len(hashes) > len(self.of(key))
+        if len(hashes) > len(self.of(key)):
+            self.additions += 1
+            self.added.send()
         self[key] = hashes
         self._until_us[key] = max(next_us or 0, self._clock.monotonic_us()) + KEPT_US
 

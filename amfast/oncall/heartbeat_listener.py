@@ -109,6 +109,10 @@ class HeartbeatListener:
         at_us = min(now_us, ends_us)
         *_, is_timeout = stored.fields()
         starts_us = ends_us - (stored.ends_at_ns - stored.starts_at_ns) // 1000
+        if self._assumes_repeats:
+            starts_us = (
+                at_us  # It may be looked at long after its end, which is not the fault of a sender's clock.
+            )
         lacks_given_end = is_timeout or self._assumes_repeats
         given_end_us = at_us if lacks_given_end else ends_us
         for name in names:

@@ -25,6 +25,7 @@ from amfast.oncall.last_report import NEVER_US, LastReport, OpenLoggedTime
 from amfast.oncall.own_alerts import AlertKeeper, OwnAlert, OwnAlerts
 from amfast.oncall.repeat_wait import RepeatWait
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import UNTIL_WOKEN, Signal
 
 PATIENCE_US: Final = 30_000_000
 """The alert waits this long for a live member that does not answer. A dead one has left the cluster by then."""
@@ -32,6 +33,8 @@ _LATE_REPEAT_US: Final = 30_000_000
 """A repeat may be this late before a ``within`` that is shorter than the sender's interval takes effect."""
 _LOG_BEHIND_US: Final = 120_000_000
 """A member's report may be this much later than the log says: a minute of lag, and a minute between two clocks."""
+_LOG_RENEWED_US: Final = 3_600_000_000
+"""However long ``within`` is, a judgement this often keeps the entries of the log from expiring."""
 _IN_TRANSIT_US: Final = 10_000_000
 """A job that reports the present time as its end is heard within this time."""
 
@@ -87,6 +90,12 @@ class _HeartbeatWatch:
     def within_us(self) -> int:
         return self.expectation.within_ns // 1000
 
+    @property
+    def due_us(self) -> int:
+        """The heartbeat cannot be missing before this time."""
+        since_us = self.report.awaited_since_us if self.report.known_us == NEVER_US else self.report.known_us
+        return max(since_us + self.within_us, self.repeat_due_us)
+
     def is_alive(self, now_us: int) -> bool:
         return now_us < max(self.report.known_us + self.within_us, self.repeat_due_us)
 
@@ -127,6 +136,8 @@ class Heartbeats:
         self._watches: dict[str, _HeartbeatWatch] = {}
         self.listener = HeartbeatListener(store.table, clock, self._note, assumes_repeats=assumes_repeats)
         self.alerts = OwnAlerts(HEARTBEAT_MISSING, EXPECT_LABEL, store, clock)
+        self.revived = Signal()
+        """This is sent at the report of a heartbeat that was not known to be alive."""
         self.are_assumed_alive = False
         """A replay sets this once it has no more reports. Only the alerts that fire already then go on."""
 
@@ -173,6 +184,18 @@ class Heartbeats:
                 firing[name] = self._alert(watch, answers.unasked)
         await self.alerts.set(firing)
 
+    def rest_s(self, *, has_members: bool) -> float:
+        """For how long a judgement stays as it is, unless the log changes or :attr:`revived` is sent."""
+        now_us = self._clock.monotonic_us()
+        overdue = [name for name, watch in self._watches.items() if not watch.is_alive(now_us)]
+        if has_members and (overdue or self.alerts.firing):
+            return 0.0  # Members say what they know only when they are asked.
+        due_us = [self.alerts.renew_us] if self.alerts.firing else []
+        for name, watch in self._watches.items():
+            if name not in self.alerts.firing and not self.are_assumed_alive:
+                due_us.append(min(watch.due_us, now_us + _LOG_RENEWED_US))
+        return (min(due_us) - now_us) / 1e6 if due_us else UNTIL_WOKEN
+
     def _watch_of(self, expectation: Expectation) -> _HeartbeatWatch:
         watch = self._watches.get(expectation.name)
         if watch is None or watch.expectation.matchers != expectation.matchers:
@@ -184,6 +207,8 @@ class Heartbeats:
 
     def _note(self, beat: Beat) -> None:
         watch = self._watches.get(beat.name)
+        if watch is not None and not watch.is_alive(self._clock.monotonic_us()):
+            self.revived.send()
         if watch is None or not watch.accept(beat, self._clock.monotonic_us()):
             return
         # Prometheus repeats a resolved alert for a while. One that ended before the watch began starts no clock.

@@ -76,11 +76,20 @@ class IncidentEnds:
         self.labels: dict[int, Labels] = {}
         """The labels of the watched alerts by fingerprint. The table may remove an alert in a gap of its incident."""
 
-    async def check(self) -> None:
-        """Release the alerts whose incidents have ended, and end an acknowledgement with its last one."""
+    @property
+    def is_watching(self) -> bool:
+        """Whether an acknowledgement was active at the last look."""
+        return bool(self._watched)
+
+    async def check(self) -> bool:
+        """Release the alerts whose incidents have ended, and end an acknowledgement with its last one.
+
+        Returns whether the next check may decide otherwise although nothing changes here, as when members answer again.
+        """
         if ended := await self.look():
             await self._release_certain(ended)
         await self._end_unmatched()
+        return bool(ended or self._unmatched_since_us)
 
     async def _end_unmatched(self) -> None:
         """End the acknowledgements of an earlier version whose alerts were over before this process began.

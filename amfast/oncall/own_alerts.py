@@ -65,7 +65,7 @@ class OwnAlerts:
         self._clock = clock
         self.firing: Mapping[str, OwnAlert] = {}
         self._starts_ns: dict[str, int] = {}
-        self._renew_us = clock.monotonic_us() + RENEWED_US
+        self.renew_us = clock.monotonic_us() + RENEWED_US
 
     async def adopt_restored(self, is_own: Callable[[OwnAlert], bool]) -> None:
         """Take over what the last process had raised, so that it goes on firing or is resolved.
@@ -78,7 +78,7 @@ class OwnAlerts:
             alert = OwnAlert(labels, annotations, url)
             left_us = (stored.ends_at_ns - self._clock.now_ns()) // 1000
             if self._label in labels and left_us > 0 and is_own(alert):
-                self._renew_us = min(self._renew_us, self._clock.monotonic_us() + left_us - RENEWED_US)
+                self.renew_us = min(self.renew_us, self._clock.monotonic_us() + left_us - RENEWED_US)
                 firing[labels[self._label]] = alert
                 self._starts_ns[labels[self._label]] = stored.starts_at_ns
         self.firing = firing
@@ -87,7 +87,7 @@ class OwnAlerts:
         """Have these alerts fire, and resolve the others. The mapping must not be changed afterwards."""
         now_us = self._clock.monotonic_us()
         before = self.firing
-        is_renewal = now_us >= self._renew_us
+        is_renewal = now_us >= self.renew_us
         if firing is before and not is_renewal:
             return
         for keys in batches(list(before)):
@@ -98,7 +98,7 @@ class OwnAlerts:
             await self._post(due, firing, is_resolved=False)
         self.firing = firing
         if is_renewal:
-            self._renew_us = now_us + RENEWED_US
+            self.renew_us = now_us + RENEWED_US
 
     async def _post(self, keys: Sequence[str], alerts: Mapping[str, OwnAlert], *, is_resolved: bool) -> None:
         now_ns = self._clock.now_ns()

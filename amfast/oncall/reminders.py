@@ -14,6 +14,7 @@ from amfast.model.timestamp import NS, Time, format_nano
 from amfast.mute.silences import Silences
 from amfast.oncall.own_alerts import AlertKeeper, OwnAlert, OwnAlerts
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import UNTIL_WOKEN
 from amfast.runtime.slices import batches, in_steps
 
 _CHARS_MAX: Final = 300
@@ -59,6 +60,12 @@ class Reminders:
             firing = await self._due_alerts()
         await self.alerts.set(firing)
         self._counted_for = state
+
+    def rest_s(self) -> float:
+        """For how long no check is needed, unless a silence or the configuration changes."""
+        if self._searched_for is None:
+            return UNTIL_WOKEN
+        return 0.0 if self._ending else (self._valid_between_ns[1] - self._clock.now_ns()) / NS
 
     async def _find_ending(self, before_ns: int) -> None:
         silences = self._silences

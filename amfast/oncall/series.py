@@ -57,7 +57,7 @@ class Series:
         self._clock = clock
         self._log = log
         self._checked_changes = 0
-        self._next_start_ns = NEVER_NS
+        self.next_start_ns = NEVER_NS
         self._seen: dict[str, Labels] = {}
         """By id, the annotations that each window had when it was last seen."""
         self._unreadable: set[str] = set()
@@ -66,7 +66,7 @@ class Series:
         """Bring all series up to date, in steps. That is no work unless a window has changed or begun."""
         changes = self._silences.kinds.window_changes
         now_ns = self._clock.now_ns()
-        if changes == self._checked_changes and now_ns < self._next_start_ns:
+        if changes == self._checked_changes and now_ns < self.next_start_ns:
             return
         for batch in batches(list(self._seen.items())):
             for silence_id, last_seen in batch:
@@ -81,7 +81,7 @@ class Series:
             yield
         self._unreadable.intersection_update(self._seen)
         self._checked_changes = changes
-        self._next_start_ns = next_start_ns
+        self.next_start_ns = next_start_ns
 
     def planned(self, count: int) -> Generator[None, None, list[Planned]]:
         """List each series that still mutes, with up to ``count`` of its next times, in steps."""

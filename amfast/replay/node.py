@@ -20,20 +20,18 @@ from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.daemon.app import App
 from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.daemon.environment import Environment
-from amfast.daemon.on_call import CHECK_INTERVAL_S
+from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.daemon.own_alerts import Watchers
 from amfast.dispatch.route import RouteOptions, build_routes
 from amfast.model.alert import Alert
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
 from amfast.model.notification import Integration, Notification
-from amfast.model.own_alerts import HEARTBEAT_MISSING
 from amfast.model.pace import DestinationOf
 from amfast.model.timestamp import NS, Time, format_nano
 from amfast.notify.delivery import DeliveryTarget
 from amfast.oncall.windows import was_expired
 from amfast.receivers.only_changes import OnlyChanges
-from amfast.replay.checks import Checks
 from amfast.replay.past import AlertChange, Past, with_repeats
 from amfast.replay.skipping import FAR_NS, Skipping
 from amfast.runtime.slices import in_steps
@@ -138,12 +136,11 @@ class DryNode:
     """A node that runs within a ``with``. Its time passes only in :meth:`run_until`.
 
     ``templates`` render the labels of routes. Without ``skips``, idle flushes are made too, as explain needs them.
-    Heartbeats and reminders are checked every ``watch_interval_s``, by default more seldom than in the daemon.
     With ``records_listed``, a receiver with ``only_changes`` records what its messages list. Otherwise it records the
     whole group, as the log does. With ``has_disk`` it keeps its files in memory, and can be restarted.
     """
 
-    def __init__(  # noqa: PLR0913 - all but two have defaults
+    def __init__(
         self,
         config: Config,
         begin_ns: int,
@@ -153,7 +150,6 @@ class DryNode:
         templates: Renderer | None = None,
         skips: bool = True,
         records_listed: bool = False,
-        watch_interval_s: float = CHECK_INTERVAL_S,
         has_disk: bool = False,
     ) -> None:
         self.record = Record()
@@ -167,7 +163,6 @@ class DryNode:
         wall.wrong_ns = begin_ns - START_NS
         self._templates = templates or Renderer((), lambda: gotime.GoTime(wall.now_ns(loop), zones.LOCAL))
         self._skips = skips
-        self._watch_interval_s = watch_interval_s
         self._firing: set[int] = set()
         self._stack = ExitStack()
         self._random = random.Random(0)  # noqa: S311 - a replay is repeatable
@@ -185,7 +180,7 @@ class DryNode:
             disk = VirtualDisk(self._machine, self._process, self._random)
         environment = Environment(take_folder=lambda _folder: -1, disk=disk, run=_at_once, may_block=True)
         self.app = App(_OPTIONS, clock, self._random, environment)
-        self._checks = Checks(clock, self.app.silences)
+        self._tasks = Tasks(clock)
 
     @property
     def now_ns(self) -> int:
@@ -222,7 +217,9 @@ class DryNode:
             config, self._adapted, has_files=self._machine is not None
         )
         self._watch()
-        self._collecting = Tasks(self._clock).every(_OPTIONS.alerts_gc_interval_s, self._collect)
+        await self.app.on_call.begin(self._tasks, None, self.app.store.changed)
+        await self._watchers.begin(self._tasks, lambda: True)
+        self._tasks.every(_OPTIONS.alerts_gc_interval_s, self._collect)
 
     def _adapted(self, parts: LastingParts) -> LastingParts:
         return replace(
@@ -248,20 +245,9 @@ class DryNode:
         await self.app.store.collect_garbage()
         await in_steps(self.app.silences.collecting(), self._clock.pause)
 
-    def _begin_checks(self) -> None:
-        """Run those of the daemon's periodic checks that have something to look at."""
-        extra = self._config.extra
-        has_silences = bool(self.app.silences.version)
-        if has_silences:
-            self._checks.repeat(CHECK_INTERVAL_S, self.app.on_call.check)
-        if extra.expect or (has_silences and extra.silences.remind_before):
-            self._checks.repeat(self._watch_interval_s, self._watchers.check)
-
     def _watch(self) -> None:
         """Follow the changes of alerts and silences under the configuration in force."""
         self.app.store.record(self._on_posted)
-        self._checks.extra = self._config.extra
-        self._checks.on_change()
         if (skipping := self._skipping) is not None:
             skipping.follow(self._coordinator.dispatcher, self._config.inhibit_rules)
             self.app.silences.on_change = lambda _record: skipping.wake_all()
@@ -270,10 +256,6 @@ class DryNode:
 
     def _on_posted(self, posted: Sequence[tuple[bool, Alert]]) -> None:
         record, now_ns = self.record, self.now_ns
-        if all(self._is_renewal(alert) for _, alert in posted):
-            self._checks.on_renewal()
-        else:
-            self._checks.on_change()
         for _, alert in posted:
             hashed = alert_hash(alert.labels)
             if alert.resolved_at(now_ns):
@@ -285,10 +267,6 @@ class DryNode:
             if self._skipping is not None:
                 self._skipping.on_change(alert.labels)
 
-    def _is_renewal(self, alert: Alert) -> bool:
-        is_own = alert.labels.get("alertname") == HEARTBEAT_MISSING
-        return is_own and alert_hash(alert.labels) in self._firing and not alert.resolved_at(self.now_ns)
-
     # What the caller does
 
     def call(self, work: Coroutine[Any, Any, T]) -> T:
@@ -297,7 +275,6 @@ class DryNode:
 
     def run_until(self, wall_ns: int, on_progress: Callable[[int], object] | None = None) -> None:
         """Let time pass. ``on_progress`` is called now and then with the time that is reached."""
-        self._loop.call_soon(self._process.run, self._begin_checks)
         steps = range(self.now_ns + _PROGRESS_NS, wall_ns, _PROGRESS_NS) if on_progress else ()
         for step_ns in (*steps, wall_ns):
             self._loop.at(self._loop_us(step_ns), self._loop.stop)
@@ -360,22 +337,21 @@ class DryNode:
         self._end_process()
         self._build_process()
         self.call(self._start())
-        self._checks.on_restart()
 
     async def _stop(self) -> None:
         if self._skipping is not None:
             self._skipping.is_reloading = True
             self._skipping.wake_all()  # The file of alerts has to get the regular times of the groups.
+        await self._tasks.cancel()
         await self.app.stop()
 
     def assume_heartbeats(self) -> None:
         """After the next check, take the heartbeats that are not missing to go on."""
-        self._loop.call_later(self._watch_interval_s + 1, self._watchers.assume_heartbeats)
+        self._loop.call_later(WATCH_INTERVAL_S + 1, self._watchers.assume_heartbeats)
 
     def leave_out_repeats(self) -> None:
         """From now on, flush only for alerts that were not notified yet. Days then cost next to nothing."""
-        self._collecting.cancel()
-        self._checks.stop()
+        self._tasks.cancel_soon()
         if self._skipping is not None:
             self._skipping.has_repeats = False
 

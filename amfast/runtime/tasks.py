@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, Final, TypeVar
 
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Rounds
 
 PAUSE_S: Final = 1.0
 """Work that has failed is restarted after this time."""
@@ -50,6 +51,17 @@ class Tasks:
 
         return self.keep(repeat)
 
+    def watch(self, rounds: Rounds, look: Callable[[], Awaitable[float]]) -> asyncio.Task[None]:
+        """Repeat ``look`` for ever. It returns for how many seconds it may rest."""
+
+        async def repeat() -> None:
+            rest_s = 0.0
+            while True:
+                await rounds.wait(rest_s)
+                rest_s = await look()
+
+        return self.keep(repeat)
+
     async def finish(self, work: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine to its end even if the caller is cancelled.
 
@@ -62,12 +74,15 @@ class Tasks:
             task.add_done_callback(_report_if_failed)
             raise
 
+    def cancel_soon(self) -> None:
+        """Cancel all tasks without waiting for them."""
+        for task in self._running:
+            task.cancel()
+
     async def cancel(self) -> None:
         """Cancel all tasks and wait until they have ended."""
-        tasks = tuple(self._running)
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
+        self.cancel_soon()
+        await asyncio.gather(*self._running, return_exceptions=True)
 
     def _hold(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         task = asyncio.get_running_loop().create_task(work)

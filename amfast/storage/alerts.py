@@ -24,6 +24,7 @@ from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Kind, Summary, Value, single
 from amfast.model.span import UNKNOWN_STOP_NS
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Rounds, Signal
 from amfast.runtime.slices import RunInThread, batches
 from amfast.storage.atomic_files import NewFile, open_if_there, remove_leftovers, set_aside
 from amfast.storage.disk import MACHINE, Disk, in_time
@@ -85,6 +86,7 @@ class Contents:
     """This yields hashes of alerts, each with the time of an entry that speaks against it."""
     latest_debt: Callable[[], int] = int
     """This changes when a further alert has to wait for its first notification, and is 0 while none waits."""
+    debt_added: Signal = field(default_factory=Signal)
     config_hash: Callable[[], int] = int
     """This returns the hash of the configuration under which the timers were set, or 0 if there is none."""
 
@@ -260,13 +262,17 @@ class AlertsFile:
         written less often.
         """
         saved_debt = 0
+        rounds = Rounds(self._clock, min(seconds, SOON_S), self._contents.debt_added)
         while True:
             rest_s = min(seconds, max(SOON_S, APART * self._took_s))
-            left_s = min(seconds, max(APART_S, rest_s)) - rest_s
+            due_us = self._clock.monotonic_us() + int(min(seconds, max(APART_S, rest_s)) * 1e6)
             await self._clock.sleep(rest_s)
-            while left_s > 0 and self._contents.latest_debt() in (0, saved_debt):
-                await self._clock.sleep(min(left_s, SOON_S))
-                left_s -= SOON_S
+            while self._contents.latest_debt() in (0, saved_debt):
+                left_s = (due_us - self._clock.monotonic_us()) / 1e6
+                if left_s <= SOON_S:
+                    await self._clock.sleep(max(left_s, 0))
+                    break
+                await rounds.wait(left_s - SOON_S)
             saved_debt = self._contents.latest_debt()
             await self.write()
 

@@ -20,12 +20,15 @@ from amfast.sim.contract.receiver import ReceivedNotification, SimReceiver
 from amfast.sim.digest import Digest
 from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
+from amfast.sim.timing import GossipTiming
 from amfast.virtual.defects import Defects
 from amfast.virtual.loop import START_NS, VirtualLoop, WallClock
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.api_calls import get
 
 SETTLED_S: Final = 30
+_ALONE: Final = GossipTiming(probe_interval_us=600_000_000, reconnect_interval_us=600_000_000)
+"""A single node has nobody to probe."""
 T = TypeVar("T")
 
 
@@ -59,6 +62,8 @@ class Nodes:
         self.receivers = {name: self._receiver(name) for name in receivers.split()}
         self._failures: list[str] = []
         self._defects = Defects()
+        if nodes == 1:
+            promises.setdefault("timing", _ALONE)
         context = ContractContext(
             self.loop,
             Promises(nodes, **{"settle_timeout_s": 10.0, "peer_timeout_s": 15.0, **promises}),

@@ -83,6 +83,7 @@ class ServerConnection(RequestReader):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
         self._context.connections.add(self)
+        self._context.connected.send()
         self._io.client = WebClient(ip_of(transport.get_extra_info("peername")))
         sock = transport.get_extra_info("socket")
         is_direct = sock is not None and transport.get_extra_info("sslcontext") is None

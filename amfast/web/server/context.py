@@ -9,6 +9,7 @@ from typing import Any, Protocol
 from amfast._ext.http.http_protocol import ServerShared
 from amfast._ext.http.request_heads import Heads
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Signal
 from amfast.runtime.tls_errors import TlsError, TlsErrors
 from amfast.web import bounds
 from amfast.web.message import Handler, WebRequest
@@ -38,6 +39,7 @@ class ServerContext(ServerShared):
         "answer_heads",
         "bodies_bytes",
         "clock",
+        "connected",
         "connections",
         "handler",
         "log",
@@ -67,6 +69,7 @@ class ServerContext(ServerShared):
         self.log = log
         self._refusals = TlsErrors(clock, log)
         self.connections: set[Open] = set()
+        self.connected = Signal()
         self.bodies_bytes = 0
 
     def log_refusal(self, refusal: TlsError, address: Any) -> None:  # noqa: ANN401 - it depends on the family

@@ -48,6 +48,7 @@ class Server:
         self._listeners: list[asyncio.Server | TlsListener] = []
         self._check_timer: Timer | None = None
         self._all_closed: asyncio.Event | None = None
+        self._context.connected.listen(self._check_later)
 
     async def listen(self, address: str) -> int:
         """Listen on ``host:port`` and return the port bound (another than asked for when that is 0).
@@ -92,7 +93,6 @@ class Server:
                 await listener.start_serving()
             except OSError as error:
                 raise AmfastError(f"cannot serve: {why(error)}") from None
-        self._check()
 
     async def stop(self, deadline_s: float) -> None:
         """Accept nothing more, let the requests under way finish, and cut what is left after ``deadline_s``."""
@@ -111,7 +111,12 @@ class Server:
         now_us = self._clock.monotonic_us()
         for connection in tuple(self._context.connections):
             attempt(partial(connection.check, now_us))
-        self._check_timer = self._clock.call_later(CHECK_INTERVAL_S, self._check)
+        self._check_timer = None
+        self._check_later()
+
+    def _check_later(self) -> None:
+        if self._check_timer is None and self._context.connections:
+            self._check_timer = self._clock.call_later(CHECK_INTERVAL_S, self._check)
 
     def _drain(self) -> None:
         """Close idle connections, and repeat that shortly until none is left."""

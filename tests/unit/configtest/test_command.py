@@ -13,7 +13,7 @@ import yaml
 
 from amfast.config.receivers import BUILT
 from amfast.config.receivers.robots import ROBOTS
-from amfast.daemon.own_alerts import Watchers
+from amfast.oncall.heartbeats import Heartbeats
 from amfast.tool.__main__ import main
 from tests.support.every_kind import entry
 from tests.unit.configtest.configs import CONFIG, EXAMPLES, PASSED, SLACK, Run, receiver_with
@@ -623,13 +623,13 @@ def test_no_message_recommends_a_flag_that_the_command_lacks(
 def test_a_long_wait_for_a_heartbeat_and_its_long_absence_take_few_checks(
     run: Run, monkeypatch: pytest.MonkeyPatch, comes_back: str
 ) -> None:
-    check, checks = Watchers.check, itertools.count()
+    check, checks = Heartbeats.judge, itertools.count()
 
-    async def counted(watchers: Watchers) -> None:
+    async def counted(heartbeats: Heartbeats) -> None:
         next(checks)
-        await check(watchers)
+        await check(heartbeats)
 
-    monkeypatch.setattr(Watchers, "check", counted)
+    monkeypatch.setattr(Heartbeats, "judge", counted)
     missing = "receiver: a, matchers: [alertname=HeartbeatMissing]"
     resolved = "after: 3d, by: 3d6m, count: 1" if comes_back else "count: 0"
     status, out = run(
@@ -643,7 +643,7 @@ def test_a_long_wait_for_a_heartbeat_and_its_long_absence_take_few_checks(
         extra="expect: [{name: backup, matchers: [alertname=Backup], within: 2d}]",
     )
     assert status == 0, out
-    assert next(checks) < 5000, "a node makes 172,800 in four days"
+    assert next(checks) < 2000, "four days have 172,800 rounds"
 
 
 def test_an_alert_that_is_over_is_explained_as_it_was_just_before_its_end(run: Run) -> None:

@@ -1,0 +1,31 @@
+"""A node to which nothing happens wakes only for what has to be polled."""
+
+import pytest
+
+from tests.support.nodes import Nodes
+
+CONFIG = """
+route: {receiver: page}
+receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
+"""
+WATCHERS = """
+expect: [{name: backup, matchers: [alertname=Backup], within: 1d}]
+silences: {remind_before: 10m}
+"""
+
+
+@pytest.mark.parametrize("extra", ["", WATCHERS], ids=["plain", "with watchers"])
+def test_an_idle_node_sets_fewer_than_eighty_timers_in_a_minute(tmp_path, monkeypatch, extra):
+    with Nodes(CONFIG, extra=extra).with_histories(tmp_path) as nodes:
+        nodes.post({"alertname": "Backup"})
+        nodes.silence("alertname=Other", for_s=7200)
+        nodes.pass_s(200)
+        timers, call_at = [], nodes.loop.call_at
+
+        def counted(*args, **options):
+            timers.append(args)
+            return call_at(*args, **options)
+
+        monkeypatch.setattr(nodes.loop, "call_at", counted)
+        nodes.pass_s(600)
+        assert len(timers) < 800
