@@ -4,7 +4,7 @@ VENV_PYTHON := .venv/bin/python
 # Cython keeps the C that it has made, for `make wheel` and for a return to another branch.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
-.PHONY: setup setup-tests build lint types page lowest bytecode test-bytecode check test cluster bench soak wheel dist constraints clean
+.PHONY: setup setup-tests build lint types page lowest bytecode test-bytecode check test test-rest test-all durations cluster bench soak wheel dist constraints clean
 
 setup: .venv/ready
 
@@ -48,18 +48,28 @@ bytecode: build
 test-bytecode: build
 	-env -u PYTHONDONTWRITEBYTECODE $(VENV_PYTHON) -m pytest --collect-only -p no:cacheprovider >/dev/null
 
-# Four at a time, also with two cores: most of what takes long waits for processes. A file's tests stay together, as
-# they share fixtures. They keep the order of tests/conftest.py, in which the slow files come first.
-PYTEST := $(VENV_PYTHON) -m pytest -n 4 --dist loadfile --no-loadscope-reorder
+# Six at a time, also with two cores: much of what takes long waits for processes. A file's tests stay together, as
+# they share fixtures. They keep the order of tests/support/tiers.py, in which the slow files come first.
+PYTEST := PYTHONHASHSEED=1 $(VENV_PYTHON) -m pytest -n 6 --dist loadfile --no-loadscope-reorder
+SIDE_BY_SIDE := $(MAKE) --jobs=2 --output-sync --no-print-directory --assume-old=build --assume-old=setup-tests
 
-# Before each commit: lint, types, and the unit tests that are not marked as slow.
-check: lint types bytecode
-	$(PYTEST) -m 'not slow' tests/unit
-
+# Before each commit.
 test: setup-tests lint bytecode
-	$(MAKE) --jobs=2 --output-sync --no-print-directory --assume-old=build --assume-old=setup-tests \
-		lowest types page test-bytecode
-	$(PYTEST)
+	$(SIDE_BY_SIDE) types test-bytecode
+	$(PYTEST) -n 4 --tier=quick
+
+check: test
+
+test-rest: setup-tests bytecode
+	$(SIDE_BY_SIDE) lowest page
+	$(PYTEST) --tier=rest
+
+test-all: test
+	$(MAKE) --no-print-directory test-rest
+
+# It records which tests are quick. `make durations ARGS=tests/unit/notify` renews only these.
+durations: setup-tests bytecode test-bytecode
+	$(PYTEST) --record-durations $(ARGS)
 
 # The commands that it prints call curl. The nodes run without it.
 cluster: build

@@ -7,10 +7,10 @@ import gc
 import logging
 from collections.abc import Generator
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
 from tests.support.loop_errors import no_loop_hides_an_error
 from tests.support.partners import (
@@ -20,9 +20,11 @@ from tests.support.partners import (
 )
 from tests.support.seclusion import pytest_configure, pytest_report_header, pytest_runtest_teardown
 from tests.support.skips import pytest_make_collect_report, pytest_runtest_makereport
+from tests.support.tiers import pytest_addoption, pytest_sessionstart
 
 __all__ = [
     "no_loop_hides_an_error",
+    "pytest_addoption",
     "pytest_configure",
     "pytest_excuse_unexpected_partners",
     "pytest_forget_partners",
@@ -31,10 +33,17 @@ __all__ = [
     "pytest_report_header",
     "pytest_runtest_makereport",
     "pytest_runtest_teardown",
+    "pytest_sessionstart",
 ]
 
-settings.register_profile("patient", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+# An unchanged commit gets the same examples on each machine. `--hypothesis-profile=default` draws new ones.
+settings.register_profile(
+    "patient", derandomize=True, database=None, deadline=None, suppress_health_check=[HealthCheck.too_slow]
+)
 settings.load_profile("patient")
+# Hypothesis also draws constants of the modules that are imported by then, which depends on the tests that ran before.
+# It has no setting for that.
+providers._get_local_constants = lambda: providers._local_constants
 
 
 @pytest.hookimpl(wrapper=True)
@@ -47,16 +56,6 @@ def pytest_collection() -> Generator[None, object, object]:
         gc.collect()
         gc.freeze()
         gc.enable()
-
-
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Put the longest file first and the quick unit tests last, so that no process works long after the others."""
-    unit = Path(__file__).parent / "unit"
-    slow = {item.path for item in items if item.get_closest_marker("slow")}
-    longest = unit / "sim" / "test_contract.py"
-    items.sort(
-        key=lambda item: (item.path != longest, item.path.is_relative_to(unit) and item.path not in slow)
-    )
 
 
 @pytest.fixture(autouse=True)
