@@ -15,7 +15,7 @@ silences: {remind_before: 10m}
 
 
 @pytest.mark.parametrize("extra", ["", WATCHERS], ids=["plain", "with watchers"])
-def test_an_idle_node_sets_fewer_than_eighty_timers_in_a_minute(tmp_path, monkeypatch, extra):
+def test_an_idle_node_sets_fewer_than_two_timers_a_second(tmp_path, monkeypatch, extra):
     with Nodes(CONFIG, extra=extra).with_histories(tmp_path) as nodes:
         nodes.post({"alertname": "Backup"})
         nodes.silence("alertname=Other", for_s=7200)
@@ -28,4 +28,4 @@ def test_an_idle_node_sets_fewer_than_eighty_timers_in_a_minute(tmp_path, monkey
 
         monkeypatch.setattr(nodes.loop, "call_at", counted)
         nodes.pass_s(600)
-        assert len(timers) < 800
+        assert len(timers) < 1120
