@@ -109,20 +109,32 @@ def test_its_tool_works_with_this_node(start_cluster, sink, tmp_path):
 @pytest.mark.parametrize(
     ("example", "words", "verdict"),
     [
-        ("cluster", "check-config alertmanager.yml", "SUCCESS"),
-        ("compose", "check-config alertmanager.yml", "SUCCESS"),
-        ("tests", "test routing.test.yml", "6 passed"),
+        ("0.3.0/cluster", "check-config alertmanager.yml", "SUCCESS"),
+        ("0.3.0/compose", "check-config alertmanager.yml", "SUCCESS"),
+        ("0.3.0/tests", "test routing.test.yml", "6 passed"),
+        ("0.4.0/cluster", "check-config alertmanager.yml", "SUCCESS"),
+        ("0.4.0/cluster/demo", "check-config alertmanager.yml", "SUCCESS"),
+        ("0.4.0/compose", "check-config alertmanager.yml", "SUCCESS"),
+        ("0.4.0/tests", "test routing.test.yml", "6 passed"),
+        ("0.4.0/tests", "test on-call.test.yml", "7 passed"),
     ],
 )
-def test_its_examples_pass_with_this_version(example, words, verdict):
-    assert verdict in output(TOOL, words, last_release() / "source" / "examples" / example)
+def test_the_examples_of_releases_pass_with_this_version(example, words, verdict):
+    assert verdict in output(TOOL, words, last_release() / "examples" / example)
 
 
-def test_its_example_for_people_on_call_differs_only_as_the_upgrade_notes_say():
+def test_the_on_call_example_of_0_3_0_differs_only_as_the_upgrade_notes_say():
     """After a group's first escalation, further alerts now wait for its ``group_interval``."""
-    shown = output(TOOL, "test on-call.test.yml", last_release() / "source" / "examples" / "tests", status=1)
+    shown = output(TOOL, "test on-call.test.yml", last_release() / "examples/0.3.0/tests", status=1)
     assert "6 passed, 1 failed" in shown
     assert '{instance="db2"} to lead came only at 35m30s, and must come between 32m and 33m' in shown
+
+
+def test_the_incidents_example_of_0_4_0_differs_only_as_the_upgrade_notes_say():
+    """A short alert now reaches the fallback as firing before it does as resolved."""
+    shown = output(TOOL, "test incidents.test.yml", last_release() / "examples/0.4.0/tests", status=1)
+    assert "5 passed, 1 failed" in shown
+    assert "a notification to sms came at 2m30s, and must not come before 3m20s" in shown
 
 
 @pytest.mark.parametrize("module", ["amfast", "amfast.load"])

@@ -110,8 +110,7 @@ def test_a_release_takes_over_what_we_have_written(end: signal.Signals, tmp_path
     assert len(before["silences"]) == len(before["alerts"]) == 1
     with node(old, tmp_path / "data") as port:
         after = contents(port)
-    assert after["silences"] == before["silences"]
-    assert after["alerts"] == (before["alerts"] if end is signal.SIGTERM else {})
+    assert after == before
     with node(AMFAST, tmp_path / "data") as port:
         assert contents(port) == after
 
