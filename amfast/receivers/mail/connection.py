@@ -439,7 +439,9 @@ class SmtpConnection:
         except SMTPServerDisconnected:
             raise error_class(f"{server} closed the connection on {step_name}", retry=True) from None
         except OSError as error:
-            raise error_class(str(connect_failure(server, error)), retry=True) from None
+            # Some versions of the library wrap the error of a handshake, which alone says what is wrong.
+            cause = error.__cause__ if isinstance(error.__cause__, ssl.SSLError) else error
+            raise error_class(str(connect_failure(server, cause)), retry=True) from None
         finally:
             if not is_in_order and transport is not None:
                 transport.abort()  # A graceful close would send the rest of the message, and so deliver it.
