@@ -4,7 +4,7 @@ VENV_PYTHON := .venv/bin/python
 # Cython keeps the C that it has made, for `make wheel` and for a return to another branch.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
-.PHONY: setup setup-tests build lint types page lowest bytecode test-bytecode check test test-rest test-all durations cluster bench soak wheel dist constraints clean
+.PHONY: setup setup-tests build lint types page lowest newest bytecode test-bytecode check test test-rest test-all durations cluster bench soak wheel dist constraints clean
 
 setup: .venv/ready
 
@@ -38,6 +38,10 @@ scripts/page/node_modules/ready: scripts/page/package-lock.json | setup-tests
 # What uses libraries, with the lowest versions that pyproject.toml allows.
 lowest: build
 	scripts/lowest
+
+# The quick tests with the newest Python and libraries, or `make newest ARGS='tests/unit/web'`.
+newest: setup-tests build
+	scripts/newest $(or $(ARGS),-n 4 --dist loadfile --no-loadscope-reorder --tier=quick)
 
 # The tests start hundreds of processes, and each would compile all modules if Python is set to write no bytecode.
 bytecode: build
