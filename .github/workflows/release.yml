@@ -11,26 +11,15 @@ defaults:
 
 jobs:
   tests:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    # The tests compare with Debian's programs, and make network namespaces and small disks.
-    container: {image: 'debian:12', options: --privileged --init}
-    steps:
-    - run: apt-get update && apt-get install --yes ca-certificates git
-    - uses: actions/checkout@v5
-      with: {fetch-depth: 0, persist-credentials: false}
-    - uses: actions/setup-go@v6
-      with: {go-version: '1.26', cache: false}
-    - uses: mamba-org/setup-micromamba@v2
-    - run: git config --global --add safe.directory "$PWD" && .ci/run
+    uses: ./.github/workflows/tests.yml
 
   sources:
     runs-on: ubuntu-24.04
     steps:
-    - uses: actions/checkout@v5
+    - uses: actions/checkout@v7
       with: {fetch-depth: 0, persist-credentials: false}
-    - run: AMFAST_BUILD=none pipx run build --sdist
-    - uses: actions/upload-artifact@v5
+    - run: AMFAST_BUILD=none pipx run --spec "$(grep ^build== constraints.txt)" build --sdist
+    - uses: actions/upload-artifact@v7
       with: {name: sources, path: dist/, if-no-files-found: error}
 
   wheels:
@@ -41,10 +30,10 @@ jobs:
         machine: [x86_64, aarch64]
     runs-on: ${{ matrix.machine == 'aarch64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     steps:
-    - uses: actions/checkout@v5
+    - uses: actions/checkout@v7
       with: {fetch-depth: 0, persist-credentials: false}
-    - run: pipx run cibuildwheel --only ${{ matrix.python }}-manylinux_${{ matrix.machine }} --output-dir dist
-    - uses: actions/upload-artifact@v5
+    - run: pipx run cibuildwheel==4.4.0 --only ${{ matrix.python }}-manylinux_${{ matrix.machine }} --output-dir dist
+    - uses: actions/upload-artifact@v7
       with:
         name: wheel-${{ matrix.python }}-${{ matrix.machine }}
         path: dist/
@@ -54,11 +43,12 @@ jobs:
     needs: [sources, wheels]
     runs-on: ubuntu-24.04
     steps:
-    - uses: actions/checkout@v5
+    - uses: actions/checkout@v7
       with: {persist-credentials: false}
-    - uses: actions/download-artifact@v6
+    - uses: actions/download-artifact@v8
       with: {path: dist, merge-multiple: true}
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
+      with: {micromamba-version: 2.9.0-0}
     - name: Make the archive and the Debian package
       run: scripts/dist dist/amfast-*-cp313-*x86_64.whl
     - name: Try the Debian package in a bare Debian
@@ -80,7 +70,7 @@ jobs:
     - name: Write the checksums of all files
       working-directory: dist
       run: sha256sum -- *.whl *.tar.gz *.deb >sha256sums.txt
-    - uses: actions/upload-artifact@v5
+    - uses: actions/upload-artifact@v7
       with: {name: release, path: dist/, if-no-files-found: error}
 
   draft:
@@ -89,7 +79,7 @@ jobs:
     permissions:
       contents: write
     steps:
-    - uses: actions/download-artifact@v6
+    - uses: actions/download-artifact@v8
       with: {name: release, path: dist}
     - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'CHANGELOG.md has the notes for upgrading.' dist/*
       env:

@@ -10,6 +10,8 @@ ALLOWED = (
     "needs a Python of its own folder",  # Debian's is none. A release builds and runs the real program.
     "needs a Go toolchain",  # It only renews recorded answers, which are tested without it.
 )
+if "AMFAST_ALERTMANAGER" not in os.environ:  # Debian's unstable suite may have none that runs here.
+    ALLOWED += ("needs an Alertmanager with", "Debian's Alertmanager 0.25 has no", "needs amtool 0.34")
 
 
 def _judged(report):
