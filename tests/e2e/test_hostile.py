@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import logging
-import os
 import random
 import socket
 import time
 from typing import TYPE_CHECKING
+
+from tests.support.seed import SEED
 
 from .api import alert, matcher, silence
 from .hostile import packets, streams
@@ -47,8 +48,8 @@ def _silence_spreads(cluster: Cluster, case: str) -> None:
 def test_rubbish_at_the_gossip_ports_neither_stops_nor_swells_nor_splits_a_cluster(
     start_cluster: StartCluster, sink: Sink
 ) -> None:
-    seed = int(os.environ.get("AMFAST_E2E_SEED") or random.SystemRandom().randrange(2**32))
-    logging.getLogger(__name__).warning("repeat with AMFAST_E2E_SEED=%d", seed)
+    seed = SEED
+    logging.getLogger(__name__).warning("repeat with AMFAST_SEED=%d", seed)
     cluster = start_cluster(("amfast",) * 3, config_text(sink.url()))
     members = cluster[0].api.members()
     _silence_spreads(cluster, "before")

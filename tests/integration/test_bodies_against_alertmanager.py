@@ -71,7 +71,7 @@ class Ours:
     is_behind = False
 
     def __init__(self, *, classic: bool) -> None:
-        self.table = Table(random.getrandbits(64))
+        self.table = Table(SEED)
         self._intake = AlertParser(self.table, classic_names=classic, is_uri=is_request_uri)
         self._api = AlertsApi(sink=self, reader=None, status=self, mode=MatcherMode.UTF8, large=None)  # type: ignore[arg-type]
 

@@ -267,7 +267,7 @@ cdef class Table:
         """
         cdef Row* row = &self.rows[id]
         cdef bint is_stored = (self.states[id] & STORED) != 0, is_restored = (self.states[id] & RESTORED) != 0
-        cdef bint was_known, was_timeout = self.states[id] & TIMEOUT
+        cdef bint is_anew, was_known, was_timeout = self.states[id] & TIMEOUT
         cdef Instant ended = row.ends
         cdef int64_t repeat_s
         cdef StoredAlert held
@@ -282,9 +282,8 @@ cdef class Table:
                     return 1
             self._store(id)
             row = &self.rows[id]
-        if self.watcher.is_copying:
-            row.starts, row.ends = reported.starts, reported.ends
-        elif is_restored and begins_anew(&row.incident, &reported.starts, &reported.ends, now, self.quiet_us):
+        is_anew = is_restored and begins_anew(&row.incident, &reported.starts, &reported.ends, now, self.quiet_us)
+        if self.watcher.is_copying or is_anew:
             row.starts, row.ends = reported.starts, reported.ends
         elif is_stored and overlap(row, reported):
             self._merge(id, reported, now)

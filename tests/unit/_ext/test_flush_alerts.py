@@ -16,9 +16,9 @@ from amfast.model.timestamp import NS, ZERO, Time
 from tests.models.flush_alerts import PlainAlerts, encode_json
 from tests.support.alerts import alert, at
 from tests.support.flush_alerts import OneGroup, flushed_alerts
+from tests.support.seed import SEED
 from tests.support.virtual import START_NS
 
-SEED = random.randrange(1 << 32)
 TEXTS = (
     "",
     "x",

@@ -9,8 +9,8 @@ import pytest
 import xxhash
 
 from tests.support.compiled import compiled
+from tests.support.seed import SEED
 
-SEED = random.randrange(1 << 32)
 SOURCE = """
 from libc.stdint cimport uint64_t
 from amfast._ext.codec.xxh64 cimport xxh64, xxh64_with

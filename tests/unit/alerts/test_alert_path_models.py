@@ -25,11 +25,11 @@ from amfast.web.api.uri import is_request_uri
 from amfast.web.errors import RequestRefused
 from tests.models.alerts import PlainTable, Verdict, Wanted, alert_json, group_order, is_shown, listing
 from tests.support.posts import NAMES, VALUES, Poster
+from tests.support.seed import SEED
 from tests.support.web import RealClock
 
 START_NS = 1_800_000_000 * NS
 TIMEOUT_NS = 300 * NS
-SEED = random.randrange(1 << 32)
 Key = tuple[tuple[str, str], ...]
 Pair = tuple[str, str]
 

@@ -22,11 +22,11 @@ from amfast.model.timestamp import DAY_S, NS, ZERO_NS, Time, format_ms, parse_rf
 from amfast.web.api.uri import is_request_uri
 from tests.models.alerts import PlainTable, fingerprint, group_order
 from tests.support.compiled import compiled
+from tests.support.seed import SEED
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
 TIMEOUT_NS = 300 * NS
 NOW = Time(START_NS)
-SEED = random.randrange(1 << 32)
 
 
 class Native:

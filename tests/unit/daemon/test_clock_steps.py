@@ -18,13 +18,13 @@ from tests.support.alert_side import AlertSide, body_of, make_store, post
 from tests.support.alerts import alert
 from tests.support.notification_log import KEY
 from tests.support.pipelines import FakeIntegration, Node
+from tests.support.seed import SEED
 from tests.support.silences import build, wish
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
 HOUR_S = 3600
 HOUR_NS = HOUR_S * NS
 STEPS = pytest.mark.parametrize("wrong_ns", [-2 * HOUR_NS, -HOUR_NS // 6, HOUR_NS // 6, 2 * HOUR_NS])
-SEED = random.randrange(1 << 32)
 
 
 @STEPS

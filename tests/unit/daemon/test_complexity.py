@@ -20,9 +20,9 @@ from amfast.model.timestamp import NS, format_nano
 from amfast.web.ports import AlertFilter
 from tests.support.alert_side import FAR_NS, AlertSide
 from tests.support.alerts import at
+from tests.support.seed import SEED
 from tests.support.virtual import START_NS, VirtualClock, run_virtual
 
-SEED = random.randrange(1 << 32)
 TWO_RECEIVERS = """
 route:
   receiver: often

@@ -31,6 +31,7 @@ from amfast.web.params import Params
 from amfast.web.route import WebRoute
 from amfast.web.router import PathRouter, clean_path
 from tests.support.alert_side import make_store, stored
+from tests.support.seed import SEED
 from tests.support.web import RealClock
 
 NOW = Time(1_800_000_000 * NS, 3600)
@@ -193,9 +194,6 @@ def test_a_refusal_says_what_is_wrong_and_where(body: str, status: int, code: in
     refused = refusal(body)
     assert (refused.status, refused.code) == (status, code)
     assert message in refused.message
-
-
-SEED = random.randrange(1 << 32)
 
 
 def test_random_changes_of_a_body_bring_alerts_or_a_refusal() -> None:

@@ -24,6 +24,7 @@ from amfast.web.server.http_server import Server
 from amfast.web.server.settings import WebSettings
 from amfast.web.server.sockets import split_address
 from tests.support.certificates import Authority
+from tests.support.seed import SEED
 from tests.support.waiting import PATIENCE_S, wait_until
 from tests.support.web import (
     LOG,
@@ -366,9 +367,6 @@ def test_draining_ends_at_its_deadline(server: ServerThread, handler: Handler) -
         assert handler.waiting.wait(PATIENCE_S)
         server.call(server.server.stop(0.1))
         assert handler.cancelled.wait(PATIENCE_S)
-
-
-SEED = random.randrange(1 << 32)
 
 
 def test_random_and_truncated_requests_never_bring_the_server_down(server: ServerThread) -> None:

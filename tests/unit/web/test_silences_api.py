@@ -10,9 +10,8 @@ from amfast.model.silence import MatcherSpec, Silence
 from amfast.model.timestamp import NS
 from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS
 from amfast.web.message import Response, WebRequest, parse_target
+from tests.support.seed import SEED
 from tests.support.web import RealClock, StandIns, make_site
-
-SEED = random.randrange(1 << 32)
 
 
 def ask(site: object, path: str) -> Response | asyncio.Future[Response]:
