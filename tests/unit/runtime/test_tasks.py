@@ -122,6 +122,6 @@ def test_work_that_is_to_be_finished_is_and_its_failure_goes_to_the_waiter_or_el
 def test_an_attempt_that_fails_is_reported_and_keeps_nobody_from_going_on() -> None:
     async def main(_clock: VirtualClock, _tasks: Tasks) -> None:
         assert attempt(lambda: None)
-        assert not attempt(lambda: 1 // 0)
+        assert not attempt(lambda: 1 / 0)
 
-    assert errors_in(main) == ["ZeroDivisionError('integer division or modulo by zero')"]
+    assert errors_in(main) == ["ZeroDivisionError('division by zero')"]
