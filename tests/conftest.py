@@ -13,11 +13,6 @@ from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
 from tests.support.loop_errors import no_loop_hides_an_error
-from tests.support.partners import (
-    pytest_excuse_unexpected_partners,
-    pytest_forget_partners,
-    pytest_note_partners_of_fixture,
-)
 from tests.support.seclusion import pytest_configure, pytest_report_header, pytest_runtest_teardown
 from tests.support.skips import pytest_make_collect_report, pytest_runtest_makereport
 from tests.support.tiers import pytest_addoption, pytest_sessionstart
@@ -26,10 +21,7 @@ __all__ = [
     "no_loop_hides_an_error",
     "pytest_addoption",
     "pytest_configure",
-    "pytest_excuse_unexpected_partners",
-    "pytest_forget_partners",
     "pytest_make_collect_report",
-    "pytest_note_partners_of_fixture",
     "pytest_report_header",
     "pytest_runtest_makereport",
     "pytest_runtest_teardown",

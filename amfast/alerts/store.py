@@ -115,6 +115,8 @@ class AlertStore:
         """The store calls this with every alert that could inhibit others, when it begins to fire or is resolved."""
         self.changed = Signal()
         """This is sent when reports or copies have come, and when the clock was set."""
+        self.clock_was_set = Signal()
+        self.clock_was_set.listen(self.changed.send)
         self._on_posted: OnPosted | None = None
         self._on_freed: Callable[[Sequence[int]], None] = _ignore
         self._behind: deque[Iterator[None]] = deque()
@@ -349,7 +351,7 @@ class AlertStore:
         while start:
             start = self.table.clock_set(step_ns, max(start, 0), STEP_ITEMS)
             await self._clock.pause()
-        self.changed.send()
+        self.clock_was_set.send()
 
     def _give_back(self) -> None:
         """Give the memory of removed alerts back to the system, if there are enough."""

@@ -48,6 +48,7 @@ class Watchers:
         self._queries = queries
         self._peer = peer
         self._clock = clock
+        self._store = store
         self._url = url
         self._heartbeats = Heartbeats(
             store,
@@ -78,12 +79,18 @@ class Watchers:
             self._peer.questions.serve(_SIGHTINGS, self._answer)
         coordinator = self._coordinator
         rounds = partial(Rounds, self._clock, WATCH_INTERVAL_S, coordinator.applied)
-        of_heartbeats = rounds(heartbeats.revived)
+        of_heartbeats = rounds(heartbeats.revived, self._store.clock_was_set)
         coordinator.nflog.peer_watchers.append(
             lambda _: of_heartbeats.wake() if coordinator.config.extra.expect else None
         )
         tasks.watch(of_heartbeats, partial(self._check_heartbeats, is_settled))
-        tasks.watch(rounds(self._queries.mutes.silences.changed), partial(self._check_silences, is_settled))
+        of_silences = rounds(self._queries.mutes.silences.changed)
+        self._store.changed.listen(lambda: of_silences.wake() if self._reminders.has_ending else None)
+        tasks.watch(of_silences, partial(self._check_silences, is_settled))
+
+    async def note_reports(self) -> None:
+        """Before a replay's restart: log until when the heartbeats have fired, as nobody posts their repeats."""
+        await self._heartbeats.listener.catch_up()
 
     def assume_heartbeats(self) -> None:
         """Miss no further heartbeat, for a replay that looks beyond its last report."""

@@ -171,6 +171,8 @@ class Dispatcher:
                 self._groups.add(group)
                 if self._is_running:
                     group.start(self._clock.now_ns(), self._clock.monotonic_us())
+                    if self._context.is_shared_copy(stored):
+                        group.await_post()
             groups.append(group.rows)
         self._places.put(stored, tuple(groups), routed_to.receivers_json, routed_to.receivers)
 

@@ -394,8 +394,8 @@ class Group(GroupSchedule):
     def _note_copies(self, firing: SnapshotAlerts) -> None:
         """Await an alert from a sender if all that fire come from members."""
         stored = map(firing.stored_at, range(len(firing)))
-        if firing and self._awaited is Awaited.NONE and all(map(self._shared.context.is_shared_copy, stored)):
-            self._await(Awaited.POSTED)
+        if firing and all(map(self._shared.context.is_shared_copy, stored)):
+            self.await_post()
 
     def _note_ended(self, running: RunningFlush, alerts: SnapshotAlerts, now_ns: int) -> None:
         """Watch for the return of the alerts that a flush finds resolved."""

@@ -191,6 +191,12 @@ class GroupSchedule:
         self.rows.on_alert = self._on_alert if is_watching else None
         self.rows.awaits_post = awaited is Awaited.POSTED
 
+    def await_post(self) -> None:
+        """Note that the group has only copies from members: see ``Awaited.POSTED``."""
+        pipeline = self._shared.pipeline
+        if self._awaited is Awaited.NONE and pipeline.has_receivers and not pipeline.min_age_ns:
+            self._await(Awaited.POSTED)
+
     def _await_new_life(self, only_for: frozenset[int]) -> None:
         """Note that nothing fires. After a flush for some integrations only, the others need the phase as it is."""
         self._await(Awaited.SUCCESSOR if only_for else Awaited.NEW_LIFE)

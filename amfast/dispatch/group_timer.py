@@ -17,6 +17,8 @@ from typing import Final, Protocol
 from amfast.dispatch.flush_timers import FlushTimers
 from amfast.runtime.clock import Clock
 
+_SAME_PHASE_US: Final = 1_000_000
+"""If a sender posts to all nodes, a copy may overtake the post by this much."""
 _IN_STEP_BEFORE_US: Final = 500_000
 _IN_STEP_AFTER_US: Final = 2_000_000
 """A group is in step with a collision that came at most so long before and after the end of its own peer wait.
@@ -88,9 +90,12 @@ class GroupTimer:
         self._put(max(phase_us, self._timing.not_before_us))
 
     def add_phase(self, phase_us: int) -> None:
-        """Be due at a time too, and from there at each interval."""
-        self._second_phase_us = phase_us
-        self.ask_for(phase_us)
+        """Be due at a time too, and from there at each interval, unless that is all but the next time anyway."""
+        if abs(self.due_after(phase_us - _SAME_PHASE_US) - phase_us) > _SAME_PHASE_US:
+            self._second_phase_us = phase_us
+            self.ask_for(phase_us)
+        elif self.due_us is not None and self.due_us > phase_us + _SAME_PHASE_US:
+            self.ask_for(phase_us)  # The regular flush has just been made without the alert.
 
     def start(self, group: TimedGroup) -> None:
         """Call the group from now on. The phase has to be set."""
@@ -168,7 +173,11 @@ class GroupTimer:
             return
         now_us = timing.clock.monotonic_us()
         if postponement_s := self.postponement_s(timing.take_collision):
+            other_us = self._second_phase_us
+            if other_us is not None and (due_us - other_us) % self._interval_us == 0:
+                other_us = self._phase_us
             self.set_phase(now_us + int(postponement_s * 1e6))
+            self._second_phase_us = other_us
         else:
             timing.together.put(self.due_after(max(now_us, due_us)), self)
             group.on_due(due_us)

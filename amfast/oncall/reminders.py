@@ -17,6 +17,8 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import UNTIL_WOKEN
 from amfast.runtime.slices import batches, in_steps
 
+_RECOUNTED_S: Final = 15.0
+"""Nothing signals that an alert has run out, so its reminder is resolved up to this much later."""
 _CHARS_MAX: Final = 300
 """Longer texts of a silence are cut. The link leads to all of it."""
 
@@ -61,11 +63,17 @@ class Reminders:
         await self.alerts.set(firing)
         self._counted_for = state
 
+    @property
+    def has_ending(self) -> bool:
+        """Whether a silence ends soon, so that the next check depends on the alerts too."""
+        return bool(self._ending)
+
     def rest_s(self) -> float:
         """For how long no check is needed, unless a silence or the configuration changes."""
         if self._searched_for is None:
             return UNTIL_WOKEN
-        return 0.0 if self._ending else (self._valid_between_ns[1] - self._clock.now_ns()) / NS
+        valid_s = (self._valid_between_ns[1] - self._clock.now_ns()) / NS
+        return min(valid_s, _RECOUNTED_S) if self._ending else valid_s
 
     async def _find_ending(self, before_ns: int) -> None:
         silences = self._silences

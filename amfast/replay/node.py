@@ -342,6 +342,7 @@ class DryNode:
         if self._skipping is not None:
             self._skipping.is_reloading = True
             self._skipping.wake_all()  # The file of alerts has to get the regular times of the groups.
+        await self._watchers.note_reports()
         await self._tasks.cancel()
         await self.app.stop()
 

@@ -27,7 +27,7 @@ from tests.e2e.api import call
 from tests.e2e.cluster import Cluster
 from tests.e2e.settings import PEER_TIMEOUT_S
 from tests.support.programs import Programs, alertmanager_command
-from tests.support.sink import Sink
+from tests.support.sink import Answer, Sink
 from tests.support.waiting import eventually, stays_quiet
 
 SETUP = Setup(
@@ -60,7 +60,7 @@ class Night(Sink):
     def now_s(self) -> float:
         return time.time() - self._epoch_s
 
-    def take(self, _path: str, body: bytes) -> int:
+    def take(self, _path: str, body: bytes) -> Answer:
         notification, at_s = json.loads(body), self.now_s()
         said = said_by_webhook(notification)
         firing, resolved = (
@@ -69,7 +69,7 @@ class Night(Sink):
         )
         sender = [node.api.base_url for node in self.cluster].index(notification["externalURL"])
         self.record.requests.append(Request(at_s, sender, PAGER, firing, resolved, "accepted", at_s))
-        return 200
+        return Answer()
 
     def posts(self, alert: Alert, *, is_firing: bool) -> None:
         """Post a change to all nodes, and wait until the pager has it or the checker has a reason to complain."""

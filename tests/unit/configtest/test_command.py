@@ -646,6 +646,20 @@ def test_a_long_wait_for_a_heartbeat_and_its_long_absence_take_few_checks(
     assert next(checks) < 2000, "four days have 172,800 rounds"
 
 
+def test_a_restart_knows_until_when_a_heartbeat_has_fired(run: Run) -> None:
+    status, out = run(
+        "alerts: [{labels: {alertname: Backup}, to: 40m}]",
+        "duration: 3h",
+        "restarts: [58m]",
+        "notified:",
+        "- {receiver: a, matchers: [alertname=Backup]}",
+        "- {receiver: a, matchers: [alertname=HeartbeatMissing], after: 2h39m}",
+        config="route: {receiver: a, group_by: ['...']}\nreceivers: [{name: a, webhook_configs: [{url: 'http://a/'}]}]",
+        extra="expect: [{name: backup, matchers: [alertname=Backup], within: 2h}]",
+    )
+    assert status == 0, out
+
+
 def test_an_alert_that_is_over_is_explained_as_it_was_just_before_its_end(run: Run) -> None:
     status, out = run(
         "alerts: [{labels: {alertname: HostDown, severity: page}, from: 1m, to: 1h}]",

@@ -29,3 +29,14 @@ def test_an_idle_node_sets_fewer_than_two_timers_a_second(tmp_path, monkeypatch,
         monkeypatch.setattr(nodes.loop, "call_at", counted)
         nodes.pass_s(600)
         assert len(timers) < 1120
+
+
+def test_a_resting_watcher_logs_a_heartbeat_anew_when_the_clock_is_set():
+    with Nodes(CONFIG, extra=WATCHERS.replace("1d", "30m")) as nodes:
+        nodes.post({"alertname": "Backup"}, ends_in_s=60)
+        nodes.pass_s(60)
+        nodes.nodes[0].wall.wrong_ns += 3600 * 10**9
+        nodes.pass_s(60)
+        nodes.restart(0)
+        nodes.pass_s(600)
+        assert nodes.get("alerts?filter=alertname%3DHeartbeatMissing") == []

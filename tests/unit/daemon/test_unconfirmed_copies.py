@@ -265,6 +265,16 @@ def test_a_site_goes_on_flushing_at_the_times_that_its_first_alert_has_set():
         assert sites.news() == ["+a", "+a +b", "+a -b"]
 
 
+def test_a_post_within_the_group_wait_of_a_copy_gives_the_node_its_own_times_too():
+    config = "route: {receiver: page}\nreceivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]"
+    with Sites(2, config) as sites:
+        sites.fire("a", 20, at=0)
+        sites.fire("b", 315, at=1)
+        sites.post(ALERTS["west"], ends_in_s=120, only=1)
+        sites.pass_s(30)
+        assert "+west" in sites.news()[-1]
+
+
 def test_a_repeat_that_a_balancer_sends_to_another_node_is_flushed_there_at_once():
     with Sites(2) as sites:
         sites.fire("a", 20, at=1)
