@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from amfast.sim.contract.promises import Promises
-from tests.support.sink import Sink
+from tests.support.sink import Answer, Sink
 
 from .api import call, in_seconds
 from .settings import CLUSTER_FLAGS, GROUP_WAIT_S, PEER_TIMEOUT_S
@@ -57,15 +57,15 @@ class Listener(Sink):
         self.notified: dict[str, list[Notified]] = {}
         super().__init__()
 
-    def take(self, path: str, body: bytes) -> int | None:
-        status = super().take(path, body)
+    def take(self, path: str, body: bytes) -> Answer:
+        answer = super().take(path, body)
         message = self._all[-1].body
         for one in message["alerts"]:
             notification = Notified(
                 time.monotonic(), one["status"] == "firing", message.get("notification_reason", "")
             )
             self.notified.setdefault(one["labels"]["case"], []).append(notification)
-        return status
+        return answer
 
 
 @dataclass

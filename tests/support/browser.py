@@ -22,8 +22,8 @@ _DISABLED = (
 
 
 def launch(playwright: Playwright) -> Browser | None:
-    """A browser; None if Chromium is not installed."""
-    path = shutil.which("chromium")
+    """A browser; None if Chromium is not installed. Its headless shell takes a third less time."""
+    path = shutil.which("chromium-headless-shell") or shutil.which("chromium")
     if path is None:
         return None
     flags = [_ALONE, f"--disable-features={','.join(_DISABLED)}"]

@@ -6,9 +6,11 @@ import asyncio
 import json
 import logging
 from collections.abc import Callable, Coroutine, Mapping
+from contextlib import ExitStack
 from pathlib import Path
 from random import Random
 from typing import Any, Final, Self, TypeVar
+from unittest.mock import patch
 
 from amfast.matching.matcher import MatcherMode, parse_matcher
 from amfast.model.silence import MatcherSpec, Silence
@@ -20,15 +22,15 @@ from amfast.sim.contract.receiver import ReceivedNotification, SimReceiver
 from amfast.sim.digest import Digest
 from amfast.sim.network import LinkQuality, SimNetwork
 from amfast.sim.node import ip_of
-from amfast.sim.timing import GossipTiming
 from amfast.virtual.defects import Defects
 from amfast.virtual.loop import START_NS, VirtualLoop, WallClock
 from amfast.web.message import Response, WebRequest, parse_target
 from tests.support.api_calls import get
+from tests.support.calm_probes import CalmProbes
 
 SETTLED_S: Final = 30
-_ALONE: Final = GossipTiming(probe_interval_us=600_000_000, reconnect_interval_us=600_000_000)
-"""A single node has nobody to probe."""
+_DISK_POLLS: Final = "amfast.history.history.ROOM_S", "amfast.storage.snapshot.LOOK_S"
+"""Nobody fills these disks or removes their files, so the nodes look only once a minute."""
 T = TypeVar("T")
 
 
@@ -62,8 +64,7 @@ class Nodes:
         self.receivers = {name: self._receiver(name) for name in receivers.split()}
         self._failures: list[str] = []
         self._defects = Defects()
-        if nodes == 1:
-            promises.setdefault("timing", _ALONE)
+        self._patches = ExitStack()
         context = ContractContext(
             self.loop,
             Promises(nodes, **{"settle_timeout_s": 10.0, "peer_timeout_s": 15.0, **promises}),
@@ -79,6 +80,7 @@ class Nodes:
         ]
         for node in self.nodes:
             node.wall = _Ticking()
+        self._probes = CalmProbes(self.loop, network, self.nodes)
 
     def with_histories(self, folder: Path) -> Self:
         """Have each node keep a history. Call this before the nodes start."""
@@ -123,6 +125,8 @@ class Nodes:
         return receiver
 
     def __enter__(self) -> Self:
+        for interval in _DISK_POLLS:
+            self._patches.enter_context(patch(interval, 60.0))
         logging.getLogger("amfast").addHandler(self._defects)
         for node in self.nodes:
             self.loop.at(self.loop.now_us, node.start)
@@ -131,6 +135,7 @@ class Nodes:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self._patches.close()
         for node in self.nodes:
             node.crash()
         self.pass_s(0)
@@ -151,6 +156,7 @@ class Nodes:
 
     def until(self, time_s: float) -> None:
         """Let time pass until so long after the start."""
+        self.loop.after(0, self._probes.look)
         self.loop.call_at(time_s, self.loop.stop)
         self.loop.run_forever()
 

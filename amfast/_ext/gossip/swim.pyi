@@ -90,6 +90,9 @@ class Core:
         """Accept the claim of a ``conflict`` event: the member has a new address."""
 
     # What comes out.
+    def pause_probes(self, now_us: int, is_paused: bool) -> None:
+        """Begin no further probes, or begin them again. This is for simulations that know all members to live."""
+
     def next_deadline_us(self) -> int:
         """Return the time at which :meth:`run` must be called next."""
     def packets(self) -> list[tuple[bytes, bytes, int]]:

@@ -216,6 +216,9 @@ cdef class Core:
 
     # Time.
 
+    def pause_probes(self, int64_t now_us, bint is_paused):
+        self.next_probe_us = INT64_MAX if is_paused else now_us + self.probe_interval_us // 2
+
     def next_deadline_us(self):
         cdef int64_t soonest = min(self.next_probe_us, self.next_push_pull_us)
         if self.phase == DIRECT:

@@ -15,7 +15,7 @@ silences: {remind_before: 10m}
 
 
 @pytest.mark.parametrize("extra", ["", WATCHERS], ids=["plain", "with watchers"])
-def test_an_idle_node_sets_fewer_than_two_timers_a_second(tmp_path, monkeypatch, extra):
+def test_an_idle_node_sets_fewer_than_75_timers_a_minute(tmp_path, monkeypatch, extra):
     with Nodes(CONFIG, extra=extra).with_histories(tmp_path) as nodes:
         nodes.post({"alertname": "Backup"})
         nodes.silence("alertname=Other", for_s=7200)
@@ -28,7 +28,7 @@ def test_an_idle_node_sets_fewer_than_two_timers_a_second(tmp_path, monkeypatch,
 
         monkeypatch.setattr(nodes.loop, "call_at", counted)
         nodes.pass_s(600)
-        assert len(timers) < 1120
+        assert len(timers) < 750
 
 
 def test_a_resting_watcher_logs_a_heartbeat_anew_when_the_clock_is_set():

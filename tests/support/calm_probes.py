@@ -1,0 +1,46 @@
+"""Spares a simulated cluster its probes while each would be answered. They are most of the cost of an idle hour."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from amfast.sim.contract.node import ContractNode
+from amfast.sim.network import SimNetwork
+from amfast.virtual.loop import VirtualLoop
+
+_LOOK_US: Final = 10_000_000
+_HEALED_US: Final = 60_000_000
+"""After a fault the nodes probe for this long, in which suspicions end and they find that UDP works again."""
+
+
+class CalmProbes:
+    """Call :meth:`look` after each fault, or the nodes notice it up to ten seconds later than they would."""
+
+    def __init__(self, loop: VirtualLoop, network: SimNetwork, nodes: Sequence[ContractNode]) -> None:
+        self._loop, self._network, self._nodes = loop, network, nodes
+        self._calm_from_us = 0
+        self._are_paused = False
+        self._processes: list[object] = []
+        loop.after(_LOOK_US, self._look_again)
+
+    def _look_again(self) -> None:
+        self.look()
+        self._loop.after(_LOOK_US, self._look_again)
+
+    def look(self) -> None:
+        """Pause the probes or resume them."""
+        network = self._network
+        running = [node for node in self._nodes if node.process and node.process.alive and node.app._is_up]
+        processes = [node.process for node in running]
+        has_fault = network.filter or network.link.loss or any(network.barred(node.index) for node in running)
+        if has_fault or len(running) < len(self._nodes) or processes != self._processes:
+            self._calm_from_us = self._loop.now_us + _HEALED_US
+        self._processes = processes
+        is_calm = self._loop.now_us >= self._calm_from_us
+        if is_calm != self._are_paused:
+            self._are_paused = is_calm
+            for node in running:
+                if (peer := node.app.peer) is not None:
+                    peer._core.pause_probes(peer._clock.monotonic_us(), is_calm)
+                    node.process.run(peer.pump)
