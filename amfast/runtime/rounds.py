@@ -54,7 +54,7 @@ class Rounds:
             self._is_woken = True
             if self._timer is not None and (now_us := self._clock.monotonic_us()) < self.due_us:
                 self._timer.cancel()
-                self._timer = self._plan(now_us - self._since_us)
+                self._timer = self._plan(now_us + 1 - self._since_us)
 
     async def wait(self, rest_s: float = 0.0) -> None:
         """Return at the first round after a rest."""

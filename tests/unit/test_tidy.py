@@ -6,6 +6,7 @@ import sys
 import tomllib
 from collections import Counter
 from collections.abc import Iterator
+from functools import cache
 from graphlib import TopologicalSorter
 from importlib.metadata import packages_distributions
 from pathlib import Path
@@ -161,6 +162,15 @@ LEFTOVERS = re.compile(
 )
 
 
+@cache
+def parsed(path):
+    return ast.parse(path.read_text())
+
+
+def teardown_module():
+    parsed.cache_clear()
+
+
 def name_of(path: Path) -> str:
     """``amfast.config.load`` for ``amfast/config/load.py``."""
     return ".".join(path.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__")
@@ -188,7 +198,7 @@ def imports(path: Path) -> Iterator[tuple[int, str]]:
     package = name_of(path).split(".")
     if path.name != "__init__.py":
         package.pop()
-    for node in ast.walk(ast.parse(path.read_text())):
+    for node in ast.walk(parsed(path)):
         if isinstance(node, ast.Import):
             yield from ((node.lineno, alias.name) for alias in node.names)
         elif isinstance(node, ast.ImportFrom):
@@ -199,7 +209,7 @@ def imports(path: Path) -> Iterator[tuple[int, str]]:
 
 def uses(path: Path) -> Iterator[tuple[int, str]]:
     """Line and full name of every attribute of an imported module, such as ``time.monotonic``."""
-    tree = ast.parse(path.read_text())
+    tree = parsed(path)
     aliases = {
         alias.asname or alias.name: alias.name
         for node in ast.walk(tree)
@@ -260,7 +270,7 @@ def test_a_node_imports_nothing_inside_a_function_but_extras():
         f"{path.relative_to(ROOT)}:{node.lineno}"
         for path in modules()
         if path.relative_to(PACKAGE).parts[0] not in ("__main__.py", "tool", "load")
-        for function in ast.walk(ast.parse(path.read_text()))
+        for function in ast.walk(parsed(path))
         if isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef)
         for node in ast.walk(function)
         if isinstance(node, ast.Import | ast.ImportFrom) and not EXTRAS.match(ast.unparse(node))
@@ -370,7 +380,7 @@ def test_no_function_is_too_long_to_see():
         f"{path.relative_to(ROOT)}:{node.lineno} {node.name} has {node.end_lineno - node.lineno + 1} lines"
         for path in texts()
         if path.suffix == ".py"
-        for node in ast.walk(ast.parse(path.read_text()))
+        for node in ast.walk(parsed(path))
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
         and node.end_lineno - node.lineno + 1 > FUNCTION_LINES_MAX
     ]
@@ -391,7 +401,7 @@ def test_no_variable_has_a_name_that_says_nothing():
     wrong = {
         f"{path.relative_to(ROOT)}:{node.lineno} {node.id}"
         for path in modules()
-        for node in ast.walk(ast.parse(path.read_text()))
+        for node in ast.walk(parsed(path))
         if isinstance(node, ast.Name) and node.id in vague
     }
     assert wrong == set()

@@ -28,5 +28,6 @@ def test_a_new_test_is_quick():
 
 @pytest.mark.parametrize("path", ALWAYS_QUICK)
 def test_the_black_box_and_a_real_cluster_are_quick_however_long_they_take(path):
-    assert (Path(__file__).parents[2] / path).exists()
+    file, _, function = path.partition("::")
+    assert function in (Path(__file__).parents[2] / file).read_text()
     assert quick_among([f"{path}::test"], {f"{path}::test": Duration(100, 100)})

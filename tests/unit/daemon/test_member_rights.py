@@ -42,6 +42,7 @@ def hide_fields(nodes, *names):
     roster = nodes.nodes[1].app.peer.roster
     announce = roster.announce
     roster.announce = lambda **fields: announce(**fields | dict.fromkeys(names, ""))
+    nodes.nodes[1].process.run(roster.announce)
     nodes.pass_s(5)
 
 

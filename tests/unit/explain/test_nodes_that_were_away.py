@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -252,11 +253,12 @@ def test_a_replaced_node_names_the_earlier_escalation_of_its_peer(tmp_path: Path
         nodes.pass_s(12)
         nodes.post(PAGE, began_s=60)
         nodes.pass_s(20)
-        assert "lead is notified at 08:11:38Z unless" in text(nodes)
+        # The stop takes a random part of a second.
+        assert re.search("lead is notified at 08:11:3[78]Z unless", text(nodes))
         assert "node1 expects to notify lead earlier, at 08:11:00Z." in text(nodes)
         of_peer = str(nodes.get("explain?filter=instance=a", 1)["alerts"][0]["sentences"])
         assert "lead earlier" not in of_peer
-        assert "node0 expects to notify pager earlier, at 2027-01-15T12:01:38Z." in of_peer
+        assert re.search("node0 expects to notify pager earlier, at 2027-01-15T12:01:3[78]Z", of_peer)
         nodes.until(11 * 60 + 20)
         assert [len(one.firing) for one in nodes.notified if one.receiver == "lead"] == [1, 2]
 

@@ -49,7 +49,7 @@ def test_an_alert_that_came_back_for_a_moment_has_the_interval_as_its_reason(nod
     nodes.post(PAGE, ends_in_s=0, began_s=1600)
     nodes.pass_s(600)
     assert of_notifications(nodes, "filter=instance=a") == [
-        f"{PAGED}, but not of its last firing: it ended 59s after it had arrived, "
+        f"{PAGED}, but not of its last firing: it ended 1m after it had arrived, "
         "and changes of its group are sent every 5m."
     ]
 

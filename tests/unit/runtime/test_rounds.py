@@ -14,7 +14,7 @@ from tests.support.virtual import run_virtual
         pytest.param(-5, 0, [], [2, 4, 6, 8, 10], id="a deadline that has passed"),
         pytest.param(3, 0, [], [2, 6, 10], id="a deadline between rounds"),
         pytest.param(UNTIL_WOKEN, 0, [], [2], id="nothing happens"),
-        pytest.param(UNTIL_WOKEN, 0, [6.1, 6.5, 7.9], [2, 8], id="a storm of signals"),
+        pytest.param(UNTIL_WOKEN, 0, [6, 6.5, 7.9], [2, 8], id="a storm of signals"),
         pytest.param(UNTIL_WOKEN, 1, [2.5], [2, 5], id="a signal during a round"),
     ],
 )

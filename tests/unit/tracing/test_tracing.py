@@ -9,6 +9,7 @@ import socket
 import ssl
 import subprocess
 import sys
+import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -233,6 +234,13 @@ def test_what_cannot_be_used_is_refused_and_the_old_tracer_stays(
         await manager.stop()
 
     asyncio.run(run())
+
+
+def teardown_module() -> None:
+    """An exporter that still retries draws from the global ``random``, which fails a later test of Hypothesis."""
+    for thread in threading.enumerate():
+        if thread.name.startswith("Otel"):
+            thread.join(30)
 
 
 def test_a_collector_that_does_not_answer_holds_up_nothing_for_long(
