@@ -189,9 +189,11 @@ class GroupTimer:
         groups that are in step with the one that has collided move with it.
         """
         group = self._group
-        if group is not None and (has_collided(group.key) or self._is_in_step()) and group.has_flushed:
-            return self._timing.cluster_wait_s()
-        return 0.0
+        if group is None:
+            return 0.0
+        # Of two phases, the one that comes next need not be the one that has collided.
+        is_to_move = (has_collided(group.key) and self._second_phase_us is None) or self._is_in_step()
+        return self._timing.cluster_wait_s() if is_to_move and group.has_flushed else 0.0
 
     def _is_in_step(self) -> bool:
         """Whether this group would have notified at the time of the last collision too, within the last interval.

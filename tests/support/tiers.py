@@ -17,7 +17,11 @@ FILE = Path(__file__).parent.parent / "durations.txt"
 QUICK_S = 1.0
 SHARED_MAX_S = 3.0
 """A test is not quick if the fixtures that it shares with others take longer than this."""
-ALWAYS_QUICK = ("tests/blackbox/test_scenarios.py::test_no_rule_is_broken", "tests/e2e/test_two_flags.py")
+ALWAYS_QUICK = (
+    "tests/blackbox/test_scenarios.py::test_no_rule_is_broken",
+    "tests/e2e/test_two_flags.py",
+    "tests/netns/test_example_cluster.py",
+)
 """The black box and a real cluster of three are worth their time before each commit."""
 _OUTDATED_S = 15.0
 _HEADER = (

@@ -74,6 +74,12 @@ def judged(
     )
 
 
+@pytest.fixture(autouse=True)
+def few_rounds(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A digest is slow on purpose, and these tests make hundreds."""
+    monkeypatch.setattr("amfast.config.secret_digests._ROUNDS", 10)
+
+
 def test_comments_and_another_order_change_nothing_although_the_node_hides_its_secrets() -> None:
     first = FIRST.replace(
         "X-B: {secrets: [hunter4]}, X-A: {files: [.token]}",
