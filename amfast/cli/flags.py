@@ -50,6 +50,11 @@ FEATURES = {
     "event-recorder": Feature(
         "Event recorder enabled", works=True, about="Switches [`event_recorder`](events.md) on."
     ),
+    "muted-alerts-in-nflog": Feature(
+        "Muted alerts in the notification log enabled",
+        works=False,
+        about="Has Alertmanager list muted alerts in its notification log.",
+    ),
 }
 """The features by name."""
 
