@@ -26,6 +26,7 @@ from amfast.template.loading import load_templates
 from amfast.template.rendering import problem
 from amfast.tool.call import Call
 from amfast.tool.formats import printable
+from amfast.tool.time_traps import TimeTraps
 
 _STDIN: Final = "/dev/stdin"
 _NEEDED_BY_PROGRAMS: Final = {"health": "probes", "metrics": "scrapes", "reload": "sidecars"}
@@ -81,9 +82,14 @@ def _passes(path: str, extra: str, call: Call, *, expand_env: bool, strict: bool
     call.write("\n")
     if templates is not None:
         warnings += typos(config, templates)
-    warnings += examine(config, build_routes(config.route)).warnings
+    root = build_routes(config.route)
+    findings = examine(config, root)
+    warnings += findings.warnings
     for warning in warnings:
         call.warning(warning)
+    # These are no warnings, because a file that has passed --strict in somebody's CI has to keep passing.
+    for note in TimeTraps(config, root, findings.heartbeat_routes).notes():
+        call.warn(f"Note: {printable(note)}\n")
     if strict and warnings:
         call.warn(f"With --strict, '{printable(path)}' fails because of its warnings.\n")
         return False
