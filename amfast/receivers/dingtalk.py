@@ -10,7 +10,7 @@ from amfast.receivers import robot
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import markdown_note
 from amfast.receivers.requests import Request, filled, json_body
-from amfast.receivers.robot import Robot, RobotRefusal, mentioned, signature, without_tags
+from amfast.receivers.robot import Robot, RobotRefusal, mentioned, signature
 from amfast.receivers.texts import Texts
 
 _BODY_BYTES: Final = 20_000
@@ -48,7 +48,7 @@ class Dingtalk(Robot[DingtalkConfig]):
         names = " ".join(f"@{person}" for person in (*numbers, *ids))
 
         def build(text: str) -> bytes:
-            markdown = "\n\n".join(filter(None, (f"#### {without_tags(title)}", text, names)))
+            markdown = "\n\n".join(filter(None, (f"#### {self.heading(title)}", text, names)))
             message = {"msgtype": "markdown", "markdown": {"title": title, "text": markdown}}
             return json_body(message | filled(at=at))
 

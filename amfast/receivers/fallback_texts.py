@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable
 from typing import Final
 
+from amfast.config.receivers.robots import MARKDOWN_MESSAGE
 from amfast.receivers.limits import Limit, fit, text_note
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
@@ -166,11 +167,16 @@ class FallbackTexts:
         for template in (instead, SUBJECT):
             if (text := self._attempt(template)).strip():
                 return text
-        return f"[{self.texts.data.status.upper()}] {self.texts.notification.group_key}"
+        return self._defused(f"[{self.texts.data.status.upper()}] {self.texts.notification.group_key}")
 
     def _attempt(self, template: str, *, html: bool = False) -> str:
-        """Render a template as far as it goes, and record its error."""
+        """Render a default template in place of the configured one as far as it goes, and record its error."""
         text, error = self.texts.as_far_as_it_goes(template, html=html)
         if error:
             self.note(error)
-        return text
+        # The default of the robots has a link of its own, and defuses each value itself.
+        return text if template == MARKDOWN_MESSAGE else self._defused(text)
+
+    def _defused(self, text: str) -> str:
+        """A default text shows labels that the configured template may have escaped or left out."""
+        return self.texts.defuse(text) if self.texts.defuse else text

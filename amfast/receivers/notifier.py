@@ -16,6 +16,7 @@ from amfast.config.kinds import Secret
 from amfast.config.receivers.common import IntegrationBlock
 from amfast.config.url import Url
 from amfast.model.notification import Notification, NotifyError
+from amfast.receivers.foreign_text import DEFUSE_BY_KIND, defuse_additions
 from amfast.receivers.payload import Pause
 from amfast.receivers.texts import Texts
 from amfast.runtime.slices import in_steps
@@ -43,8 +44,10 @@ class Notifier(ABC, Generic[C]):
     async def notify(self, notification: Notification) -> None:
         """Make one attempt. Raises NotifyError."""
         data = await self.data(notification)
+        if defuse := DEFUSE_BY_KIND.get(self.kind):
+            defuse_additions(data, defuse)
         try:
-            await self.send(Texts(self._templates, data, notification))
+            await self.send(Texts(self._templates, data, notification, defuse))
         except NotifyError as error:
             raise error.reworded(hidden(str(error), self.secrets() | notification.secrets)) from None
         if notification.trouble:

@@ -14,6 +14,7 @@ from amfast.config.receivers.common import default
 from amfast.config.receivers.robots import EVERYBODY, ProtectedRobotConfig, RobotConfig
 from amfast.model.notification import FailureReason, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
+from amfast.receivers.foreign_text import without_markdown, without_tags
 from amfast.receivers.pager import Pager
 from amfast.receivers.payload import check_status, json_object, retry_after_s, shown
 from amfast.receivers.requests import Request, cut_to_chars
@@ -150,6 +151,10 @@ class Robot(Pager[C]):
         text = cut_to_chars(" ".join(text.split()), _TITLE_CHARS)
         return text if keyword in text else f"{keyword} {text}"
 
+    def heading(self, title: str) -> str:
+        """Return the title as a part of the text. Only a configured title can have a link that is meant."""
+        return without_markdown(title) if self.config.title == _TITLE else without_tags(title)
+
     def message(self, fallback: FallbackTexts) -> str:
         """Return the template of the text below the title."""
         if WITHOUT_TEXT in fallback.texts.notification.kept:
@@ -194,11 +199,6 @@ def is_refused(user: str, fallback: FallbackTexts) -> bool:
     """Return whether this attempt leaves out the mention of a user, because an earlier one was refused."""
     left_out = fallback.texts.notification.kept
     return _WITHOUT_USER + user in left_out or (user != EVERYBODY and WITHOUT_PEOPLE in left_out)
-
-
-def without_tags(text: str) -> str:
-    """Keep a text from being read as a tag, such as a mention. No escape works in all three services."""
-    return text.replace("<", "\N{FULLWIDTH LESS-THAN SIGN}")
 
 
 def signature(key: str, text: str) -> str:

@@ -12,6 +12,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import Standing, news_counted, positions_to_keep
 from amfast.model.notification import Notification, NotifyError
+from amfast.receivers.foreign_text import Defuse
 from amfast.receivers.rendered import render_deeply
 from amfast.template import data as template_data
 from amfast.template import gotime
@@ -45,8 +46,16 @@ def firing_labels(alerts: Alerts) -> dict[str, str]:
 class Texts:
     """The texts of one notification. A template that fails ends the attempt without a retry."""
 
-    def __init__(self, templates: Renderer, data: template_data.Data, notification: Notification) -> None:
+    def __init__(
+        self,
+        templates: Renderer,
+        data: template_data.Data,
+        notification: Notification,
+        defuse: Defuse | None = None,
+    ) -> None:
         self.data = data
+        self.defuse = defuse
+        """None if the service reads no markup."""
         self.notification = notification
         self.templates = templates
         self.fixed = templates.fixed
@@ -91,7 +100,7 @@ class Texts:
             data = replace(
                 data, route_labels=template_data.KeyValues({**data.route_labels, **more_route_labels})
             )
-        return Texts(self.templates, data, self.notification)
+        return Texts(self.templates, data, self.notification, self.defuse)
 
     @cached_property
     def _standings(self) -> list[Standing]:
@@ -105,7 +114,7 @@ class Texts:
         if not self.notification.lists_only_recoveries:
             return self
         data = replace(self.data, status="resolved", alerts=template_data.TemplateAlerts(self.data.alerts))
-        return Texts(self.templates, data, self.notification)
+        return Texts(self.templates, data, self.notification, self.defuse)
 
     def left_out(self, shown: int) -> str:
         """Return the words of the note in a text that lists only so many alerts, and mark the message as cut."""

@@ -9,7 +9,7 @@ from amfast.receivers import robot
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note, utf8_bytes
 from amfast.receivers.requests import Request, filled, json_body
-from amfast.receivers.robot import Robot, RobotRefusal, mentioned, without_tags
+from amfast.receivers.robot import Robot, RobotRefusal, mentioned
 
 _MARKDOWN_BYTES: Final = 4096
 _TEXT_BYTES: Final = 2048
@@ -29,7 +29,7 @@ class Wecom(Robot[WecomConfig]):
 
     def request(self, url: str, fallback: FallbackTexts) -> Request:
         kind = self.config.message_type
-        title = without_tags(self.title(fallback))
+        title = self.heading(self.title(fallback))
         users = mentioned(fallback, self.config.mentions)
         build = self._text if kind == "text" else self._markdown
         content = build(title, users, fallback)

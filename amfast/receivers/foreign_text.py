@@ -1,0 +1,77 @@
+"""Keeps the foreign text that amfast adds to a message from becoming a mention, a disguised link, an image or a tag.
+
+A character that would begin such markup is replaced by its full-width twin. Unlike an escape, that also reads well in a
+title without markup, in a template that escapes it again, and in a message that is resent as plain text.
+What Alertmanager would send is left alone, because people put markup into their annotations on purpose.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import Final
+
+from amfast.model.own_alerts import SILENCE_ENDS_SOON, reminded_of
+from amfast.template.data import Data, KeyValues, RecoveredAlerts
+
+Defuse = Callable[[str], str]
+"""Makes a text harmless for one service. Doing so twice changes nothing more."""
+
+_TO_FULL_WIDTH: Final = ord("\N{FULLWIDTH LESS-THAN SIGN}") - ord("<")
+_MENTION: Final = r"(?<![A-Za-z0-9])@|@(?=everyone|here)"
+"""This spares mail addresses. Discord finds its two words even there."""
+_LINK: Final = r"(?<=\])\(|(?<=\]):(?=\s*\w*:?//)"
+_HIDING: Final = r"`(?=``)|~(?=~)|\|(?=\|)"
+"""A code block, a strikethrough or a spoiler that is left open would swallow the alerts behind it."""
+_BARE_AMPERSAND: Final = re.compile("&(?!amp;|lt;|gt;)")
+_ONE_PERSON: Final = re.compile(r"@(?!(?:all|channel)(?![a-z0-9])|everyone|here)[\w.-]+", re.IGNORECASE)
+_FALLBACK_REASON: Final = "amfast_fallback_reason"
+
+
+def _widening(*patterns: str) -> Defuse:
+    """Each pattern matches one character."""
+    return partial(re.compile("|".join(patterns)).sub, lambda mark: chr(ord(mark[0]) + _TO_FULL_WIDTH))
+
+
+without_tags: Final = _widening("<")
+without_markdown: Final = _widening("<", _MENTION, _LINK, _HIDING)
+
+
+def _for_slack(text: str) -> str:
+    """Slack has escapes for all its fields. Markdown counts too, because other chats accept Slack's messages."""
+    return without_markdown(_BARE_AMPERSAND.sub("&amp;", text).replace("<", "&lt;").replace(">", "&gt;"))
+
+
+DEFUSE_BY_KIND: Final[Mapping[str, Defuse]] = {
+    **dict.fromkeys(("discord", "mattermost", "msteams", "msteamsv2", "rocketchat"), without_markdown),
+    **dict.fromkeys(("dingtalk", "feishu", "webex", "wechat", "wecom"), without_markdown),
+    "jira": _widening(r"\[(?=[~^])", r"\|(?=[^|\]]*\])", r"!(?=[^\s!=~][^!]*!)", r"\{(?=\w+[:}])"),
+    "opsgenie": without_tags,
+    "slack": _for_slack,
+    "telegram": _widening(_MENTION, _LINK, _HIDING),
+}
+"""The other kinds show plain text. The HTML of mail, Pushover and Telegram is escaped by its template."""
+
+
+def defuse_additions(data: Data, defuse: Defuse) -> None:
+    """Defuse a failing service's answer and the words of a silence, in data that no template has seen yet."""
+    if reason := data.route_labels.get(_FALLBACK_REASON):
+        data.route_labels[_FALLBACK_REASON] = defuse(reason)
+    common_name = data.common_labels.get("alertname")
+    if common_name not in (None, SILENCE_ENDS_SOON):
+        return
+    unlisted = [data.alerts.worst_firing] if isinstance(data.alerts, RecoveredAlerts) else []
+    for alert in (*data.alerts, *unlisted):
+        if reminded_of(alert.labels):
+            _defuse_values(defuse, alert.labels, alert.annotations)
+    if common_name:
+        _defuse_values(defuse, data.group_labels, data.common_labels, data.common_annotations)
+
+
+def _defuse_values(defuse: Defuse, *mappings: KeyValues) -> None:
+    """An author such as ``@ann`` stays, because a template may address the reminder by it."""
+    for values in mappings:
+        values.update(
+            {name: defuse(text) for name, text in values.items() if not _ONE_PERSON.fullmatch(text)}
+        )

@@ -1,0 +1,105 @@
+"""The text that amfast adds to a message carries no markup of strangers, and Alertmanager's text keeps its own."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+import pytest
+
+from amfast.client.answers import Answer
+from amfast.config.receivers import BUILT
+from amfast.receivers.foreign_text import DEFUSE_BY_KIND
+from tests.support.every_kind import entry
+from tests.support.fallbacks import CONFIG, ROBOTS, A, Everything, Site
+from tests.support.virtual import VirtualClock, run_virtual
+
+FOREIGN = "<!channel> @all [a](//x) [~bob] [b|//x] !i.png! {code} the end"
+MARKDOWN = ("<!channel", "@all", "[a](")
+MARKUP = {"jira": ("[~bob]", "[b|", "!i.png!", "{code}"), "opsgenie": ("<!channel",), "email": ("<!channel",)}
+PLAIN = ("incidentio", "pagerduty", "pushover", "sns", "victorops", "webhook")
+REMINDER = {"alertname": "SilenceEndsSoon", "silence_id": "1"}
+
+
+class BehindRudePager(Everything):
+    async def request(self, method: str, url: str, *, body: bytes | None, **more: Any) -> Answer:
+        if url.startswith("http://pager"):
+            return Answer(400, FOREIGN.encode(), {})
+        return await super().request(method, url, body=body, **more)
+
+
+def sent(kind: str, *alerts: dict[str, str], to: str = "pager", keys: str = "", extra: str = "") -> str:
+    """Return what a kind gets after the last of the alerts. As the receiver ``sms`` it is the fallback."""
+    services = BehindRudePager() if to == "sms" else Everything()
+    own = ""
+    if kind in ROBOTS:
+        extra = f"{kind}_configs: [{{url: 'http://robot/'}}]"
+    else:
+        address = "token: t0k3n, user_key: us3r" if kind == "pushover" else entry(kind, 1, "")
+        own = f"{kind}_configs: [{{{address}, {keys}}}]"
+    fallback = "pager: {fallback: sms}, " if to == "sms" else ""
+
+    async def main(clock: VirtualClock) -> None:
+        site = Site(clock, config=CONFIG.replace(f"webhook_configs: [{{url: 'http://{to}/'}}]", own))
+        site.mail, site.extra = services, f"receivers: {{{fallback}{to}: {{{extra}}}}}"
+        async with site:
+            site.nodes[0].request = services.request
+            for labels in alerts:
+                services.text = ""
+                site.post(A | labels)
+                await clock.sleep(301)
+
+    run_virtual(main)
+    return re.sub(r"\\u00(..)", lambda escape: chr(int(escape[1], 16)), services.text)
+
+
+def markup_in(text: str, kind: str) -> list[str]:
+    assert "the end" in text
+    return [piece for piece in MARKUP.get(kind, MARKDOWN) if piece in text]
+
+
+@pytest.mark.parametrize("kind", sorted({*BUILT, *ROBOTS} - {*PLAIN}))
+def test_the_answer_of_a_failing_service_is_no_markup_for_the_fallback(kind: str) -> None:
+    assert not markup_in(sent(kind, {}, to="sms"), kind)
+
+
+@pytest.mark.parametrize("kind", PLAIN)
+def test_a_fallback_without_markup_gets_the_answer_unchanged(kind: str) -> None:
+    assert FOREIGN in sent(kind, {}, to="sms")
+
+
+@pytest.mark.parametrize("kind", ["slack", "mattermost", "jira"])
+def test_a_reminder_is_defused_and_an_ordinary_alert_is_not(kind: str) -> None:
+    assert not markup_in(sent(kind, REMINDER | {"created_by": FOREIGN}), kind)
+    assert FOREIGN in sent(kind, {"created_by": FOREIGN})
+
+
+def test_a_reminder_can_be_addressed_to_its_author_but_not_to_everybody() -> None:
+    keys = "channel: '{{ .CommonLabels.created_by }}'"
+    assert '"channel":"@ann"' in sent("slack", REMINDER | {"created_by": "@ann"}, keys=keys)
+    assert "@channel" not in sent("mattermost", REMINDER | {"created_by": "@channel"})
+
+
+@pytest.mark.parametrize("kind", ["slack", "rocketchat"])
+def test_the_lines_of_only_changes_have_no_markup(kind: str) -> None:
+    assert not markup_in(sent(kind, {}, {FOREIGN: FOREIGN}, extra="only_changes: true"), kind)
+
+
+@pytest.mark.parametrize("kind", ROBOTS)
+def test_the_default_text_of_a_robot_has_only_its_own_link(kind: str) -> None:
+    text = sent(kind, {FOREIGN: FOREIGN})
+    without_plain_title = re.sub(r'("title":|"plain_text","content":)"[^"]*"', "", text)
+    assert not markup_in(without_plain_title, kind)
+    assert "[Open in Alertmanager](" in text
+
+
+@pytest.mark.parametrize("template", [" ", "{{ index .Alerts 9 }}"])
+def test_a_default_text_in_place_of_the_configured_one_has_no_markup(template: str) -> None:
+    assert not markup_in(sent("webex", {"path": FOREIGN}, keys=f"message: '{template}'"), "webex")
+
+
+@pytest.mark.parametrize("kind", DEFUSE_BY_KIND)
+def test_ordinary_words_and_defused_ones_stay_as_they_are(kind: str) -> None:
+    defuse = DEFUSE_BY_KIND[kind]
+    for text in ('a/email[0]: ann@example.org at [::1]:25 (no_route) {a!="b",c!~"d|e"}', defuse(FOREIGN)):
+        assert defuse(text) == text
