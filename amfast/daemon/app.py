@@ -262,7 +262,16 @@ class App:
         await self._serve()
         self._is_up = True
         self._maintenance.begin(self._tasks, options, self._coordinator, self._web.settings)
-        watchers = Watchers(self._coordinator, self._store, self._queries, self._peer, self._clock, url)
+        is_stranger = None if self._installation is None else self._installation.is_stranger
+        watchers = Watchers(
+            self._coordinator,
+            self._store,
+            self._queries,
+            self._peer,
+            self._clock,
+            url,
+            is_stranger=is_stranger,
+        )
         await watchers.begin(self._tasks, self._is_settled)
         self._folder.begin(self._tasks, options.data_maintenance_interval_s)
 

@@ -14,7 +14,7 @@ from amfast.alerts.store import AlertStore
 from amfast.cli.flags import Options
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import Topic
-from amfast.cluster.roster import ACCESS, INSTALLATION
+from amfast.cluster.roster import ACCESS, INSTALLATION, LiveMember
 from amfast.config.access import Access
 from amfast.config.types import Config
 from amfast.daemon.coordinator import Coordinator
@@ -26,7 +26,7 @@ from amfast.model.errors import ConfigError
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds
 from amfast.runtime.tasks import Tasks
-from amfast.sharing.policy import Policy
+from amfast.sharing.policy import Policy, configurations_in
 from amfast.sharing.sharing import Sharing
 from amfast.storage.disk import MACHINE
 from amfast.storage.folder import DataFolder
@@ -80,6 +80,10 @@ class Installation:
         self._policy.recall(self._file.read(), self._clock.monotonic_us())
         self._update(config)
         self._peer.questions.refusal = self._rights.refusal
+
+    def is_stranger(self, member: LiveMember) -> bool:
+        """Return whether a member is known to be of another installation."""
+        return bool(configurations_in(member.fields)) and not self._policy.is_same_installation(member.fields)
 
     def check_reload(self, config: Config) -> None:
         """Raise ConfigError if new rules would end sharing. Members would notify their copies as resolved."""

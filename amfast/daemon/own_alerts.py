@@ -9,7 +9,8 @@ from typing import Final
 
 from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
+from amfast.cluster.questions import NOTHING, Form, Question, Refusal, Topic, Unanswered
+from amfast.cluster.roster import LiveMember
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.matching.matcher import Matcher, MatchType
@@ -42,8 +43,10 @@ class Watchers:
         clock: Clock,
         url: str,
         *,
+        is_stranger: Callable[[LiveMember], bool] | None = None,
         is_replay: bool = False,
     ) -> None:
+        self._is_stranger = is_stranger
         self._coordinator = coordinator
         self._queries = queries
         self._peer = peer
@@ -124,8 +127,13 @@ class Watchers:
 
     async def _ask_all(self) -> HeartbeatAnswers:
         answers = {}
+        stranger = Unanswered(Refusal.STRANGER)
         if self._peer is not None:
             answers = await self._peer.questions.ask_all(_SIGHTINGS, None)
+            # amfast 0.3.0 answers every member, and says only the names of its heartbeats.
+            for member in self._peer.roster.others():
+                if self._is_stranger is not None and self._is_stranger(member):
+                    answers[member.name] = stranger
         unanswered = {name: answer for name, answer in answers.items() if isinstance(answer, Unanswered)}
         return HeartbeatAnswers(
             [answer for answer in answers.values() if not isinstance(answer, Unanswered)],
@@ -134,20 +142,20 @@ class Watchers:
                 for name, answer in unanswered.items()
             ],
             may_answer_later=any(answer.is_silent for answer in unanswered.values()),
-            is_any_withheld=any(answer.is_withheld for answer in unanswered.values()),
+            is_any_withheld=any(answer.is_withheld and answer != stranger for answer in unanswered.values()),
+            has_stranger=stranger in unanswered.values(),
         )
 
 
 def decode_sightings(data: bytes) -> dict[str, HeartbeatSighting]:
     """Read an answer: by name a JSON array, to which later versions may append. Raises ValueError."""
     try:
-        sightings = {name: HeartbeatSighting(*row[:3]) for name, row in json.loads(data).items()}
+        sightings = {name: HeartbeatSighting(*row[:5]) for name, row in json.loads(data).items()}
     except (AttributeError, KeyError, TypeError, RecursionError):
         raise ValueError("the answer has another form") from None
-    for age_us, is_missing, listened_us in sightings.values():
-        if not (
-            isinstance(is_missing, bool) and (age_us is None or _is_age(age_us)) and _is_age(listened_us)
-        ):
+    for age_us, is_missing, listened_us, digest, fires_for_us in sightings.values():
+        are_ages = (age_us is None or _is_age(age_us)) and _is_age(listened_us) and _is_age(fires_for_us)
+        if not (are_ages and isinstance(is_missing, bool) and isinstance(digest, str)):
             raise ValueError("the answer has other types")
     return sightings
 

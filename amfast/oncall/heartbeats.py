@@ -11,6 +11,7 @@ All times are monotonic, and members exchange only ages, so that wrong clocks do
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple
@@ -47,6 +48,10 @@ class HeartbeatSighting(NamedTuple):
     is_missing: bool
     listened_us: int = 0
     """For how long some node has listened for it without a gap. Older versions do not say."""
+    matchers_digest: str = ""
+    """Tells apart heartbeats of one name. Older versions do not say."""
+    fires_for_us: int = 0
+    """How far ahead the end of the last report lies that was posted to the member."""
 
 
 class HeartbeatAnswers(NamedTuple):
@@ -59,14 +64,20 @@ class HeartbeatAnswers(NamedTuple):
     may_answer_later: bool = False
     is_any_withheld: bool = False
     """Whether some member may not answer this node, so that its reports are known only from the log."""
+    has_stranger: bool = False
+    """Whether some member is of another installation. Only the log can show that it gets one of our heartbeats."""
 
-    def of(self, name: str) -> list[HeartbeatSighting]:
-        """Return what the members that watch a heartbeat know of it."""
-        return [by_name[name] for by_name in self.sightings if name in by_name]
+    def of(self, expectation: Expectation) -> list[HeartbeatSighting]:
+        """Return what the members that watch a heartbeat know of it. Other matchers make another heartbeat."""
+        digests = ("", _matchers_digest(expectation))
+        return [sighting for sighting in self._named(expectation.name) if sighting.matchers_digest in digests]
 
     def is_missed(self, name: str) -> bool:
-        """Return whether some member misses a heartbeat."""
-        return any(sighting.is_missing for sighting in self.of(name))
+        """Return whether some member misses a heartbeat of this name."""
+        return any(sighting.is_missing for sighting in self._named(name))
+
+    def _named(self, name: str) -> list[HeartbeatSighting]:
+        return [by_name[name] for by_name in self.sightings if name in by_name]
 
 
 @dataclass(slots=True)
@@ -80,6 +91,8 @@ class _HeartbeatWatch:
     """Since then, this node or a member before it would have received a report at any moment."""
     repeat_due_us: int = NEVER_US
     """Until then the sender is taken to live, however short ``within`` is, because it has given an end."""
+    ends_us: int = NEVER_US
+    """The end of the last report that was posted to this process."""
     doubted_us: int | None = None
     """Since when only the answer of a member is lacking."""
     has_asked: bool = False
@@ -163,6 +176,8 @@ class Heartbeats:
                 age_us=None if seen_us == NEVER_US else max(now_us - seen_us, 0),
                 is_missing=name in self.alerts.firing and not watch.is_alive(now_us),
                 listened_us=now_us - watch.listening_since_us,
+                matchers_digest=_matchers_digest(watch.expectation),
+                fires_for_us=max(watch.ends_us - now_us, 0),
             )
         return sightings
 
@@ -178,10 +193,10 @@ class Heartbeats:
         # A resolution reaches all nodes, so it would end the alert of a member that still misses the heartbeat.
         firing = {name: alert for name, alert in self.alerts.firing.items() if answers.is_missed(name)}
         for name, watch in watches.items():
-            _learn(watch, answers.of(name), asked_us)
+            _learn(watch, answers.of(watch.expectation), asked_us)
             watch.report.write_log(watch.expectation.within_ns)
             if self._is_missing(watch, answers, asked_us):
-                firing[name] = self._alert(watch, answers.unasked)
+                firing[name] = self._alert(watch, answers)
         await self.alerts.set(firing)
 
     def rest_s(self, *, has_members: bool) -> float:
@@ -211,6 +226,7 @@ class Heartbeats:
             self.revived.send()
         if watch is None or not watch.accept(beat, self._clock.monotonic_us()):
             return
+        watch.ends_us = beat.ends_us
         # Prometheus repeats a resolved alert for a while. One that ended before the watch began starts no clock.
         if watch.report.known_us != NEVER_US or beat.at_us >= watch.report.awaited_since_us:
             watch.report.note_posted(beat.at_us, watch.expectation.within_ns)
@@ -227,14 +243,18 @@ class Heartbeats:
             watch.wait.reset()
             return False
         # A node that cannot know yet must not resolve what it or a peer has raised.
-        if name in self.alerts.firing or answers.is_missed(name):
+        if name in self.alerts.firing or any(
+            sighting.is_missing for sighting in answers.of(watch.expectation)
+        ):
             return True
         # A heartbeat that was never reported has the whole of ``within`` for its first report.
         is_first_awaited = (
             watch.report.known_us == NEVER_US and now_us < watch.report.awaited_since_us + watch.within_us
         )
         logged_due_us = watch.report.known_us + max(watch.within_us, self._repeated_us + _LATE_REPEAT_US)
-        may_live_elsewhere = answers.is_any_withheld and now_us < logged_due_us + _LOG_BEHIND_US
+        was_reported_elsewhere = watch.report.known_us > watch.report.witnessed_us
+        depends_on_log = answers.is_any_withheld or (answers.has_stranger and was_reported_elsewhere)
+        may_live_elsewhere = depends_on_log and now_us < logged_due_us + _LOG_BEHIND_US
         if is_first_awaited or may_live_elsewhere or self.are_assumed_alive:
             return False
         # Reports may have been lost while no node listened, so the sender gets the time to repeat.
@@ -246,7 +266,7 @@ class Heartbeats:
             watch.doubted_us = now_us
         return not answers.may_answer_later or now_us - watch.doubted_us >= PATIENCE_US
 
-    def _alert(self, watch: _HeartbeatWatch, unasked: Sequence[str]) -> OwnAlert:
+    def _alert(self, watch: _HeartbeatWatch, answers: HeartbeatAnswers) -> OwnAlert:
         expectation = watch.expectation
         description = (
             f"No alert that matches {format_matchers(expectation.matchers)} has been reported for "
@@ -254,7 +274,13 @@ class Heartbeats:
         )
         if watch.passed_end_us > watch.report.known_us + _IN_TRANSIT_US:
             description += " Reports have arrived whose end had passed already, so check the sender's clock."
-        if unasked:
+        fires_at_member = any(sighting.fires_for_us for sighting in answers.of(expectation))
+        if fires_at_member or watch.ends_us > self._clock.monotonic_us():
+            description += (
+                " The heartbeat still fires by its endsAt, but within counts from the last report."
+                " If the sender is well, have it report more often, or make within longer than its pauses."
+            )
+        if unasked := answers.unasked:
             description += f" These members could not be asked whether they have one: {', '.join(unasked)}."
         annotations = {"description": description, "summary": f"The heartbeat {expectation.name} is missing"}
         return OwnAlert(missing_labels(expectation), annotations, self._url)
@@ -265,6 +291,11 @@ def missing_labels(expectation: Expectation) -> Labels:
     return make_labels(
         {**dict(expectation.labels), "alertname": HEARTBEAT_MISSING, EXPECT_LABEL: expectation.name}
     )
+
+
+def _matchers_digest(expectation: Expectation) -> str:
+    texts = sorted({format_matchers((matcher,)) for matcher in expectation.matchers})
+    return hashlib.sha256(ascii(texts).encode()).hexdigest()[:16]
 
 
 def _learn(watch: _HeartbeatWatch, sightings: Sequence[HeartbeatSighting], asked_us: int) -> None:

@@ -115,11 +115,13 @@ def test_an_earlier_release_is_known_by_its_sharing_and_always_gets_heartbeats(f
 def test_a_refusal_neither_raises_a_heartbeat_alarm_nor_prevents_one(flags, refusal):
     flags["cluster_answer_peers"] = refusal is Refusal.STRANGER
     with Nodes(heartbeats.CONFIG, 2, extra=heartbeats.EXTRA) as nodes:
-        estrange(nodes)
+        if refusal is Refusal.STRANGER:
+            estrange(nodes)
         heartbeats.beat(nodes, 500, only=0)
         assert heartbeats.states(nodes) == []
         nodes.pass_s(400)
-        assert heartbeats.states(nodes) == ["firing"]
+        # Each installation raises an alarm of its own, as the first does not wait for the second.
+        assert heartbeats.states(nodes) == ["firing"] * (2 if refusal is Refusal.STRANGER else 1)
         assert f"node0 ({refusal})" in heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
 
 

@@ -286,3 +286,42 @@ def test_a_busy_sender_does_not_flood_the_log():
         assert len(changes) == 1
 
     run_virtual(main)
+
+
+@pytest.mark.parametrize(("ends_in_s", "is_said"), [(None, False), (240, False), (3600, True)])
+def test_every_member_says_whether_a_missing_heartbeat_still_fires_by_its_end(ends_in_s, is_said):
+    async def main(clock):
+        watcher, peer = Watcher(clock), Watcher(clock)
+        await watcher.report(ends_in_s=ends_in_s)
+        assert await watcher.alarm_s() == 300
+        peer.answers = HeartbeatAnswers([watcher.heartbeats.sightings()])
+        assert await peer.alarm_s() == 300
+        assert peer.description() == watcher.description()
+        assert ("still fires by its endsAt" in peer.description()) == is_said
+        assert ("make within longer" in peer.description()) == is_said
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize("is_other_missing", [False, True])
+def test_a_heartbeat_of_the_same_name_with_other_matchers_neither_hides_nor_raises_ours(is_other_missing):
+    async def main(clock):
+        watcher, other = Watcher(clock, alertname="Ours"), Watcher(clock)
+        await other.report()
+        watcher.answers = HeartbeatAnswers([{"prod": other.sighting()._replace(is_missing=is_other_missing)}])
+        assert await watcher.alarm_s() == 300
+
+    run_virtual(main)
+
+
+@pytest.mark.parametrize(("gets_ours", "alarm_s"), [(False, 300), (True, 430)])
+def test_another_installation_is_waited_for_only_if_it_has_logged_our_heartbeat(gets_ours, alarm_s):
+    async def main(clock):
+        watcher = Watcher(clock)
+        watcher.answers = HeartbeatAnswers(has_stranger=True)
+        if gets_ours:
+            await watcher.alarm_s(10)
+        await (Watcher(clock, watcher.nflog) if gets_ours else watcher).report()
+        assert await watcher.alarm_s() == alarm_s
+
+    run_virtual(main)

@@ -9,6 +9,7 @@ import pytest
 from amfast.config.load import loads
 from amfast.daemon.own_alerts import KIND, decode_sightings
 from amfast.model.errors import ConfigError
+from amfast.oncall.heartbeats import HeartbeatSighting
 from amfast.sim.contract.node import ContractNode
 from tests.support.heartbeats import CONFIG, EXTRA, WATCHDOG, beat, got, missing, states
 from tests.support.nodes import Nodes
@@ -173,3 +174,29 @@ def test_the_limit_per_alertname_drops_no_missing_heartbeat(count, monkeypatch):
         nodes.until(200)
         nodes.restart(0)
         assert sorted(alert["labels"].get("expect", "") for alert in missing(nodes)) == ["", "a", "b"]
+
+
+def test_the_answers_of_earlier_releases_are_read():
+    assert decode_sightings(b'{"a":[1,true],"b":[1,true,2]}') == {
+        "a": HeartbeatSighting(1, is_missing=True),
+        "b": HeartbeatSighting(1, is_missing=True, listened_us=2),
+    }
+
+
+@pytest.mark.parametrize("answers_anybody", [False, True], ids=["refusing", "as 0.3.0"])
+def test_the_heartbeat_of_another_installation_does_not_put_our_alarm_off(answers_anybody):
+    async def alive(*_):
+        return b'{"prod":[0,false]}'
+
+    with Nodes(CONFIG, 2, extra=EXTRA.replace("5m", "1m")) as nodes:
+        nodes.config = CONFIG.replace("10s", "11s")
+        nodes.extra = EXTRA.replace("cluster=prod", "cluster=test")
+        nodes.replace(1)
+        nodes.pass_s(20)
+        if answers_anybody:
+            nodes.nodes[1].app.peer.requests.handle(KIND, alive)
+        nodes.post(WATCHDOG, ends_in_s=1, only=0)
+        nodes.pass_s(50)
+        nodes.post(WATCHDOG | {"cluster": "test"}, only=1)
+        nodes.pass_s(15)
+        assert len(missing(nodes)) == 1
