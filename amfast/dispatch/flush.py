@@ -25,7 +25,7 @@ TIMER_RESOLUTION_US: Final = 1000
 MARGIN_US: Final = 2 * TIMER_RESOLUTION_US
 """A flush that must not begin before a wall time is set this much later."""
 SPACINGS: Final = 30
-"""The first escalation of a group may wait for this part of ``min_age``, for alerts that follow closely."""
+"""An escalation may wait for this part of ``min_age``, for alerts that follow closely."""
 
 
 def spacing_ns(min_age_ns: int) -> int:
@@ -33,12 +33,17 @@ def spacing_ns(min_age_ns: int) -> int:
     return min_age_ns // SPACINGS
 
 
+def call_gap_ns(min_age_ns: int, interval_us: int) -> int:
+    """For how long after a lead's last message the further alerts of that group wait."""
+    return min(min_age_ns, interval_us * 1000)
+
+
 class Escalation(NamedTuple):
     """What a group remembers of its last flush, if its receiver has a ``min_age``."""
 
     flushed_ns: int = 0
     has_begun: bool = False
-    """Whether an alert was old enough. Others then wait for the regular flushes."""
+    """Whether an alert was old enough. Others then keep to :func:`call_gap_ns`."""
     has_young: bool = False
     """Whether an alert was held back."""
     passed_ns: int = 0
@@ -53,8 +58,8 @@ class Escalation(NamedTuple):
 
     in_gap: Mapping[int, int] = MappingProxyType({})
     """When a flush last found alerts that were old enough but did not fire, beside one that has passed; by hash."""
-    next_look_ns: int = 0
-    """Before this time the group does not look again whether all that has escalated is over."""
+    further_watch_ns: int = 0
+    """The same as ``watch_ns``, for the muted alerts beside one that has escalated."""
 
     def is_quiet(self, now_ns: int, min_age_ns: int) -> bool:
         """Whether the next escalation is a first one, because none has passed for ``min_age``."""
@@ -73,8 +78,8 @@ class Background(NamedTuple):
     """The alerts that some integration or fallback has got as firing, or that wait for its destination."""
     logged: frozenset[int]
     """The alerts that the last notification of some integration had as firing."""
-    have_all_logged: bool
-    """Whether the last notification of every integration had a firing alert."""
+    called_ns: int
+    """When an integration or fallback has last got a firing alert of the group; 0 if none has."""
     recovered_ns: Mapping[int, int]
     """For the firing alerts that some integration has last got as resolved, when that was."""
 

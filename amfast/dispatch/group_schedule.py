@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Final, Protocol
+from typing import Protocol
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.grouping import GroupRows
@@ -25,6 +25,7 @@ from amfast.dispatch.flush import (
     Escalation,
     FlushPipeline,
     PagerTimers,
+    call_gap_ns,
     spacing_ns,
 )
 from amfast.dispatch.group_state import (
@@ -39,9 +40,6 @@ from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
-
-_LOOK_SPACING_NS: Final = 1_000_000_000
-"""In a storm, new alerts make an escalated group go through its rows only this often."""
 
 
 class _ScheduleContext(Protocol):
@@ -178,9 +176,10 @@ class GroupSchedule:
         return self._fired if is_extra else NO_HASHES
 
     def on_older_incidents(self) -> None:
-        """Incidents have turned out to be older: flush now if the group has yet to escalate, as that may be due."""
-        if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
-            self.flush_by(self._shared.context.clock.monotonic_us())
+        """Incidents have turned out to be older: flush as soon as the lead may be called, as that may be due."""
+        if self._shared.pipeline.min_age_ns:
+            now_us = self._shared.context.clock.monotonic_us()
+            self.flush_by(max(now_us, self._rested_us()) if self.escalation.has_begun else now_us)
 
     # Awaited alerts
 
@@ -229,10 +228,10 @@ class GroupSchedule:
             self._flush_awaited(waited_us)
         elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
             clock.call_later(group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
-        if min_age_ns and (not self.escalation.has_begun or self._begins_next_outage(alert, now_ns)):
+        if min_age_ns and self.escalation.has_begun:
+            self._flush_for_further(alert, now_ns, waited_us)
+        elif min_age_ns:
             self._flush_when_old_enough(alert, now_ns, group_wait_ns)
-        elif self.escalation.in_gap and alert_hash(alert.labels) in self.escalation.in_gap:
-            self._move_flushes_to(waited_us)
 
     def _flush_awaited(self, waited_us: int) -> None:
         is_only_reason = self._awaited in (Awaited.RELAPSE, Awaited.SUCCESSOR) and not self.timer.is_asked_for
@@ -297,29 +296,24 @@ class GroupSchedule:
         """See :attr:`amfast.dispatch.flush.Flush.pager_of`."""
         return self._shared.context.pager_of(self.route, labels) or self.pager
 
-    def _begins_next_outage(self, alert: StoredAlert, now_ns: int) -> bool:
-        """Whether all that has escalated is over, and the flush that would notice comes too late for this alert."""
-        flushed_ns = self.escalation.flushed_ns
-        is_slow = self._shared.interval_us * 1000 > self._shared.pipeline.min_age_ns
-        if not is_slow or alert.incident_began_ns <= flushed_ns or now_ns < self.escalation.next_look_ns:
-            return False
-        self.escalation = self.escalation._replace(next_look_ns=now_ns + _LOOK_SPACING_NS)
-        older = (stored for stored in self.rows.stored() if stored.incident_began_ns <= flushed_ns)
-        return all(stored.ends_at_ns <= now_ns for stored in older)
-
-    def _move_flushes_to(self, time_us: int) -> None:
-        """Flush while an alert fires that was in a gap at the last flush. In step with them it would never escalate.
-
-        The receiver's last notification has to be a whole interval old by then, and a running flush may send one.
-        """
-        if self._running:
-            return
+    def _rested_us(self) -> int:
+        """The monotonic time from which a further alert may call the lead."""
         shared = self._shared
-        clock = self._shared.context.clock
-        notified_ns = shared.pipeline.notified_ns(self.key, self.rows.receiver)
-        rested_us = clock.monotonic_us() + (notified_ns - clock.now_ns()) // 1000 + shared.interval_us
-        if self.due_us is not None and rested_us <= time_us < self.due_us:
-            self.timer.set_phase(time_us)
+        clock = shared.context.clock
+        ago_ns = max(clock.now_ns() - shared.pipeline.notified_ns(self.key, self.rows.receiver), 0)
+        gap_ns = call_gap_ns(shared.pipeline.min_age_ns, shared.interval_us)
+        return clock.monotonic_us() + (gap_ns - ago_ns) // 1000
+
+    def _flush_for_further(self, alert: StoredAlert, now_ns: int, waited_us: int) -> None:
+        """Flush when an alert may escalate beside one that has. One that came of age in a gap has to fire a while."""
+        aged_ns = alert.incident_began_ns + self._shared.pipeline.min_age_ns
+        if aged_ns >= now_ns:
+            due_us = self._shared.context.clock.monotonic_us() + (aged_ns - now_ns) // 1000
+        elif aged_ns > self.escalation.flushed_ns or alert_hash(alert.labels) in self.escalation.in_gap:
+            due_us = waited_us
+        else:
+            return  # A relapse is left to the regular flushes, as it is for the pager.
+        self.flush_by(max(due_us, self._rested_us()) + MARGIN_US)
 
     def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, paged_ns: int) -> None:
         """Flush when an alert reaches ``min_age``, as no regular flush may see it firing.
@@ -341,6 +335,14 @@ class GroupSchedule:
 
     def watch_after(self, time_us: int, escalation: Escalation) -> int | None:
         """When the group next looks for mutes that begin or end; None if its regular flushes are enough."""
+        watch_us = self._watch_for_first(time_us, escalation)
+        interval_us = escalation.further_watch_ns // 1000
+        if not 0 < interval_us < self._shared.interval_us:
+            return watch_us
+        further_us = max(self.timer.due_after(time_us, interval_us), self._rested_us())
+        return min(further_us, watch_us or further_us)
+
+    def _watch_for_first(self, time_us: int, escalation: Escalation) -> int | None:
         min_age_ns = self._shared.pipeline.min_age_ns
         paged_ns = self.pager.group_interval_ns
         interval_us = min(paged_ns, escalation.watch_ns or paged_ns) // 1000

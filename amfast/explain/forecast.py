@@ -62,9 +62,9 @@ class Forecast:
         self._scopes = [self._present_scope()] if group.is_flushing else []
         """These are for the flush under way and the next one. All later flushes are regular."""
         self._scopes.append(Scope(group.only_for(is_under_way=False)))
-        # Once a group has escalated, no flush is skipped while an alert is too young.
+        # Once a group has escalated, no flush is skipped while an alert is too young. Half may be out of turn.
         interval_ns = min(group.pager.group_interval_ns, group.route.options.group_interval_ns)
-        self._flushes_max = flushes_max + min(pipeline.min_age_ns // interval_ns, _YOUNG_MAX)
+        self._flushes_max = flushes_max + min(2 * pipeline.min_age_ns // interval_ns, _YOUNG_MAX)
         self._flushes: list[_Flushed] = []
         self._earliest_ns: int | None = None
         self._next_ns = now_ns if group.is_flushing else self._due_ns()

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
+from amfast.dispatch.flush import call_gap_ns
 from amfast.explain.evidence import hole_in, period_of
 from amfast.explain.explanation import (
     ExplainedGroup,
@@ -483,15 +484,19 @@ def _between_flushes(
         return ""  # The first flush of a group does not wait for the group_interval.
     had_ns = ends_ns - past.arrived_ns
     due_ns = age_ns - route.min_age_ns
-    if length_ns < route.group_interval_ns:
+    gap_ns = call_gap_ns(route.min_age_ns, route.group_interval_ns // 1000)
+    # An escalation waits no longer than that gap, whatever the group_interval is.
+    is_escalation = gap_ns and due_ns >= 0 and not _has_escalated(past, route)
+    interval_ns = gap_ns if is_escalation else route.group_interval_ns
+    if length_ns < interval_ns:
         brief = f"it fired for only {format_duration(length_ns // NS * NS)}"
-    elif route.min_age_ns and 0 <= due_ns < route.group_interval_ns:
+    elif 0 <= due_ns < gap_ns:
         # The history has no inhibition or time interval that came and went between two flushes.
         return (
             f"it fired only {format_duration(max(due_ns // NS, 1) * NS)} longer than the min_age, for which muted time "
-            f"does not count, and a group that has escalated is sent every {format_duration(route.group_interval_ns)}"
+            f"does not count, and the escalations of a group are {format_duration(gap_ns)} apart"
         )
-    elif 0 < had_ns < route.group_interval_ns:
+    elif 0 < had_ns < interval_ns:
         brief = f"it ended {format_duration(had_ns // NS * NS)} after it had arrived"
     else:
         return ""

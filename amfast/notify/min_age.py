@@ -5,7 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
-from amfast.dispatch.flush import MARGIN_US, NO_ESCALATION, Background, Escalation, Flush, spacing_ns
+from amfast.dispatch.flush import (
+    MARGIN_US,
+    NO_ESCALATION,
+    Background,
+    Escalation,
+    Flush,
+    call_gap_ns,
+    spacing_ns,
+)
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
 from amfast.model.incident import QUIET_S
@@ -25,13 +33,15 @@ _SILENCES_KNOWN_NS: Final = 1800 * NS
 """A node surely remembers the silences of this time, so it can tell that a reading of a mute is wrong."""
 _HAND_OVER_NS: Final = NS
 """At a change of shifts, the last message of a twin gets this long to be answered. It would else be sent twice."""
+_ANSWER_NS: Final = NS
+"""A message is logged a moment after its flush, so a flush that lacks only this much of the gap holds nothing back."""
 
 
 class MinAge(Stage):
     """Drops the alerts that are too young, and the resolutions of those that were never notified.
 
-    The first alert of a group is notified when it is old enough, by a flush out of turn. Further ones wait for the
-    regular flushes, or a spreading outage would call the receiver for each host.
+    An alert is notified when it is old enough, by a flush out of turn. Beside one that has escalated it also waits
+    until the last message is ``call_gap_ns`` old, or a spreading outage would call the receiver for each host.
     """
 
     span_name = "notify.MinAgeStage.Exec"
@@ -81,6 +91,8 @@ class MinAge(Stage):
             ):
                 due_ns |= spared_ns
             due_ns = _with_followers(due_ns, spacing_ns(self._min_age_ns))
+        elif due_ns and not _calls_anyway(flush, background, alerts, due_ns):
+            due_ns |= self._further_due_ns(flush, background, due_ns)
         young = {alert_hash: at_ns for alert_hash, at_ns in due_ns.items() if at_ns > flush.now_ns}
         has_passed = len(young) < len(alerts.firing)
         before = flush.group.escalation
@@ -89,25 +101,46 @@ class MinAge(Stage):
         if flush.acknowledged is not None and flush.acknowledged.hashes:
             acknowledged = flush.acknowledged.hashes | before.acknowledged.difference(alerts.hashes)
         passed_ns = flush.now_ns if has_passed else before.passed_ns
-        is_first = background.notified.isdisjoint(background.alerts.firing)
-        watch_ns = self._watch_ns(readings) if is_first else 0
-        in_gap = NO_ESCALATION.in_gap
-        if has_passed:
-            in_gap = self._in_gap(flush, alerts, readings)
+        is_first = not has_passed and background.notified.isdisjoint(background.alerts.firing)
+        watch_ns = self._watch_ns(readings)
         flush.group.escalation = Escalation(
-            now_ns, has_passed, bool(young), passed_ns, acknowledged, watch_ns, in_gap
+            flushed_ns=now_ns,
+            has_begun=has_passed,
+            has_young=bool(young),
+            passed_ns=passed_ns,
+            acknowledged=acknowledged,
+            watch_ns=watch_ns if is_first else 0,
+            in_gap=self._in_gap(flush, alerts, readings) if has_passed else NO_ESCALATION.in_gap,
+            further_watch_ns=0 if is_first else watch_ns,
         )
-        if young and not has_passed:
-            self._flush_at(flush, min(young.values()))
-        elif young and is_escalated and not background.have_all_logged:
-            # Some integration has not got the first escalation yet, so the others have to make up for it.
-            self._flush_at(flush, min(young.values()) + self._min_age_ns)
+        if young:
+            next_ns = min(young.values())
+            if len(young) < len(due_ns):  # This flush calls the lead.
+                next_ns = max(next_ns, now_ns + call_gap_ns(self._min_age_ns, flush.interval_us))
+            self._flush_at(flush, next_ns)
         held = young.keys() | (frozenset(alerts.resolved) - background.notified)
         return only(alerts, frozenset(alerts.hashes) - held) if held else alerts
 
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:
         """A regular flush takes the alerts that have become old enough."""
         return flush.now_ns if flush.group.escalation.has_young else None
+
+    def _further_due_ns(
+        self, flush: Flush, background: Background, due_ns: Mapping[int, int]
+    ) -> dict[int, int]:
+        """The new times of the alerts that would call the lead again.
+
+        None waits for longer than one gap, whatever is sent meanwhile, and however wrong the clock of a peer is.
+        """
+        further = {alert_hash: due_ns[alert_hash] for alert_hash in due_ns.keys() - background.notified}
+        if not further:
+            return {}
+        gap_ns = call_gap_ns(self._min_age_ns, flush.interval_us)
+        rested_ns = min(background.called_ns, *further.values()) + gap_ns
+        further = _with_followers(further, min(spacing_ns(self._min_age_ns), gap_ns))
+        if rested_ns <= flush.now_ns + _ANSWER_NS:
+            return further
+        return {alert_hash: max(at_ns, rested_ns) for alert_hash, at_ns in further.items()}
 
     async def _after_swap_ns(self, flush: Flush, alerts: Alerts, due_ns: Mapping[int, int]) -> dict[int, int]:
         """The new times of the alerts that a relief was called for, if the lead has come with another pager."""
@@ -313,6 +346,13 @@ def _is_escalated(background: Background, alert_hash: int, began_ns: int) -> boo
     if recovered_ns is None:
         return alert_hash in background.logged
     return recovered_ns > began_ns
+
+
+def _calls_anyway(flush: Flush, background: Background, alerts: Alerts, due_ns: Mapping[int, int]) -> bool:
+    """Whether a flush has a resolution, a relapse or a repeat for the lead. What is old enough goes along with it."""
+    has_resolution = not background.notified.isdisjoint(alerts.resolved)
+    has_relapse = bool(frozenset(alerts.firing).difference(due_ns, background.notified))
+    return has_resolution or has_relapse or background.called_ns + flush.repeat_interval_ns < flush.now_ns
 
 
 def _with_followers(due_ns: Mapping[int, int], within_ns: int) -> dict[int, int]:

@@ -254,7 +254,8 @@ class Pipeline:
         for delivery in self.deliveries:
             for alert_hash, at_ns in delivery.recovered_ns(flush, alerts).items():
                 recovered_ns[alert_hash] = max(at_ns, recovered_ns.get(alert_hash, 0))
-        return Background(alerts, notified, logged[0].union(*logged[1:]), all(logged), recovered_ns)
+        called_ns = self.last_message_ns(flush.group_key, flush.receiver)
+        return Background(alerts, notified, logged[0].union(*logged[1:]), called_ns, recovered_ns)
 
     def _step(self, stage: Stage) -> Step:
         return stage.__call__

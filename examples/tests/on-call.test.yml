@@ -33,14 +33,14 @@ tests:
   - {labels: {alertname: BackupLate, job: backup}, from: 7d2h10m, to: 7d3h}
   notified: []
 
-- name: an alert that joins a group has its own 15 minutes, and reaches the lead with the next group_interval
+- name: an alert that joins a group has its own 15 minutes before the lead is notified
   alerts:
   - {labels: {alertname: HostDown, severity: page, instance: db1}}
   - {labels: {alertname: HostDown, severity: page, instance: db2}, from: 17m}
   notified:
   - {receiver: pager}
   - {receiver: lead, matchers: [instance=db1], after: 15m, by: 16m}
-  - {receiver: lead, matchers: [instance=db2], after: 32m, by: 36m}
+  - {receiver: lead, matchers: [instance=db2], after: 32m, by: 33m}
 
 - name: a Prometheus that falls silent pages
   alerts: [{labels: {alertname: Watchdog}, to: 10m}]

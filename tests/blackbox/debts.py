@@ -18,7 +18,7 @@ News = Literal["firing", "resolved", "repeated", "over"]
 """An alert is *over* if it has resolved before anybody was told that it fired. It is still owed as firing."""
 ORDER: Final[tuple[News, ...]] = ("firing", "resolved", "repeated", "over")
 GATHERING_SHARE: Final = 1 / 30
-"""The first escalation of a group may wait this share of ``min_age`` for alerts that follow it."""
+"""An escalation may wait this share of ``min_age`` for alerts that follow it."""
 
 
 @dataclass(frozen=True)
@@ -125,15 +125,25 @@ class _Account:
         return self._due(quiet_s)
 
     def _escalated_s(self, alert: Alert, aged_s: float) -> float:
-        """Return by when an alert is escalated. Only the first of a group does not wait for a flush."""
+        """Return by when an alert is escalated. A further one keeps a gap after the last message of its group."""
         facts, destination = self._facts, self._destination
         gathered_s = aged_s + destination.receiver.min_age_s * GATHERING_SHARE + NEWS_S
         incidents = destination.incidents[alert]
         # A node that was stopped for long takes the incident to be younger, and leaves it to the next in turn.
         if touches(incidents.long_stops(), around(incidents.possible, aged_s).begin_s, aged_s):
             gathered_s += facts.setup.turn_s
-        if any(request.group == self._group and request.at_s < aged_s for request in destination.requests):
-            return max(gathered_s, facts.latest_flush_s(aged_s))
+        gap_s = min(facts.setup.group_interval_s, destination.receiver.min_age_s)
+        calls_s = [
+            min(request.ended_s, aged_s)
+            for request in destination.requests
+            if request.group == self._group and request.at_s < aged_s
+        ]
+        if calls_s:
+            # The messages to the receiver's other integrations and its fallback count too, and so do failed ones.
+            is_only_one = len(destination.receiver.outlets) == 1 and not touches(
+                destination.troubled, 0, aged_s
+            )
+            gathered_s = max(gathered_s, (max(calls_s) if is_only_one else aged_s) + gap_s + NEWS_S)
         return max(gathered_s, facts.latest_flush_s(around(destination.unmuted(alert), aged_s).begin_s))
 
     def _is_forgotten(self, at_s: float) -> bool:

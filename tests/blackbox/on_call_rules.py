@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from math import inf
 from typing import Final
 
@@ -119,7 +120,7 @@ def marked(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
 
 
 def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:
-    """After the first escalation of a group, further alerts follow its ``group_interval``."""
+    """Further alerts call a lead no more often than the shorter of ``group_interval`` and ``min_age``."""
     facts = destination.facts
     if not destination.receiver.min_age_s:
         return
@@ -129,20 +130,25 @@ def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
         # The route that comes on duty has a group of its own, with flushes at other times.
         *(Span(at_s, at_s) for at_s in (*facts.record.reloads_s, *(facts.setup.day or ()))),
     ]
-    interval_s = facts.setup.group_interval_s
+    interval_s = min(facts.setup.group_interval_s, destination.receiver.min_age_s)
     for messages in destination.by_group.values():
-        # The first escalation has a time of its own, which may lie just before a flush.
-        for before, earlier, message in zip(messages, messages[1:], messages[2:], strict=False):
+        for earlier, message in pairwise(messages):
             gap_s = message.at_s - earlier.at_s
             further = [alert for alert in message.firing if alert not in earlier.firing]
             is_calm = not touches(disturbed, earlier.at_s - interval_s, message.at_s)
             # Once all that was escalated is resolved or muted, the next escalation is a first one again.
             goes_on = any(
-                covers(destination.unmuted(alert), before.at_s, message.at_s) for alert in before.firing
+                covers(destination.unmuted(alert), earlier.at_s, message.at_s) for alert in earlier.firing
             )
             # Nodes whose groups are out of step each have their own interval, for a pager too.
             is_same_series = goes_on and message.node == earlier.node
-            if is_same_series and further and gap_s < interval_s - NEWS_S and is_calm:
+            # Resolutions and relapses follow the regular flushes, and take along what is old enough.
+            has_other_news = (
+                message.resolved
+                or any(facts.ended(alert, message.at_s) for alert in earlier.firing)
+                or any(destination.was_told_within(alert, 0, earlier.at_s) for alert in further)
+            )
+            if is_same_series and further and gap_s < interval_s - NEWS_S and is_calm and not has_other_news:
                 text = f"{further[0].name} was escalated {gap_s:.1f} s after the last message of its group"
                 yield Complaint(message.at_s, further[0], text)
 

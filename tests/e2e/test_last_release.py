@@ -112,6 +112,7 @@ def test_its_tool_works_with_this_node(start_cluster, sink, tmp_path):
         ("0.3.0/cluster", "check-config alertmanager.yml", "SUCCESS"),
         ("0.3.0/compose", "check-config alertmanager.yml", "SUCCESS"),
         ("0.3.0/tests", "test routing.test.yml", "6 passed"),
+        ("0.3.0/tests", "test on-call.test.yml", "7 passed"),
         ("0.4.0/cluster", "check-config alertmanager.yml", "SUCCESS"),
         ("0.4.0/cluster/demo", "check-config alertmanager.yml", "SUCCESS"),
         ("0.4.0/compose", "check-config alertmanager.yml", "SUCCESS"),
@@ -121,13 +122,6 @@ def test_its_tool_works_with_this_node(start_cluster, sink, tmp_path):
 )
 def test_the_examples_of_releases_pass_with_this_version(example, words, verdict):
     assert verdict in output(TOOL, words, last_release() / "examples" / example)
-
-
-def test_the_on_call_example_of_0_3_0_differs_only_as_the_upgrade_notes_say():
-    """After a group's first escalation, further alerts now wait for its ``group_interval``."""
-    shown = output(TOOL, "test on-call.test.yml", last_release() / "examples/0.3.0/tests", status=1)
-    assert "6 passed, 1 failed" in shown
-    assert '{instance="db2"} to lead came only at 35m30s, and must come between 32m and 33m' in shown
 
 
 def test_the_incidents_example_of_0_4_0_differs_only_as_the_upgrade_notes_say():

@@ -147,7 +147,7 @@ class EscalationChecker:
             + promises.min_age_s / SPACINGS
         )
         if now_s > due_s and not view.is_logged and self._has_escalated(view.group, due_s - promises.flush_s):
-            due_s += promises.flush_s
+            due_s += min(promises.flush_s, promises.min_age_s + promises.wait_s)
         is_escalated = view.is_logged or self._firing_s.get((LEAD, fingerprint), -1.0) > view.starts_s
         if not is_escalated and now_s > due_s + self._turn_s:
             view.is_judged = True

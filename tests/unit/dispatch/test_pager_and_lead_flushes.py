@@ -105,19 +105,19 @@ def test_an_alert_that_comes_old_enough_calls_the_lead_after_the_group_wait_of_i
         assert next_flush_s(nodes, "lead") == 80
 
 
-@pytest.mark.parametrize(("first_ends_s", "expected"), [(150, [145, 260]), (10_000, [145])])
-def test_a_lead_with_a_long_interval_is_called_on_time_for_the_next_outage_only(first_ends_s, expected):
+@pytest.mark.parametrize("first_ends_s", [150, 10_000])
+def test_a_lead_with_a_long_interval_is_called_on_time_for_the_next_alert(first_ends_s):
     with outage(ends_s=first_ends_s) as nodes:
         fire(nodes, "b", 160)
-        assert paged_s(nodes, "lead", 270) == expected
+        assert paged_s(nodes, "lead", 270) == [145, 260]
 
 
-def test_a_reload_does_not_call_the_lead_for_an_alert_that_was_left_to_the_next_interval():
+def test_a_reload_does_not_move_the_call_for_a_further_alert():
     with outage(ends_s=300) as nodes:
         fire(nodes, "b", 250)
         nodes.until(320)
         nodes.reload()
-        assert paged_s(nodes, "lead", 400) == [145]
+        assert paged_s(nodes, "lead", 400) == [145, 350]
 
 
 def test_a_reload_does_not_call_the_lead_early_because_the_group_has_lately_lost_an_alert():
@@ -189,9 +189,9 @@ def test_the_flushes_of_a_lead_move_to_an_old_alert_that_they_have_found_in_a_ga
         assert next_flush_s(nodes, "lead") == expected_s
 
 
-def test_incidents_that_turn_out_older_flush_only_a_lead_that_has_not_been_called():
+def test_incidents_that_turn_out_older_flush_a_lead_as_soon_as_it_may_be_called():
     with outage() as nodes:
-        for time_s, expected_s in ((60, [100, 60]), (160, [200, 3650])):
+        for time_s, expected_s in ((60, [100, 60]), (160, [200, 245])):
             nodes.until(time_s)
             for receiver in ("pager", "lead"):
                 group_of(nodes, receiver).on_older_incidents()

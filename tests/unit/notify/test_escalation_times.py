@@ -64,13 +64,74 @@ def test_a_steady_alert_escalates_on_time_although_the_pager_is_still_in_its_gro
         assert got(nodes) == [(100, 1, 0)]
 
 
-def test_a_further_alert_waits_for_the_first_regular_flush_at_which_it_is_old_enough():
-    with firing(interval="150s") as nodes:
-        nodes.until(150)
+@pytest.mark.parametrize("count", [1, 2])
+@pytest.mark.parametrize(
+    ("interval", "begins_s", "at_s"),
+    [("150s", 150, 210), ("40s", 110, 170), ("80s", 50, 160), ("40s", 50, 140)],
+)
+def test_a_further_alert_waits_only_for_its_age_and_the_shorter_of_interval_and_age(
+    interval, begins_s, at_s, count
+):
+    with firing(interval=interval, count=count) as nodes:
+        nodes.until(begins_s)
         nodes.post(B)
-        assert forecast_s(nodes, "b") == pytest.approx(345, abs=0.1)
+        assert forecast_s(nodes, "b") == pytest.approx(at_s, abs=1)
         nodes.until(350)
-        assert got(nodes) == [(100, 1, 0), (345, 2, 0)]
+        assert got(nodes) == [(100, 1, 0), (at_s, 2, 0)]
+
+
+@pytest.mark.parametrize(("interval", "gap_s"), [("40s", 40), ("80s", 60), ("1h", 60)])
+def test_a_spreading_outage_calls_once_in_the_shorter_of_interval_and_age(interval, gap_s):
+    with firing(interval=interval) as nodes:
+        for host in range(45):
+            nodes.pass_s(7)
+            nodes.post(A | {"host": str(host)})
+        assert [at_s for at_s, _, _ in got(nodes)] == pytest.approx(list(range(100, 355, gap_s)), abs=1)
+
+
+@pytest.mark.parametrize("event_s", [105, 130])
+@pytest.mark.parametrize("event", ["reload", "restart"])
+def test_the_gap_between_two_calls_outlasts_an_event(event, event_s):
+    with firing() as nodes:
+        nodes.until(50)
+        nodes.post(B)
+        nodes.until(event_s)
+        nodes.restart(0) if event == "restart" else nodes.reload()
+        nodes.post(A, B)
+        nodes.until(200)
+        assert got(nodes) == [(100, 1, 0), (160, 2, 0)]
+
+
+@pytest.mark.parametrize("is_first_acknowledged", [False, True])
+def test_a_mute_puts_a_further_alert_off_by_its_own_length(is_first_acknowledged):
+    with firing() as nodes:
+        nodes.until(110)
+        if is_first_acknowledged:
+            nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ada"})
+        nodes.post(B)
+        nodes.silence("host=b", from_s=20, for_s=1000)
+        assert forecast_s(nodes, "b") == pytest.approx(1170, abs=0.1)
+        nodes.until(1200)
+        assert got(nodes) == [(100, 1, 0), (1170, 2, 0)]
+
+
+def test_a_further_alert_that_comes_of_age_in_a_gap_escalates_after_group_wait():
+    with firing() as nodes:
+        nodes.until(110)
+        nodes.post(B, ends_in_s=50)
+        nodes.until(180)
+        nodes.post(B)
+        nodes.until(200)
+        assert got(nodes) == [(100, 1, 0), (185, 2, 0)]
+
+
+def test_a_further_alert_goes_along_with_a_resolution():
+    with firing(interval="80s") as nodes:
+        nodes.post(A | {"host": "brief"}, ends_in_s=70)
+        nodes.until(50)
+        nodes.post(B)
+        nodes.until(200)
+        assert got(nodes) == [(100, 2, 0), (125, 2, 1)]
 
 
 def test_an_escalated_alert_repeats_although_a_reload_has_raised_the_age():

@@ -31,14 +31,14 @@ def test_the_lead_is_notified_once_and_on_time_and_then_of_the_resolution(count)
         assert got(nodes) == [(1100, 1, 0), (1490, 0, 1)]
 
 
-@pytest.mark.parametrize(("config", "at_s"), [(CONFIG, 2330), (HOURLY, 3830)], ids=["7m", "1h"])
-def test_an_alert_that_joins_an_escalated_group_waits_for_its_age_and_then_for_a_regular_flush(config, at_s):
+@pytest.mark.parametrize("config", [CONFIG, HOURLY], ids=["7m", "1h"])
+def test_an_alert_that_joins_an_escalated_group_escalates_at_its_own_time(config):
     with firing(config) as nodes:
         nodes.until(1200)
         nodes.post(B)
-        assert forecast_s(nodes, "b") == pytest.approx(at_s, abs=0.1)
+        assert forecast_s(nodes, "b") == pytest.approx(2100, abs=0.1)
         nodes.until(4000)
-        assert got(nodes) == [(1100, 1, 0), (at_s, 2, 0)]
+        assert got(nodes) == [(1100, 1, 0), (2100, 2, 0)]
 
 
 def test_an_old_start_does_not_wake_the_lead_with_the_pager():
@@ -287,7 +287,7 @@ def test_the_working_integration_does_not_wait_a_long_interval_beside_a_failing_
         nodes.until(500)
         nodes.post(B)
         nodes.until(3000)
-        assert got(nodes) == [(1100, 1, 0), (2300, 2, 0)]
+        assert got(nodes) == [(1100, 1, 0), (2000, 2, 0)]
 
 
 def test_the_lead_gets_no_resolution_of_an_alert_that_was_too_short():
@@ -577,7 +577,7 @@ def test_an_acknowledgement_stops_the_escalation_and_its_end_repeats_nothing_els
         acknowledge(nodes, "b", "20m")
         nodes.until(5000)
         assert got(nodes, "pager")[-1] == (3170, 2, 0)
-        assert got(nodes) == [(1100, 1, 0), (3590, 2, 0)]
+        assert got(nodes) == [(1100, 1, 0), (3300, 2, 0)]
 
 
 def test_a_lead_who_was_notified_is_paged_with_the_pager_at_the_deadline_of_an_acknowledgement():
@@ -631,7 +631,7 @@ def test_a_storm_is_escalated_in_few_notifications_and_each_as_explain_says():
             nodes.post({"alertname": "Down", "host": str(host)})
         forecasts_s = [forecast_s(nodes, str(host)) for host in range(60)]
         nodes.until(3000)
-        assert [time_s for time_s, _, _ in got(nodes)] == [1121, 1490, 1910]
+        assert [time_s for time_s, _, _ in got(nodes)] == [1121, 1541, 1961]
         for host, at_s in enumerate(forecasts_s):
             assert int(at_s) == next(time_s for time_s, count, _ in got(nodes) if count > host + 1)
 

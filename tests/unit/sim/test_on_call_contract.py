@@ -24,7 +24,7 @@ def _twice_the_age(self, now_ns, _downtimes):
 
 
 def _all_notified(_self, _flush, alerts):
-    return Background(alerts, frozenset(alerts.hashes), frozenset(), True, {})
+    return Background(alerts, frozenset(alerts.hashes), frozenset(), 0, {})
 
 
 def _all_chosen_for_lead(ledger, key, flush, alerts, entry):
