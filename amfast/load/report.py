@@ -12,7 +12,9 @@ from typing import Any
 
 from amfast import __version__
 from amfast.load.measure import MeasuredRun
+from amfast.load.page import FORMER_SCREEN, SCREEN
 from amfast.load.plan import Plan
+from amfast.load.run import POLL
 from amfast.load.tally import PERCENTILES, Second, Tally
 from amfast.svg import Curve, chart
 
@@ -46,7 +48,7 @@ def as_json(measured: MeasuredRun) -> dict[str, Any]:
 
 
 def _kinds(tally: Tally) -> dict[str, Any]:
-    return {
+    kinds: dict[str, Any] = {
         name: {
             "requests": kind.requests,
             "alerts": kind.alerts,
@@ -57,6 +59,9 @@ def _kinds(tally: Tally) -> dict[str, Any]:
         }
         for name, kind in tally.kinds.items()
     }
+    if (screen := f"{POLL} {SCREEN}") in kinds:
+        kinds[f"{POLL} {FORMER_SCREEN}"] = {**kinds[screen], "same_as": screen}
+    return kinds
 
 
 def _rounded(value: float | None) -> float | None:
