@@ -134,18 +134,21 @@ class OnCall:
         if not alerts and any(left_out.values()):
             counts = ", ".join(f"{count} {state}" for state, count in left_out.items() if count)
             raise OnlyMuted(f"no such alert is active ({counts}), so there is nothing to acknowledge")
+        not_allowed = len(selected) - len(alerts)
+        heartbeats: Sequence[str] = ()
         if not is_confirmed:
-            await self._refuse_heartbeats(alerts)
+            alerts, heartbeats = await self._without_heartbeats(alerts)
         not_notified = await self.heard.not_notified(alerts)
         silences, earlier = await self._acknowledgements.make(
             alerts, author, comment, self._allowed_ns(at_most_ns), user, grants
         )
         await self._incident_ends.look()
         other_authors = sorted({silence.created_by for silence in earlier} - {author})
-        not_allowed = len(selected) - len(alerts)
         recovered = len({*map(id, in_gaps)} & {*map(id, alerts)})
         return [
-            NewAcknowledgement(silence, left_out, not_notified, other_authors, not_allowed, recovered)
+            NewAcknowledgement(
+                silence, left_out, not_notified, other_authors, not_allowed, recovered, heartbeats
+            )
             for silence in silences
         ]
 
@@ -351,7 +354,10 @@ class OnCall:
             await self._clock.pause()
         return audible
 
-    async def _refuse_heartbeats(self, alerts: Sequence[Labels]) -> None:
+    async def _without_heartbeats(self, alerts: Sequence[Labels]) -> tuple[Sequence[Labels], Sequence[str]]:
+        """Return the other alerts, and the names of the heartbeats. Raises NotConfirmed if there are only those."""
+        others = []
+        names = set()
         expected = [expectation.matchers for expectation in self._extra().expect]
         for labels in alerts:
             name = labels.get("alertname", "")
@@ -360,11 +366,16 @@ class OnCall:
                 for matchers in expected
             )
             if is_expected or name in USUAL_HEARTBEATS:
-                raise NotConfirmed(
-                    f"{name[:100] or 'one of the alerts'} is a heartbeat: once it is acknowledged its repeats stop, "
-                    "and a dead man's switch that waits for them raises the alarm"
-                )
+                names.add(name[:100] or "an alert without a name")
+            else:
+                others.append(labels)
             await self._clock.pause()
+        if names and not others:
+            raise NotConfirmed(
+                f"{min(names)} is a heartbeat: once it is acknowledged its repeats stop, "
+                "and a dead man's switch that waits for them raises the alarm"
+            )
+        return others, sorted(names)
 
     def _allowed_ns(self, at_most_ns: int) -> int:
         """Shorten the default deadline to what the rules for silences allow, and refuse another that is too long."""

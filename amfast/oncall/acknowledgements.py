@@ -43,7 +43,7 @@ class OnlyMuted(SilenceRefused):
 
 
 class NotConfirmed(SilenceRefused):
-    """A heartbeat would be acknowledged, and the person has not confirmed that."""
+    """Only heartbeats would be acknowledged, and the person has not confirmed that."""
 
 
 class CancelledNotifications(NamedTuple):
@@ -68,6 +68,8 @@ class NewAcknowledgement(NamedTuple):
     """How many alerts the whole request has left out because they are beyond the scopes of its user."""
     recovered: int
     """How many alerts the whole request has taken that do not fire at the moment."""
+    heartbeats: Sequence[str]
+    """The names of the heartbeats that the whole request has left out."""
 
 
 class TakenBack(NamedTuple):

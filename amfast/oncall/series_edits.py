@@ -1,7 +1,7 @@
 """Does what people ask of a series of maintenance windows, and keeps it one series whatever client they use.
 
 Every change is written in a form that Alertmanager and earlier versions understand: a finished window has an earlier
-end, a skipped one has the times of the window after it, and an ended series has only expired windows.
+end, a skipped one has the times of the window after it, and an ended series has no pending window.
 """
 
 from __future__ import annotations
@@ -138,6 +138,24 @@ class SeriesEdits:
         """Expire the running and the pending windows of a series. Raises SilenceNotFound."""
         for window in self._advanced(series_id).windows():
             self._silences.expire(window.id, user)
+
+    def expire(self, series_id: str, named_id: str, user: str = "") -> str:
+        """End a series by one of its ids. Returns the id of a window that runs on, if any. Raises SilenceNotFound.
+
+        Whoever names a window that has not begun does not mean the work that is going on. Once expired, such a window
+        has no length, so a repeated request does no more than the first.
+        """
+        pending = self._having(series_id, "pending")
+        named = None if named_id == series_id else self._silences.find(named_id)
+        is_repeated = named is not None and not pending and named.starts_at_ns >= named.ends_at_ns
+        if named not in pending and not is_repeated:
+            self.end(series_id, user)
+            return ""
+        running = self._having(series_id, "active")
+        for window in pending:
+            self._silences.expire(window.id, user)
+        self._advanced(named_id)
+        return running[0].id if running else ""
 
     def finish(self, series_id: str, user: str = "") -> WindowChange:
         """End the running window and keep the series. Raises SilenceNotFound, SilenceRefused."""
@@ -287,11 +305,7 @@ class SeriesEdits:
         if existing is not None and not (is_scheduled(posted) or is_there):
             return self._run_again(series, origin, posted, user)
         twin = next(
-            (
-                other_series
-                for other_series in going_on
-                if mute_alike(other_series.coming(now_ns)[-1], posted)
-            ),
+            (other_series for other_series in going_on if _is_twin(other_series.coming(now_ns)[-1], posted)),
             None,
         )
         if series is None and twin is not None:
@@ -313,7 +327,12 @@ class SeriesEdits:
         """Store the first window of a chain. Its series has the id ``origin``, unless another one goes on under it."""
         now_ns = self._clock.now_ns()
         new_id = self._silences.new_id()
-        is_taken = any(other_series.id == origin and other_series.coming(now_ns) for other_series in stored)
+        is_taken = any(
+            series.coming(now_ns)
+            or any(window.created_by != posted.created_by for window in self._unexpired(series))
+            for series in stored
+            if series.id == origin
+        )
         if is_taken or not _UUID.fullmatch(origin):
             if ended_id := _ending_twin_id(stored, posted, now_ns):
                 return self._go_on_after(ended_id, posted, user)
@@ -335,9 +354,9 @@ class SeriesEdits:
         return self._silences.set(_in_chain(replace(posted, id=""), {ORIGIN: origin}), user)
 
     def _add_again(self, series: StoredSeries, posted: Silence, user: str) -> str:
-        """Prolong the series that mutes the same. What was finished, skipped or moved stays so.
+        """Prolong the author's series that mutes the same. What was finished, skipped or moved stays so.
 
-        It may be somebody else's, so it is never shortened, and only its author gives it another comment.
+        It is never shortened, and a window that somebody else has taken over keeps its comment.
         """
         for window in series.coming(self._clock.now_ns()):
             wished = window
@@ -435,6 +454,11 @@ def _has_id(series: StoredSeries, any_id: str) -> bool:
     )
 
 
+def _is_twin(window: Silence, posted: Silence) -> bool:
+    """Whether somebody posts their own series again. With the id of a colleague's, they might later end that one."""
+    return window.created_by == posted.created_by and mute_alike(window, posted)
+
+
 def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> bool:
     """Whether a posted window belongs to a series. Without an id it may be a copy that serves as a pattern."""
     if posted.id:
@@ -442,13 +466,13 @@ def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> b
     if not origin:
         return False
     return any(
-        mute_alike(window, posted) and (series.id == origin or _described(window) == _described(posted))
+        _is_twin(window, posted) and (series.id == origin or _described(window) == _described(posted))
         for window in series.coming(now_ns)
     )
 
 
 def _ending_twin_id(stored: list[StoredSeries], posted: Silence, now_ns: int) -> str:
-    """The id of an ended series that still mutes the same; empty if there is none.
+    """The id of the author's ended series that still mutes the same; empty if there is none.
 
     As a second series the posted one could be finished or ended, and that window would mute on unseen.
     """
@@ -456,7 +480,7 @@ def _ending_twin_id(stored: list[StoredSeries], posted: Silence, now_ns: int) ->
         if series.current is not None:
             continue
         for window in series.windows():
-            if window.state(now_ns) == "active" and mute_alike(window, posted):
+            if window.state(now_ns) == "active" and _is_twin(window, posted):
                 return series.id
     return ""
 

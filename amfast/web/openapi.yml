@@ -206,7 +206,10 @@ paths:
               schema:
                 type: object
                 required: [seriesID, message]
-                properties: {seriesID: {type: string}, message: {type: string}}
+                properties:
+                  seriesID: {type: string}
+                  message: {type: string}
+                  runningID: {type: string, description: The window that runs on because a later one was named.}
         '404': *noSilence
         <<: *writing
 
@@ -242,7 +245,7 @@ paths:
           content:
             application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Acknowledgement'}}}
         '404': {description: No such alert is active., content: *reason}
-        '409': {description: One of the alerts is a heartbeat and `confirm` is not set., content: *reason}
+        '409': {description: All the alerts are heartbeats and `confirm` is not set., content: *reason}
         <<: *writing
     delete:
       operationId: deleteAcknowledgements
@@ -879,6 +882,10 @@ components:
         notAllowed:
           type: integer
           description: How many alerts the whole request has left out because the user may not silence them, if any.
+        heartbeats:
+          type: array
+          description: The names of the heartbeats that the whole request has left out, if any.
+          items: *string
         recovered:
           type: integer
           description: How many alerts the whole request has taken that do not fire at the moment, if any.

@@ -79,7 +79,8 @@ function asAtTheTap({ commonLabels = {} }, selection) {
 }
 
 /**
- * The node refuses heartbeats. Leave out those that a row hides, and ask the person about any others.
+ * A node refuses heartbeats alone, and one of 0.4.0 also beside other alerts. Leave out those that a row hides, and ask
+ * the person about any others.
  *
  * @param {Group} group
  * @param {AlertSelection} selection
@@ -162,6 +163,7 @@ function remarks({
   recovered = 0,
   leftOut = {},
   notAllowed = 0,
+  heartbeats = [],
   notNotified = { alerts: 0, receivers: [] },
   replaces = [],
 }) {
@@ -169,6 +171,7 @@ function remarks({
   return [
     recovered > 0 ? ` That includes ${alertCount(recovered)} not firing at the moment.` : "",
     notAllowed > 0 ? ` Left out as not yours to acknowledge: ${alertCount(notAllowed)}.` : "",
+    heartbeats.length > 0 ? ` Left out as heartbeats: ${heartbeats.join(", ")}.` : "",
     muted > 0 ? ` Left out as muted: ${alertCount(muted)}.` : "",
     notNotified.alerts > 0 ? ` Nobody was notified of ${alertCount(notNotified.alerts)}.` : "",
     notNotified.receivers.length > 0 ? ` Not notified so far: ${notNotified.receivers.join(", ")}.` : "",

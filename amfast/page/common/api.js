@@ -331,6 +331,7 @@ export function changeWindow(action, id) {
  * @property {string} endsAt
  * @property {number} alerts
  * @property {Record<string, number>} [leftOut]
+ * @property {string[]} [heartbeats] the names of those that were left out
  * @property {number} [recovered] how many of the alerts do not fire at the moment
  * @property {number} [notAllowed] how many alerts were left out because the rules give them to other people
  * @property {{ alerts: number, receivers: string[] }} [notNotified]

@@ -154,11 +154,12 @@ async function expire(silence, next) {
     return;
   }
   const pending = next ? await api.silence(next) : undefined;
-  await api.expire(silence.id ?? "");
+  const answer = await api.expire(silence.id ?? "");
+  const ended = answer?.runningID ? "The series has ended. Its running window goes on." : "The series has ended";
   expiredMs = Date.now();
   // The node moves a start in the past to the present. By the id it knows the author; a series has its own for that.
   const restored = { ...silence, id: silence.annotations?.amfast_repeat ? undefined : silence.id };
-  notice(silence.annotations?.amfast_repeat ? "The series has ended" : "Expired", {
+  notice(silence.annotations?.amfast_repeat ? ended : "Expired", {
     label: "Undo",
     async act() {
       const id = await api.setSilence(restored);

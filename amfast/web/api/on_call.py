@@ -160,6 +160,7 @@ def _acknowledged(outcome: NewAcknowledgement) -> dict[str, object]:
         "alerts": len(outcome.silence.named_alerts or ()),
         "leftOut": outcome.left_out,
         **unless_empty("notAllowed", outcome.not_allowed),
+        **unless_empty("heartbeats", outcome.heartbeats),
         **unless_empty("recovered", outcome.recovered),
         "notNotified": {"alerts": len(alerts), "examples": alerts[:_EXAMPLES], "receivers": receivers},
         "replaces": outcome.replaces,

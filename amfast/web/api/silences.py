@@ -213,12 +213,13 @@ class SilencesApi:
             return Response(404)
         try:
             series.check_scope(series_id, request.grants)
-            series.end(series_id, request.user or "")
+            running_id = series.expire(series_id, any_id, request.user or "")
         except SilenceNotFound:
             return Response(404)
-        answer = self._once_written(
-            json_response(200, {"seriesID": series_id, "message": "the series has ended"})
-        )
+        ended = {"seriesID": series_id, "message": "the series has ended"}
+        if running_id:
+            ended["runningID"] = running_id
+        answer = self._once_written(json_response(200, ended))
         return answer if isinstance(answer, Response) else await answer
 
     def _once_written(self, response: Response) -> Response | Awaitable[Response]:

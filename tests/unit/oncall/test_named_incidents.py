@@ -192,6 +192,16 @@ def test_a_heartbeat_needs_a_confirmation(name: str) -> None:
         assert nodes.request("POST", path(f"alertname={name}") + "&confirm=true", ADA)[0] == 200
 
 
+def test_a_heartbeat_beside_other_alerts_is_left_out_and_named() -> None:
+    with Nodes(CONFIG) as nodes:
+        for name in ("Watchdog", "Down"):
+            nodes.post({"alertname": name, "instance": name, "cluster": "prod"})
+        status, (made,) = nodes.request("POST", path("cluster=prod"), ADA)
+        assert (status, made["alerts"], made["heartbeats"]) == (200, 1, ["Watchdog"])
+        assert "notAllowed" not in made
+        assert active(nodes) == ["Watchdog"]
+
+
 @pytest.mark.usefixtures("without_sharing")
 @pytest.mark.parametrize("has_had_it", [False, True])
 def test_a_node_that_lacks_the_alert_ends_none(has_had_it: bool) -> None:

@@ -55,15 +55,35 @@ def listed(nodes: Nodes) -> list[tuple[str, list[str]]]:
     ]
 
 
-@pytest.mark.parametrize("after_s", [0, 100])
-@pytest.mark.parametrize("position", [0, 1])
-def test_any_id_ends_the_whole_series_and_the_answer_says_so(
-    nodes: Nodes, position: int, after_s: int
+@pytest.mark.parametrize("after_s", [0, 16])
+def test_expiring_the_next_window_even_twice_ends_the_series_but_not_the_running_window(
+    nodes: Nodes, after_s: int
 ) -> None:
+    series_id = post(nodes, wish("daily 07:00-09:00 UTC"))
+    running, pending = coming(nodes)
+    for _ in range(2):
+        nodes.pass_s(after_s)
+        assert nodes.request("DELETE", f"/silence/{pending['id']}")[1]["runningID"] == running["id"]
+    nodes.pass_s(20)
+    assert [window["endsAt"] for window in coming(nodes)] == [running["endsAt"]]
+    nodes.request("DELETE", f"/silence/{series_id}")
+    assert coming(nodes) == []
+
+
+def test_posting_an_expired_next_window_again_continues_its_series(nodes: Nodes) -> None:
+    post(nodes, wish())
+    before, pending = listed(nodes), coming(nodes)[1]
+    nodes.request("DELETE", f"/silence/{pending['id']}")
+    post(nodes, pending | {"id": ""})
+    nodes.pass_s(20)
+    assert listed(nodes) == before
+
+
+@pytest.mark.parametrize("after_s", [0, 100])
+def test_its_id_ends_the_whole_series_and_the_answer_says_so(nodes: Nodes, after_s: int) -> None:
     series_id = post(nodes, wish())
-    any_id = coming(nodes)[position]["id"]
     nodes.pass_s(after_s)
-    answer = nodes.request("DELETE", f"/silence/{any_id}")
+    answer = nodes.request("DELETE", f"/silence/{series_id}")
     assert answer == (200, {"seriesID": series_id, "message": "the series has ended"})
     assert coming(nodes) == []
     nodes.pass_s(20)
@@ -429,7 +449,7 @@ def test_a_skip_that_is_undone_loses_no_window(nodes: Nodes) -> None:
 
 
 @pytest.mark.parametrize("until", ["2027-01-15", "2027-06-30"])
-@pytest.mark.parametrize("other", [{}, {"createdBy": "bo", "comment": "mine"}])
+@pytest.mark.parametrize("other", [{}, {"comment": "another"}])
 def test_adding_a_series_again_prolongs_it_and_never_shortens_it(
     nodes: Nodes, until: str, other: Json
 ) -> None:

@@ -107,11 +107,25 @@ def test_a_series_that_was_given_to_another_team_is_that_teams_alone(node):
         node.edits.check_scope(series_id, member_of("db"))
 
 
-@pytest.mark.parametrize(("author", "comment"), [("ada", "new"), ("bob", "backups")])
-def test_adding_a_series_again_changes_its_comment_only_for_its_author(node, author, comment):
-    node.post(node.wish())
-    node.post(node.wish(), created_by=author, comment="new")
-    assert {(window.created_by, window.comment) for window in node.coming()} == {("ada", comment)}
+def test_each_author_who_adds_a_series_again_changes_their_own(node):
+    series_ids = [node.post(node.wish(), created_by=author) for author in ("ada", "bob")]
+    assert node.post(node.wish(), created_by="bob", comment="new") == series_ids[1]
+    assert {(window.created_by, window.comment) for window in node.coming()} == {
+        ("ada", "backups"),
+        ("bob", "new"),
+    }
+
+
+@pytest.mark.parametrize("is_copy", [False, True])
+@pytest.mark.parametrize("is_ending", [False, True])
+def test_ending_a_series_like_a_colleagues_leaves_the_colleagues(node, is_copy, is_ending):
+    series_id = node.post(node.wish())
+    running, pending = node.coming()
+    if is_ending:
+        node.edits.expire(series_id, pending.id)
+    before = node.coming()
+    node.edits.end(node.post(running if is_copy else node.wish(), id="", created_by="bob"))
+    assert node.coming() == before
 
 
 @pytest.mark.parametrize(
