@@ -62,6 +62,12 @@ def log_levels_are_restored():
 
 
 @pytest.fixture
+def terminal(monkeypatch):
+    """What ``capsys`` captures is a terminal. It makes new streams after the set-up, so their class is changed."""
+    monkeypatch.setattr("_pytest.capture.CaptureIO.isatty", lambda _stream: True, raising=False)
+
+
+@pytest.fixture
 def without_sharing(monkeypatch):
     """The nodes of the simulator keep their alerts to themselves."""
     from amfast.sim.contract.node import ContractNode

@@ -24,7 +24,7 @@ from amfast.tool.typed_times import Tense, parse_time
 _ABOUT: Final = """\
 Acknowledge the alerts that fire now: repeats and escalation stop, and the resolution is still notified.
 
-No other alert is covered, nor a later outage of the same one. Muted alerts are left out.
+No other alert is covered, nor a later outage of the same one. Muted alerts and heartbeats are left out.
 A first word without an operator is the alertname.
 
   amfast-tool ack HostDown instance=db1 --at-most=2h --comment='On my way'"""
@@ -113,15 +113,18 @@ def _lines(silences: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
         " ".join(matcher for matcher in silence["matchers"] if not matcher.endswith('=""'))
         for silence in silences
     ]
-    if len(silences) == 1 and folding.folded(matcher_sets[0]) == matcher_sets[0]:
-        alerts = _alerts(count)
-        labels = matcher_sets[0]
+    is_short = len(silences) == 1 and folding.folded(matcher_sets[0]) == matcher_sets[0]
+    if call.is_for_people and not is_short:
+        subjects = [(folding.alerts_of(count, matcher_sets), folding.shared_labels(matcher_sets))]
     else:
-        alerts = folding.alerts_of(count, matcher_sets)
-        labels = folding.shared_labels(matcher_sets)
+        subjects = [
+            (_alerts(silence["alerts"]), matchers)
+            for silence, matchers in zip(silences, matcher_sets, strict=True)
+        ]
     until = times.shown(silences[0]["endsAt"], call.common.date_format)
-    headline = f"Acknowledged {alerts}, at most until {until}"
-    yield f"{headline}: {labels}" if labels else headline
+    for alerts, labels in subjects:
+        headline = f"Acknowledged {alerts}, at most until {until}"
+        yield f"{headline}: {labels}" if labels else headline
     if any(
         silence["alsoCovers"]["firingAlerts"] or silence["alsoCovers"]["combinations"] for silence in silences
     ):
@@ -137,6 +140,8 @@ def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
             yield f"Left out {_alerts(count)} that {verb} {state}, and may page after that."
     if count := answer.get("notAllowed"):
         yield f"Left out {_alerts(count)} that you may not silence."
+    if heartbeats := answer.get("heartbeats"):
+        yield f"Left out as heartbeats, whose repeats go on: {', '.join(heartbeats)}."
     if authors := answer.get("replaces"):
         yield (
             f"This replaces the acknowledgement of {', '.join(authors)}, "

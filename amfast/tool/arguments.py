@@ -19,6 +19,7 @@ from amfast.matching.matcher import (
 )
 from amfast.model.errors import AmfastError
 from amfast.model.goquote import quote
+from amfast.tool.formats import printable
 
 _LIST: Final = re.compile(r"\s*(?P<name>[\w:.-]*)\s*(?P<list>\{.*?(?P<end>\})?)\s*", re.DOTALL)
 _MODES: Final = {"classic-mode": MatcherMode.CLASSIC, "utf8-strict-mode": MatcherMode.UTF8}
@@ -28,12 +29,21 @@ class ArgumentParser:
     """Parses arguments in the mode that ``--enable-feature`` chooses.
 
     ``warn`` is called for arguments that another mode would read differently. With ``splits``, one argument may have
-    several matchers, as in ``{a="b",c="d"}`` and ``HostDown{c="d"}``. All methods raise AmfastError.
+    several matchers, as in ``{a="b",c="d"}`` and ``HostDown{c="d"}``; without it, such an argument gets a ``hint``.
+    All methods raise AmfastError.
     """
 
-    def __init__(self, features: str, warn: Callable[[str], object], *, splits: bool = True) -> None:
+    def __init__(
+        self,
+        features: str,
+        warn: Callable[[str], object],
+        hint: Callable[[str], object],
+        *,
+        splits: bool = True,
+    ) -> None:
         self.mode = _mode(features)
         self._warn = warn
+        self._hint = hint
         self._splits = splits
 
     def filters(self, words: Sequence[str]) -> list[str]:
@@ -66,8 +76,9 @@ class ArgumentParser:
         listed = _LIST.fullmatch(word)
         if not self._splits:
             if listed:
-                self._warn(
-                    f"amtool does not read {word} as matchers: give each as an argument, without braces"
+                self._hint(
+                    f"Warning: amtool does not read {printable(word)} as matchers: "
+                    "give each as an argument, without braces\n"
                 )
             return [word]
         if not listed:

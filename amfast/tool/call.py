@@ -78,6 +78,16 @@ class Call:
         """Whether the output has to be just what amtool prints."""
         return self.program == AMTOOL or self.common.output == "json"
 
+    @property
+    def is_for_people(self) -> bool:
+        """Whether the output may be shortened and rearranged, because neither a pipe nor a file gets it."""
+        return not self.is_for_scripts and sys.stdout.isatty()
+
+    def hint(self, text: str) -> None:
+        """Print advice on standard error if that is a terminal. Scripts for amtool may read both streams as one."""
+        if sys.stderr.isatty():
+            self.warn(text)
+
     def shown(self, text: str) -> str:
         """Somebody's text as a part of one line. Only a script that calls ``amtool`` gets it byte for byte."""
         return text if self._is_verbatim else printable(text)
@@ -153,7 +163,9 @@ class Call:
         """The parser for matchers and labels. Raises AmfastError for unknown features."""
         from amfast.tool.arguments import ArgumentParser  # noqa: PLC0415 - slow to load
 
-        return ArgumentParser(self.common.enable_feature, self.warning, splits=self.program != AMTOOL)
+        return ArgumentParser(
+            self.common.enable_feature, self.warning, self.hint, splits=self.program != AMTOOL
+        )
 
     def warning(self, text: str) -> None:
         """Print a warning of one line."""

@@ -99,7 +99,8 @@ def run(options: HistoryOptions, call: Call) -> None:
             if (entry_day := time.strftime("%A, %d %B %Y (%Z)", local_time)) != day:
                 call.write(f"{entry_day}\n")
                 day = entry_day
-            text = describe(entry, filtered_by) + _route(entry, groups) + _node(entry, coverage)
+            text = describe(entry, filtered_by, folds=call.is_for_people)
+            text += _route(entry, groups) + _node(entry, coverage)
             call.write(f"{time.strftime('%H:%M:%S', local_time)}  {formats.printable(text)}\n")
         count += 1
     is_cut = 0 < count == options.limit
@@ -303,7 +304,7 @@ def _is_chosen(entry: Mapping[str, Any], events: Sequence[str]) -> bool:
 # The text of an entry
 
 
-def describe(entry: Mapping[str, Any], filtered_by: Collection[str] = ()) -> str:
+def describe(entry: Mapping[str, Any], filtered_by: Collection[str] = (), *, folds: bool = False) -> str:
     """Describe an entry of the history in a sentence. Matchers on the labels ``filtered_by`` have chosen its alerts."""
     kind = entry["event"]
     if kind == "notified":
@@ -312,9 +313,11 @@ def describe(entry: Mapping[str, Any], filtered_by: Collection[str] = ()) -> str
         return _notified(entry, qualifier)
     if kind in CHANGES:
         return f"{kind:9}  {_alerts(entry)}{_ENDS.get(entry.get('endedBy', ''), '')}{_older_start(entry)}"
+    over = " (over by then)" if entry.get("over") else ""
+    if kind == "silence":
+        return _silence(entry, folds=folds) + over
     if kind not in _SENTENCES:
         return str(kind)
-    over = " (over by then)" if entry.get("over") else ""
     return _SENTENCES[kind](entry) + over
 
 
@@ -424,12 +427,12 @@ def _inhibited(entry: Mapping[str, Any]) -> str:
     return f"inhibited  by {source}{rule}: {_alerts(entry)}"
 
 
-def _silence(entry: Mapping[str, Any]) -> str:
+def _silence(entry: Mapping[str, Any], *, folds: bool) -> str:
     silence = entry["silence"]
     user = entry.get("user", "")
     is_ack = "acknowledgedAt" in silence
     word = "ack" if is_ack else "silence"
-    heading = f"{word:9}  of {_subject(silence)}"
+    heading = f"{word:9}  of {_subject(silence, folds=folds)}"
     if silence["state"] == "expired":
         if entry.get("automatic"):
             cause = "alerts are" if is_ack else "series is"
@@ -447,10 +450,10 @@ def _silence(entry: Mapping[str, Any]) -> str:
     return f"{heading} {_period(silence, entry)} by {_who(silence)}{set_by}"
 
 
-def _subject(silence: Mapping[str, Any]) -> str:
+def _subject(silence: Mapping[str, Any], *, folds: bool) -> str:
     """What a silence is for: its matchers, or the alerts of an acknowledgement whose matchers are long."""
     matchers = " or ".join(silence["matchers"])
-    folded = folding.folded(matchers)
+    folded = folding.folded(matchers) if folds else matchers
     count = len(folding.named_alerts(silence, has_ended=silence["state"] == "expired"))
     if folded == matchers or not count:
         return folded
@@ -464,7 +467,6 @@ _SENTENCES: Final[Mapping[str, Callable[[Mapping[str, Any]], str]]] = {
     "muted": _muted,
     "silenced": _silenced,
     "inhibited": _inhibited,
-    "silence": _silence,
     "started": lambda entry: f"started    amfast {entry['version']}",
     "stopped": lambda _entry: "stopped",
     "reloaded": _reloaded,

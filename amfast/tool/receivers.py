@@ -46,9 +46,7 @@ class ReceiversTestOptions:
 
 def test(options: ReceiversTestOptions, call: Call) -> None:
     """Try receivers. Raises AmfastError."""
-    import asyncio  # noqa: PLC0415 - slow to load
-
-    from amfast import logs  # noqa: PLC0415
+    from amfast import logs  # noqa: PLC0415 - slow to load
     from amfast.daemon import sample_alerts  # noqa: PLC0415
     from amfast.daemon.external_url import external_url  # noqa: PLC0415
     from amfast.tool import receivers_test, render  # noqa: PLC0415
@@ -74,8 +72,9 @@ def test(options: ReceiversTestOptions, call: Call) -> None:
         not options.shows,
         options.config_extra,
         options.config_expand_env,
+        options.resolved,
     )
-    asyncio.run(receivers_test.run(trial, call.write))
+    receivers_test.run(trial, call)
 
 
 def _pairs(name: str, texts: Sequence[str]) -> dict[str, str]:

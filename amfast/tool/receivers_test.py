@@ -6,6 +6,7 @@ import asyncio
 import json
 import os
 import random
+import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
@@ -36,6 +37,7 @@ from amfast.receivers.payload import body_text, shown
 from amfast.template.loading import load_templates
 from amfast.template.rendering import problem
 from amfast.tool import formats
+from amfast.tool.call import Call
 from amfast.tool.render import now
 
 
@@ -52,6 +54,7 @@ class Trial:
     sends: bool
     config_extra: str = ""
     expand_env: bool = False
+    resolves: bool = False
 
 
 @dataclass
@@ -123,7 +126,7 @@ class _Attempt:
     task: asyncio.Task[_Outcome]
 
 
-async def run(trial: Trial, write: Callable[[str], None]) -> None:
+def run(trial: Trial, call: Call) -> None:
     """Test all receivers at the same time, and print the result of each integration.
 
     Raises AmfastError, at the end for those that have failed.
@@ -134,6 +137,27 @@ async def run(trial: Trial, write: Callable[[str], None]) -> None:
     if config.unsupported:
         raise ConfigError("\n".join(config.unsupported))
     chosen = _chosen(config, trial.names)
+    notified = [receiver.name for receiver in chosen if receiver.integrations and trial.sends]
+    if notified and not trial.names and sys.stderr.isatty() and sys.stdin.isatty():
+        _ask_first(notified, call)
+    try:
+        asyncio.run(_try_all(config, chosen, trial, call.write))
+    finally:
+        # An attempt that has failed or was interrupted may have arrived as well.
+        if notified and not trial.resolves:
+            call.warn("To resolve any incident that this has opened, repeat the command with --resolved.\n")
+
+
+def _ask_first(names: Sequence[str], call: Call) -> None:
+    """Raise AmfastError unless the person wants to notify all these receivers."""
+    call.warn(f"This notifies every receiver: {formats.printable(', '.join(names))}.\nSend? [y/N] ")
+    if sys.stdin.readline().strip().lower() not in ("y", "yes"):
+        raise AmfastError("nothing was sent: name the receivers to try, or give --dry-run")
+
+
+async def _try_all(
+    config: Config, chosen: Iterable[Receiver], trial: Trial, write: Callable[[str], None]
+) -> None:
     clock = LoopClock()
     rng = random.Random()  # noqa: S311
     http = NetworkClient(clock, rng, os.environ) if trial.sends else None
@@ -153,13 +177,13 @@ async def run(trial: Trial, write: Callable[[str], None]) -> None:
         raise AmfastError(f"{failed} of {len(attempts)} integrations failed")
 
 
-def _chosen(config: Config, names: Sequence[str]) -> Iterable[Receiver]:
+def _chosen(config: Config, names: Sequence[str]) -> Sequence[Receiver]:
     by_name = {receiver.name: receiver for receiver in config.receivers}
     for name in names:
         if name not in by_name:
             raise ConfigError(f"there is no receiver {name!r}; there are {', '.join(map(repr, by_name))}")
     if not names:
-        return by_name.values()
+        return list(by_name.values())
     return [by_name[name] for name in dict.fromkeys(names)]
 
 

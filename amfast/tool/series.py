@@ -141,7 +141,7 @@ def say_if_known(series_id: str, known_series: Sequence[Any], call: Call) -> Non
         if not any(series["id"] == series_id for series in known_series):
             return
         for series in planned(call, series_id):
-            call.warn(formats.lines([f"This series exists already. It now repeats until {series['until']}."]))
+            call.hint(formats.lines([f"This series exists already. It now repeats until {series['until']}."]))
 
 
 def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
@@ -154,11 +154,11 @@ def update(window: dict[str, Any], call: Call) -> Any:  # noqa: ANN401 - JSON
         stored = call.api.get(f"/silence/{quote(stored['id'], safe='')}")
     if not is_window(stored):
         if window["status"]["state"] == "expired":
-            call.warn(
+            call.hint(
                 "That window has ended, so this is a silence of its own, which stays if you end the series.\n"
             )
         else:
-            call.warn("The moved window is a silence of its own now, which stays if you end the series.\n")
+            call.hint("The moved window is a silence of its own now, which stays if you end the series.\n")
     return stored
 
 

@@ -108,7 +108,7 @@ def _show(silences: list[Any], call: Call, *, quiet: bool, is_whole: bool = Fals
         elif call.common.output == "json":
             call.write(formats.json_line(silences))
         else:
-            call.write(tables(silences, call, is_whole=is_whole or call.is_for_scripts))
+            call.write(tables(silences, call, is_whole=is_whole or not call.is_for_people))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -178,11 +178,11 @@ def add(options: SilenceAddOptions, call: Call) -> None:
 
 
 def _say_times(start: Time, end: Time, *, call: Call) -> None:
-    call.warn(f"It lasts from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
+    call.hint(f"It lasts from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
 
 
 def _say_first_window(start: Time, end: Time, call: Call) -> None:
-    call.warn(f"Its first window is from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
+    call.hint(f"Its first window is from {times.in_local_zone(start)} to {times.in_local_zone(end)}.\n")
 
 
 def _times(options: SilenceAddOptions, call: Call) -> tuple[Time, Time, dict[str, str]]:
@@ -194,7 +194,7 @@ def _times(options: SilenceAddOptions, call: Call) -> tuple[Time, Time, dict[str
             )
         if options.duration:
             # Scripts and files of defaults spell out the default, and must go on working.
-            call.warn(formats.lines(["--duration has no effect beside --repeat, which gives the times."]))
+            call.hint(formats.lines(["--duration has no effect beside --repeat, which gives the times."]))
         return series.first_window(options.repeat, options.until)
     start = times.given(options.start, Tense.FUTURE) if options.start else times.now()
     duration = options.duration or _DURATION
@@ -213,7 +213,7 @@ class ExpireOptions:
 def expire(options: ExpireOptions, call: Call) -> None:
     """Expire silences, in order. Raises AmfastError."""
     api = call.api
-    ended_series = set()
+    running_by_series: dict[str, str] = {}
     refused_count = 0
     for name in _whole_ids(options.ids, call):
         try:
@@ -226,10 +226,11 @@ def expire(options: ExpireOptions, call: Call) -> None:
             call.warn(formats.lines([f"{name}: {error}"]))
             refused_count += 1
             continue
-        series_id = str(answer.get("seriesID", "")) if isinstance(answer, dict) else ""
-        if series_id and series_id not in ended_series:
-            ended_series.add(series_id)
-            call.warn(formats.lines([f"The series {series_id} has ended, with all its windows."]))
+        if isinstance(answer, dict) and answer.get("seriesID"):
+            running_by_series[str(answer["seriesID"])] = answer.get("runningID", "")
+    for series_id, running_id in running_by_series.items():
+        rest = f"but its running window {running_id} goes on" if running_id else "with all its windows"
+        call.hint(formats.lines([f"The series {series_id} has ended, {rest}."]))
     if refused_count:
         raise AmfastError(f"access was refused for {refused_count} of the silences, which stay as they were")
 

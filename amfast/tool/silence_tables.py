@@ -1,4 +1,4 @@
-"""Prints silences as amtool does. For people, acknowledgements stand apart, and long matchers are folded."""
+"""Prints silences as amtool does. On a terminal, acknowledgements stand apart, and long matchers are folded."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def _time_titles(call: Call) -> list[str]:
 
 def _row(silence: _Silence, call: Call) -> _Row:
     matchers = formats.matchers(silence["matchers"])
-    editor = "" if call.is_for_scripts else _annotations(silence).get(CHANGED_BY)
+    editor = _annotations(silence).get(CHANGED_BY) if call.is_for_people else ""
     changed_by = f", changed by {editor}" if editor else ""
     listed = " ".join(matchers) if call.common.output == "simple" else "{" + ",".join(matchers) + "}"
     return {

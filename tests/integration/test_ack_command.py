@@ -20,9 +20,12 @@ route: {receiver: a, group_wait: 1h}
 receivers: [{name: a, webhook_configs: [{url: "http://pager.invalid/"}]}]
 """
     with closing(OurAlertmanager(tmp_path, config)) as node:
-        node.post_alerts([{"labels": {"alertname": "Disk", "instance": "db2"}}])
-        assert main([f"--alertmanager.url={node.url}", "ack", "Disk"]) == 0
+        node.post_alerts(
+            [{"labels": {"alertname": name, "instance": "db2"}} for name in ("Disk", "Watchdog")]
+        )
+        assert main([f"--alertmanager.url={node.url}", "ack", "instance=db2"]) == 0
     assert capsysbinary.readouterr().out.decode().splitlines()[1:] == [
+        "Left out as heartbeats, whose repeats go on: Watchdog.",
         "Nobody has been notified of 1 alert among these, which unack would let page:",
         '  alertname="Disk" instance="db2"',
     ]

@@ -19,6 +19,7 @@ from tests.support.programs import Programs
 from tests.support.waiting import eventually
 
 Run = Callable[..., str]
+pytestmark = pytest.mark.usefixtures("terminal")
 
 
 @pytest.fixture

@@ -34,6 +34,7 @@ def width(text: str) -> int:
     return max(map(len, text.splitlines()))
 
 
+@pytest.mark.usefixtures("terminal")
 def test_an_acknowledgement_is_listed_once_and_apart_by_the_number_of_its_alerts(tool: Tool) -> None:
     tool("silence", "add", "Disk", "-c", "New disks")
     ordinary = tool("silence")
@@ -54,6 +55,7 @@ def test_an_acknowledgement_is_listed_once_and_apart_by_the_number_of_its_alerts
     assert width(acknowledged + listed + history + ended) < 170
 
 
+@pytest.mark.usefixtures("terminal")
 def test_a_long_matcher_is_folded_except_for_scripts_and_when_asked_for_by_id(tool: Tool) -> None:
     silence_id = tool("silence", "add", f'instance=~"{HOSTS}"', "-c", "Move").strip()
     for words in (["silence"], ["silence", "-o", "extended"], ["history", "--event=silence"]):
@@ -65,6 +67,7 @@ def test_a_long_matcher_is_folded_except_for_scripts_and_when_asked_for_by_id(to
     assert json.loads(tool("silence", "-o", "json"))[0]["matchers"][0]["value"] == HOSTS
 
 
+@pytest.mark.usefixtures("terminal")
 def test_the_table_names_who_has_changed_a_silence_and_counts_no_released_alert(tool: Tool) -> None:
     annotations = {
         "changed_by": "bob",
@@ -82,3 +85,13 @@ def test_the_table_names_who_has_changed_a_silence_and_counts_no_released_alert(
     )
     assert "ada, changed by bob" in listed
     assert "1 alert of Disk" in listed
+
+
+def test_a_pipe_gets_one_table_and_whole_matchers(tool: Tool) -> None:
+    tool("silence", "add", f'instance=~"{HOSTS}"', "-c", "Move", "--annotation=amfast_changed_by=bob")
+    acknowledged, listed = tool("ack", "Crash"), tool("silence")
+    assert {line.split()[0] for line in listed.splitlines()[1:]} == set(tool("silence", "-q").split())
+    assert "changed by" not in listed
+    assert acknowledged.count("cart") == listed.count("cart") == 230
+    assert HOSTS in listed
+    assert HOSTS in tool("history", "--event=silence")

@@ -168,6 +168,7 @@ def _printed(block: str, url: str) -> Iterator[str]:
         yield line
         typed, _, file = line[2:].strip().partition(" > ")
         out = io.TextIOWrapper(io.BytesIO(), write_through=True)
+        out.isatty = lambda file=file: not file
         with contextlib.redirect_stdout(out), contextlib.redirect_stderr(out):
             main(
                 [

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import json
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,6 +13,7 @@ from amfast.tool.__main__ import main
 from tests.support.recording_server import DONE, Neighbourhood, RecordingServer
 
 Capture = pytest.CaptureFixture[bytes]
+HOW_TO_RESOLVE = "To resolve any incident that this has opened, repeat the command with --resolved.\n"
 
 
 @pytest.fixture
@@ -45,7 +47,7 @@ def test_a_receiver_is_sent_a_made_up_alert(
     capsysbinary: Capture, config: str, outside: RecordingServer
 ) -> None:
     status, out, error = run(capsysbinary, config, "chat")
-    assert (status, error) == (0, "")
+    assert (status, error) == (0, HOW_TO_RESOLVE)
     assert out.startswith("chat/discord[0]: delivered in 0.")
     assert out.endswith(" s: 200\n")
     assert [event["request"] for event in outside.seen] == ["POST /hook/TOKEN?wait=true"]
@@ -57,7 +59,7 @@ def test_what_failed_is_reported_without_secrets_and_ends_with_an_error(
     run(capsysbinary, config, "chat")
     status, out, error = run(capsysbinary, config, "chat")
     assert "unexpected status code 404: no <secret> here" in out
-    assert (status, error) == (1, "amfast-tool: error: 1 of 1 integrations failed\n\n")
+    assert (status, error) == (1, HOW_TO_RESOLVE + "amfast-tool: error: 1 of 1 integrations failed\n\n")
 
 
 def test_the_help_names_what_is_taken_without_a_flag(capsysbinary: Capture) -> None:
@@ -179,3 +181,26 @@ def test_a_receiver_that_notifies_nobody_says_so(capsysbinary: Capture, config: 
         0,
         "These receivers have no integrations: they notify nobody.\n",
     )
+
+
+@pytest.mark.usefixtures("terminal")
+@pytest.mark.parametrize(
+    ("words", "typed", "asks", "sent"),
+    [
+        ([], "y\n", True, 3),
+        ([], "\n", True, 0),
+        ([], "", True, 0),
+        ([], None, False, 3),
+        (["chat"], "", False, 1),
+        (["--dry-run"], "", False, 0),
+    ],
+)
+def test_a_person_is_asked_before_all_are_paged(
+    capsysbinary, monkeypatch, config, outside, *, words, typed, asks, sent
+):
+    keyboard = io.StringIO(typed)
+    keyboard.isatty = lambda: typed is not None
+    monkeypatch.setattr("sys.stdin", keyboard)
+    error = run(capsysbinary, config, *words)[2]
+    assert ("every receiver: chat, both." in error, len(outside.seen)) == (asks, sent)
+    assert (HOW_TO_RESOLVE in error) == bool(sent)

@@ -73,6 +73,7 @@ def posted(node: Node) -> Any:
         ["HostDown", "{instance=db1}"],
     ],
 )
+@pytest.mark.usefixtures("terminal")
 def test_one_argument_may_have_several_matchers(run: Run, node: Node, words: list[str]) -> None:
     assert run("silence", "add", "-c", "why", *words) == (0, f"{NEW_ID}\n", "")
     wanted = {"alertname": "HostDown", "instance": "db1"}
@@ -110,6 +111,7 @@ def test_a_broken_or_empty_list_is_no_alertname(run: Run, node: Node, command: t
         (["Hostdown", "--start=22:00"], "Did you mean"),
     ],
 )
+@pytest.mark.usefixtures("terminal")
 def test_a_silence_that_covers_nothing_is_made_with_a_warning(run: Run, words: list[str], said: str) -> None:
     status, output, error = run("silence", "add", "-c", "why", *words)
     assert (status, output) == (0, f"{NEW_ID}\n")
@@ -126,6 +128,7 @@ def test_a_silence_that_covers_nothing_is_made_with_a_warning(run: Run, words: l
         ["update", "-q", "-cwhy", NEW_ID],
     ],
 )
+@pytest.mark.usefixtures("terminal")
 def test_nothing_fails_a_command_that_has_made_its_silence(
     run: Run, says: dict[str, Any], monkeypatch: pytest.MonkeyPatch, words: list[str], failure: Exception
 ) -> None:
@@ -144,6 +147,7 @@ def test_nothing_fails_a_command_that_has_made_its_silence(
     assert (status, output) == (0, f"{NEW_ID}\n"), error
 
 
+@pytest.mark.usefixtures("terminal")
 def test_a_later_silence_says_when_it_lasts_and_need_not_cover_anything_yet(run: Run, node: Node) -> None:
     error = run("silence", "add", "-cwhy", "Unheard", "--start=sunday 03:00 UTC", "--end=05:00 UTC")[2]
     assert error.startswith("It lasts from ")
@@ -288,6 +292,7 @@ def test_the_beginning_of_an_id_is_enough_if_only_one_has_it(
     assert {method for method, *_ in node.asked} == {"GET"}
 
 
+@pytest.mark.usefixtures("terminal")
 def test_amtool_does_what_it_did_and_warns(run: Run, node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys, "argv", ["amtool"])
     assert 'did you mean "query"?' in run("silence", "list")[2]
@@ -314,6 +319,7 @@ def test_amtool_does_what_it_did_and_warns(run: Run, node: Node, monkeypatch: py
     ],
     ids=" ".join,
 )
+@pytest.mark.usefixtures("terminal")
 def test_nobody_s_text_forges_a_line_or_drives_the_terminal(
     run: Run, says: dict[str, Any], words: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -378,3 +384,20 @@ def test_no_control_character_of_a_file_or_a_server_gets_into_a_pipe(
     assert any("forged" in line for line in lines)
     assert [line for line in lines if line.startswith("forged") or not line.isprintable()] == []
     assert [line for line in lines if line.endswith("\\u000d")] == [], "a mail's lines end in CR LF"
+
+
+@pytest.mark.parametrize("is_terminal", [False, True])
+@pytest.mark.parametrize(
+    ("program", "command"),
+    [
+        ("amtool", "alert query {a=b}"),
+        ("amtool", "silence add -cwhy {a=b}"),
+        ("amfast-tool", "silence add -cwhy Unheard"),
+        ("amfast-tool", "silence add -cwhy HostDown --end=2080-01-01T00:00:00Z"),
+    ],
+)
+def test_only_a_terminal_gets_hints(run, monkeypatch, program, command, is_terminal) -> None:
+    monkeypatch.setattr(sys, "argv", [program])
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: is_terminal, raising=False)
+    status, _, error = run(*command.split())
+    assert (status, bool(error)) == (0, is_terminal)
