@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager, nullcontext
 from itertools import pairwise
 from typing import Final, cast
 
-from amfast._ext.alerts.alert_parser import AlertParser, PostedAlerts
+from amfast._ext.alerts.alert_parser import AlertParser, BodyError, PostedAlerts
 from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
@@ -35,6 +35,8 @@ The 256 alerts that Prometheus sends at a time stay below this, unless they are 
 """
 ALERTS_MAX = 250_000
 """The parser refuses a body with more alerts than this."""
+_OVER_LIMIT: Final = "it holds more than", "an alert holds more than"
+"""These errors name no position, so a large body need not be read whole to word them."""
 GONE_MIN = 10_000
 """Memory goes back to the system once this many alerts are removed, because that takes some milliseconds."""
 MANY_ALERTS = 10_000
@@ -235,7 +237,9 @@ class AlertStore:
         """Store and route the alerts of a large body, with pauses between its parts. All parts are checked first."""
         try:
             starts = await self._check_parts(body)
-        except ValueError:
+        except ValueError as error:
+            if str(error).startswith(_OVER_LIMIT):
+                raise
             # This raises the error that the whole body would get.
             return [self.post(body, resolve_timeout_ns)]
         posted = []
@@ -260,7 +264,7 @@ class AlertStore:
             part_count, following = self._parser.check_part(body, starts[-1], PART_EFFORT)
             count += part_count
             if count > ALERTS_MAX:
-                raise ValueError("there are too many")
+                raise BodyError(f"it holds more than {ALERTS_MAX} alerts; send fewer at a time")
             starts.append(following)
             await self._clock.pause()
         return starts

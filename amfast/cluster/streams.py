@@ -18,8 +18,8 @@ from amfast.runtime.slices import RunInThread
 
 STREAMS_MAX = 256
 PUSH_PULLS_MAX = 127
-BUFFERED_BYTES_MAX = 256 << 20
-"""All open streams together may buffer this many bytes. A single one may receive half of that."""
+BUFFERED_BYTES_MAX = 144 << 20
+"""All open streams together may buffer this many bytes, which is a little more than the longest state."""
 STATES_BYTES_MAX = 256 << 20
 """Decompressed states of this total size may wait to be merged."""
 _HTTP = re.compile(rb"[A-Z]{3,7} [/*h]")

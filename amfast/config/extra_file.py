@@ -38,6 +38,7 @@ class ExtraFile:
     """What was read from ``amfast.yml``."""
 
     extra: Extra
+    is_empty: bool
     notified: frozenset[str]
     unknown: frozenset[str]
     warnings: tuple[str, ...]
@@ -61,6 +62,7 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
         raise ConfigError(f"{name}:{line}: access stands in a second document; remove the --- before it")
     return ExtraFile(
         extra,
+        is_empty=not cursor.values,
         notified=frozenset(walk.notes.get(NOTIFIED, ())),
         unknown=frozenset(walk.notes.get(UNKNOWN, ())),
         warnings=tuple(lines_of(name, [*walk.warnings, *values_lost_to_comments(data, root)])),
@@ -83,6 +85,7 @@ def joined(first: Config, file: ExtraFile) -> Config:
         ),
         extra=file.extra,
         printed_extra=printed_extra,
+        has_empty_extra=file.is_empty,
         notified_without_route=file.notified,
         unknown_receivers=file.unknown,
         warnings=first.warnings + file.warnings,

@@ -121,6 +121,8 @@ class Config:
     """What ``amfast.yml`` says."""
     printed_extra: Printed | None = field(default=None, repr=False, compare=False)
     """``amfast.yml`` as it was understood, with masked secrets; None if it sets nothing."""
+    has_empty_extra: bool = field(default=False, repr=False, compare=False)
+    """Whether ``amfast.yml`` was given, and has no keys."""
     notified_without_route: frozenset[str] = frozenset()
     """The receivers that keys of ``amfast.yml`` notify. They are built even if no route names them."""
     unknown_receivers: frozenset[str] = frozenset()

@@ -53,6 +53,7 @@ class WebAccess:
             log=self._log,
             settings=self.settings,
             still_allows=guard.still_allows,
+            screen=guard.screen,
         )
 
     def asks_credentials(self) -> bool:

@@ -85,6 +85,9 @@ class Pattern:
         return cast(Self, pattern)
 
     def _compile(self) -> Regex:
+        if not self.effort and _large.is_half_full and may_be_large(self.text):
+            # The size is known only afterwards, and a full cache beside the largest program would take 200 MB.
+            _large.shrink_to(_LARGE_STEPS_MAX // 2)
         program = _read(self.text)
         is_large = program.size > _SMALL_STEPS
         self._matches_empty = program.matches("", STEPS_MAX, is_large) is True
@@ -188,13 +191,21 @@ class _LargePrograms:
                 self._steps -= evicted.size
 
     def keep(self, text: str, program: Regex) -> None:
-        evicted = []  # They are freed after the lock is released.
         with self._lock:
             if text in self._programs:
                 return
             self._programs[text] = program
             self._steps += program.size
-            while self._steps > _LARGE_STEPS_MAX and len(self._programs) > 1:
+        self.shrink_to(_LARGE_STEPS_MAX)
+
+    @property
+    def is_half_full(self) -> bool:
+        return self._steps > _LARGE_STEPS_MAX // 2
+
+    def shrink_to(self, steps: int) -> None:
+        evicted = []  # They are freed after the lock is released.
+        with self._lock:
+            while self._steps > steps and len(self._programs) > 1:
                 evicted.append(self._programs.popitem(last=False)[1])
                 self._steps -= evicted[-1].size
 

@@ -14,11 +14,10 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.matcher_index import MatcherSets
 from amfast.matching.regex import CompileBudget, may_be_large
 from amfast.model.silence import Silence
+from amfast.model.silence_limits import MATCHERS_MAX
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import RunInThread
 
-MATCHERS_MAX: Final = 1000
-"""How many matchers a silence can have."""
 SMALL_BYTES_MAX: Final = 16 << 10
 """The size up to which a silence is read on the event loop, which takes a few milliseconds at most."""
 

@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from amfast._ext.codec.pb import DELIMITED_BYTES_MAX, encode_silence
+from amfast._ext.codec.pb import encode_silence
 from amfast._ext.codec.silence_records import (
     SilenceRecord,
 )
 from amfast.model.silence import Silence, SilenceRefused
-from amfast.mute.large_silences import MATCHERS_MAX
+from amfast.model.silence_limits import CREATED_BYTES_MAX, MATCHERS_MAX
 from amfast.mute.stored_silences import decoded
 
-CREATED_BYTES_MAX = DELIMITED_BYTES_MAX - 100
-"""The size of the largest silence that may be created, with its length. Peers, and this node when it starts again, can
-read it even if its times take more bytes later."""
 _ID_CHARS = 36
 _TIMES_BYTES = 12
 """The start and the update of a silence get their values when it is stored, and may then take this many bytes more."""

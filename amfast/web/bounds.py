@@ -12,8 +12,18 @@ ACCEPT_BYTES_MAX: Final = 64 << 10
 BODY_BYTES_MAX: Final = 32 << 20
 SHORT_BODY_BYTES_MAX: Final = 256 << 10
 """The body for an acknowledgement or a series has a few short texts, and is read without a pause."""
-BODIES_BYTES_MAX: Final = 256 << 20
+BODIES_BYTES_MAX: Final = 96 << 20
 """All connections of a server together hold at most this much of request bodies."""
+LARGE_BODY_BYTES: Final = 1 << 20
+LARGE_BODIES_BYTES_MAX: Final = 80 << 20
+"""A large body is refused at this total already, which leaves room for the posts of Prometheus."""
+UNSCREENED_BYTES_MAX: Final = 4 << 20
+"""Below this total, a body that fits on the pad is read before access is decided.
+
+That spares the posts of Prometheus a second decision, and a client that is refused keeps its connection.
+"""
+UNCHECKED_BODIES_MAX: Final = 128
+"""So many requests with a body may wait for the check of their passwords."""
 HEADER_TIMEOUT_US: Final = 30_000_000
 BODY_TIMEOUT_US: Final = 30_000_000
 BODY_BYTES_PER_S: Final = 16_384

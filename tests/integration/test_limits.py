@@ -106,10 +106,15 @@ async def _(node: RunningNode, most: int) -> None:
 
 
 @holds("all request bodies in memory at once")
-async def _(node: RunningNode, most: int) -> None:
+async def _(node: RunningNode, most: int, large: int, most_for_large: int) -> None:
+    def upload(size: int) -> Awaitable[Wire]:
+        return node.connect(post_head(f"Content-Length: {size + 1}") + bytes(size))
+
     await node.start()
-    sixteenth = post_head(f"Content-Length: {most // 16 + 1}") + bytes(most // 16)
-    wires = [await node.connect(sixteenth) for _ in range(16)]
+    wires = [await upload(most_for_large // 16) for _ in range(16)]
+    await node.pass_s(1)
+    assert (await (await upload(large + 1)).answer()).status == 503
+    wires += [await upload(large) for _ in range((most - most_for_large) // large)]
     await node.pass_s(1)
     assert not any(wire.read() for wire in wires)
     assert (await (await node.connect(post_head("Content-Length: 2") + b"[")).answer()).status == 503

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import binascii
 from base64 import b64decode
 from collections.abc import Awaitable, Callable
@@ -10,6 +11,7 @@ from typing import Final, NamedTuple
 from amfast.config.web_config import RateLimit
 from amfast.model.permission import Grants, Permission
 from amfast.runtime.clock import Clock
+from amfast.web import bounds
 from amfast.web.access.control import AccessControl
 from amfast.web.access.origins import AllowedOrigins, is_preflight
 from amfast.web.access.passwords import Passwords
@@ -17,6 +19,9 @@ from amfast.web.message import TEXT_HEADERS, Handler, Response, WebClient, WebRe
 from amfast.web.server.settings import WebSettings
 
 _REFUSED: Final = (("WWW-Authenticate", "Basic"), *TEXT_HEADERS)
+_WITHOUT_BODIES: Final = Permission.HEALTH, Permission.METRICS, Permission.READ
+"""No route with these permissions reads a body, and they are often granted to anybody."""
+_CROWDED: Final = "Too many requests wait for the check of their passwords"
 _CLIENTS_MAX: Final = 64
 """With each head, the decisions for this many clients are remembered."""
 
@@ -55,13 +60,12 @@ class Guard:
         self._origins = origins
         self._clock = clock
         self._passwords = Passwords(secret)
+        self._unchecked_bodies: set[asyncio.Future[bool]] = set()
         self._bucket = TokenBucket(RateLimit() if settings is None else settings.config.rate_limit, clock)
 
     def handle(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Pass a request on, or refuse it."""
-        if self._settings is not None and self._bucket.limit != self._settings.config.rate_limit:
-            self._bucket = TokenBucket(self._settings.config.rate_limit, self._clock)
-        if not self._bucket.take():
+        if not self._present_bucket().take():
             return text_error(429, "Too Many Requests")
         # A browser sends no credentials when it asks whether it may send a request. The answer has only headers.
         if is_preflight(request) and self._origins.names(request.header(b"origin") or ""):
@@ -72,6 +76,40 @@ class Guard:
         if is_right is None:
             return self._check(request, claim)
         return self._admit(request, claim.user if is_right else None)
+
+    def screen(self, request: WebRequest) -> Response | Awaitable[object] | None:
+        """Refuse a request before its body is read. One that passes still goes through :meth:`handle`."""
+        bucket = self._present_bucket()
+        if not bucket.has_token():
+            return text_error(429, "Too Many Requests")
+        password_user = None
+        if (claim := self._claim_of(request)) is not None:
+            is_right = self._passwords.remembered(claim.password, claim.hashed)
+            if is_right is None:
+                return text_error(503, _CROWDED) if self._is_crowded else self._check_with_body(claim)
+            password_user = claim.user if is_right else None
+        if not self._decide(request, password_user):
+            bucket.take()
+            return self._refuse(request)
+        if self._access.policy is not None and self._permission_of(request) in _WITHOUT_BODIES:
+            return text_error(413, "This request takes no body")
+        return None
+
+    def _present_bucket(self) -> TokenBucket:
+        if self._settings is not None and self._bucket.limit != self._settings.config.rate_limit:
+            self._bucket = TokenBucket(self._settings.config.rate_limit, self._clock)
+        return self._bucket
+
+    @property
+    def _is_crowded(self) -> bool:
+        return len(self._unchecked_bodies) >= bounds.UNCHECKED_BODIES_MAX
+
+    def _check_with_body(self, claim: _PasswordClaim) -> Awaitable[bool]:
+        """Check a password, and count the body that is held meanwhile."""
+        checking = asyncio.ensure_future(self._passwords.check(claim.password, claim.hashed))
+        self._unchecked_bodies.add(checking)
+        checking.add_done_callback(self._unchecked_bodies.discard)
+        return checking
 
     def still_allows(self, request: WebRequest) -> bool:
         """Return whether the present rules allow a request whose response is being sent."""
@@ -99,7 +137,12 @@ class Guard:
         return _PasswordClaim(None, password, list(hashes.values())[number % len(hashes)])
 
     async def _check(self, request: WebRequest, claim: _PasswordClaim) -> Response:
-        is_right = await self._passwords.check(claim.password, claim.hashed)
+        if not request.body:
+            is_right = await self._passwords.check(claim.password, claim.hashed)
+        elif self._is_crowded:
+            return text_error(503, _CROWDED)
+        else:
+            is_right = await self._check_with_body(claim)
         # The settings may have changed during the check.
         is_signed_in = is_right and self._claim_of(request) == claim
         response = self._admit(request, claim.user if is_signed_in else None)
@@ -183,16 +226,19 @@ class TokenBucket:
 
     def take(self) -> bool:
         """Take a token, and return whether there was one."""
+        if not self.has_token():
+            return False
+        self._tokens -= 1
+        return True
+
+    def has_token(self) -> bool:
         if self.is_unlimited:
             return True
         now_us = self._clock.monotonic_us()
         earned = (now_us - self._at_us) * 1000 / self.limit.interval_ns
         self._tokens = min(self._tokens + earned, self.limit.burst)
         self._at_us = now_us
-        if self._tokens < 1:
-            return False
-        self._tokens -= 1
-        return True
+        return self._tokens >= 1
 
 
 def credentials(header: str | None) -> tuple[bytes, bytes] | None:

@@ -47,17 +47,14 @@ class AccessPolicy:
         groups: frozenset[str] = frozenset()
         name_in_rules = user
         sign_out_url = ""
-        is_forwarded = any(map(request.header, _FORWARDING_HEADERS))
-        if (
-            proxy is not None
-            and _is_proxy(proxy, user, address)
-            and (names := _values(request, proxy.user_header))
-        ):
+        names = [] if proxy is None else _values(request, proxy.user_header)
+        # A proxy that is not recognised, as while its token changes, still passes on the requests of others.
+        is_forwarded = bool(names) or any(map(request.header, _FORWARDING_HEADERS))
+        if proxy is not None and names and _is_proxy(proxy, user, address):
             user, groups = _person(names, _values(request, proxy.groups_header), proxy.groups_separator)
             # At some providers people choose their own names, which could be that of a program.
             is_name_of_program = user in proxy.users or self.has_token(user)
             name_in_rules = None if is_name_of_program else user
-            is_forwarded = True
             sign_out_url = proxy.sign_out_url
         # What a rule grants to the loopback must not go to everybody behind a proxy on the same host.
         own_address = "" if is_forwarded else address

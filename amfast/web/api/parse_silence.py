@@ -11,6 +11,7 @@ from amfast.model.goquote import quote
 from amfast.model.labels import Labels, make_labels
 from amfast.model.schedule import ScheduleError, schedule_of
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRefused
+from amfast.model.silence_limits import CREATED_BYTES_MAX, MATCHERS_MAX
 from amfast.model.timestamp import ZERO_NS, Time
 from amfast.web.api import json_in
 from amfast.web.errors import RequestRefused, body_unreadable, required, too_few
@@ -26,6 +27,11 @@ _MATCHER_FIELDS: Final = {name.lower(): name for name in ("isEqual", "isRegex", 
 _NAMES: Final = frozenset(_FIELDS.values())
 _MATCHER_NAMES: Final = frozenset(_MATCHER_FIELDS.values())
 _EQUAL, _REGEX, _NOT_EQUAL, _NOT_REGEX = range(4)
+_JSON_BYTES_MAX: Final = CREATED_BYTES_MAX + (1 << 20)
+"""The largest silence, and room for the names of its properties and for white space."""
+_ANNOTATION_BYTES: Final = 6
+"""An annotation is stored with at least so many bytes beside its name and its value."""
+_TOO_LARGE: Final = f"a silence can have at most {CREATED_BYTES_MAX} bytes"
 
 
 _Matcher: TypeAlias = tuple[str | None, str | None, bool | None, bool]
@@ -138,7 +144,7 @@ def _check_matchers(specs: tuple[MatcherSpec, ...], is_name: NameCheck) -> None:
 
 
 def patterns_in(body: bytes) -> list[Pattern]:
-    """Return the uncompiled patterns of a silence, or none if the body is not a silence."""
+    """Return the uncompiled patterns of a silence, or none if the body is not a silence. Raises SilenceRefused."""
     try:
         matchers = _read(body).matchers or []
     except RequestRefused:
@@ -159,6 +165,26 @@ def _invalid(index: int, detail: str) -> SilenceRefused:
 
 
 def _read(body: bytes) -> _Posted:
+    """Raises SilenceRefused for what is surely too large, before anything is compiled. The store measures exactly."""
+    if len(body) > _JSON_BYTES_MAX and _unescaped_bytes(body) > _JSON_BYTES_MAX:
+        raise SilenceRefused(_TOO_LARGE)
+    posted = _read_json(body)
+    size = len(posted.comment or "") + sum(len(value or "") for _, value, _, _ in posted.matchers or ())
+    if annotations := posted.annotations:
+        size += sum(map(len, annotations)) + sum(map(len, annotations.values()))
+        size += _ANNOTATION_BYTES * len(annotations)
+    if size > CREATED_BYTES_MAX:
+        raise SilenceRefused(_TOO_LARGE)
+    return posted
+
+
+def _unescaped_bytes(body: bytes) -> int:
+    """The length of a body in which each escape counts as one byte at most."""
+    escapes = body.count(b"\\") - body.count(b"\\\\")
+    return len(body) - escapes - len("0000") * body.count(b"\\u")
+
+
+def _read_json(body: bytes) -> _Posted:
     try:
         value = json_in.first_value(body)
         return _Posted() if value is None else _read_silence(value)
@@ -193,6 +219,8 @@ def _read_matchers(value: Any) -> list[_Matcher] | None:  # noqa: ANN401 - any J
     if value is None:
         return None
     elements = json_in.array(value, "matchers")
+    if len(elements) > MATCHERS_MAX:
+        raise SilenceRefused(f"a silence can have at most {MATCHERS_MAX} matchers")
     return [_read_matcher(element, f"matcher {index}") for index, element in enumerate(elements)]
 
 

@@ -30,6 +30,8 @@ if TYPE_CHECKING:
 
 _JOIN_BYTES_MAX: Final = 65_536
 _CONTINUE: Final = b"HTTP/1.1 100 Continue\r\n\r\n"
+_UNREAD_BODY: Final = b"..."
+"""This stands for the body of a request that is judged by its head."""
 _TLS_HANDSHAKE: Final = 0x16
 _WRONG_PROTOCOL: Final = "Connection with the wrong protocol"
 MAYBE_GOSSIP: Final = "If it is a node, its --cluster.peer needs the gossip port, 9094 by default"
@@ -50,6 +52,7 @@ class ServerConnection(RequestReader):
         "_reading",
         "_refused",
         "_request",
+        "_screening",
         "_sending",
         "_stream",
         "_transport",
@@ -63,6 +66,8 @@ class ServerConnection(RequestReader):
         self._waiting: deque[WebRequest | Response] = deque()
         """These requests and refusals are answered after the current response."""
         self._answering: Answering | None = None
+        self._screening: asyncio.Future[object] | None = None
+        """No more of a body is read until this check of its head is done."""
         self._stream: ResponseStream | None = None
         self._ending = False
         """The connection closes when everything is sent."""
@@ -114,6 +119,8 @@ class ServerConnection(RequestReader):
         if self._answering is not None:
             # A task that is cancelled before its first step would never release its slot in the request limit.
             asyncio.get_running_loop().call_soon(self._answering.cancel)
+        if self._screening is not None:
+            self._screening.cancel()
         del self._parser  # The parser refers back to this object.
 
     def eof_received(self) -> bool:
@@ -163,6 +170,31 @@ class ServerConnection(RequestReader):
             self._transport.write(_CONTINUE)
         else:
             self._owes_continue = True
+
+    def _screen(self) -> None:
+        is_in_body = self._io.in_message and self._headers_done and not self._io.ignores_input
+        if self._is_screened or self._screening is not None or not is_in_body:
+            return
+        request = WebRequest(self._method, self._target, self._headers, _UNREAD_BODY)
+        request.client = cast("WebClient", self._io.client)
+        verdict = self._context.screen(request)
+        if verdict is None:
+            self._is_screened = True
+        elif isinstance(verdict, Response):
+            self._refuse(verdict)
+        else:
+            self._screening = asyncio.ensure_future(verdict)
+            self._screening.add_done_callback(lambda done: self._screen_again(request, done))
+            self.tune_reading()
+
+    def _screen_again(self, request: WebRequest, screening: asyncio.Future[object]) -> None:
+        self._screening = None
+        if screening.cancelled():
+            return
+        if (error := screening.exception()) is not None:
+            self._refuse(self.on_error(request, error))
+        self._screen()
+        self.tune_reading()
 
     def _on_foreign(self, first_byte: int) -> None:
         why = _TLS_HERE if first_byte == _TLS_HANDSHAKE else _NO_HTTP
@@ -241,7 +273,7 @@ class ServerConnection(RequestReader):
         """Keep reading unless much output is pending, so that a disconnect is noticed even during a response."""
         is_busy = self._answering is not None or self._stream is not None
         owes_much = self._write_paused or self._waiting or (is_busy and self._io.in_message)
-        should_read = self._ending or not owes_much
+        should_read = self._ending or (not owes_much and self._screening is None)
         if should_read != self._reading and not self._transport.is_closing():
             self._reading = should_read
             if should_read:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable
-from typing import Any, Protocol
+from collections.abc import Awaitable, Callable
+from typing import Any, Protocol, TypeAlias
 
 from amfast._ext.http.http_protocol import ServerShared
 from amfast._ext.http.request_heads import Heads
@@ -12,10 +12,13 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Signal
 from amfast.runtime.tls_errors import TlsError, TlsErrors
 from amfast.web import bounds
-from amfast.web.message import Handler, WebRequest
+from amfast.web.message import Handler, Response, WebRequest
 from amfast.web.server.answer_heads import AnswerHeads
 from amfast.web.server.settings import WebSettings
 from amfast.web.server.sockets import format_address
+
+Screen: TypeAlias = Callable[[WebRequest], Response | Awaitable[object] | None]
+"""Judges a request by its head. It returns a refusal, what to await before it is asked again, or None to read on."""
 
 
 class Open(Protocol):
@@ -43,6 +46,7 @@ class ServerContext(ServerShared):
         "connections",
         "handler",
         "log",
+        "screen",
         "settings",
         "still_allows",
     )
@@ -51,6 +55,7 @@ class ServerContext(ServerShared):
         self, handler: Handler, clock: Clock, log: logging.Logger, settings: WebSettings | None = None
     ) -> None:
         self.settings = settings
+        self.screen: Screen = lambda _request: None
         self.still_allows: Callable[[WebRequest], bool] = lambda _request: True
         self.answer_heads = AnswerHeads(
             clock, tuple if settings is None else lambda: settings.config.http.headers

@@ -14,7 +14,7 @@ from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.tasks import attempt
 from amfast.web.message import Handler, WebRequest
 from amfast.web.server.connection import ServerConnection
-from amfast.web.server.context import ServerContext
+from amfast.web.server.context import Screen, ServerContext
 from amfast.web.server.settings import WebSettings
 from amfast.web.server.sockets import BACKLOG, bound, keep_alive, name_of, port_of, why
 from amfast.web.server.tls import TlsListener
@@ -33,6 +33,7 @@ class Server:
         log: logging.Logger,
         settings: WebSettings | None = None,
         still_allows: Callable[[WebRequest], bool] = lambda _request: True,
+        screen: Screen = lambda _request: None,
     ) -> None:
         """``settings`` are those of ``--web.config.file``, if any. Passwords are checked by the handler.
 
@@ -40,6 +41,7 @@ class Server:
         """
         self._context = ServerContext(handler, clock, log, settings)
         self._context.still_allows = still_allows
+        self._context.screen = screen
         self._clock = clock
         self._log = log
         self.has_tls = settings is not None and settings.has_tls

@@ -46,6 +46,7 @@ class RequestReader(asyncio.BufferedProtocol):
 
     __slots__ = (
         "_accept_bytes",
+        "_announced_bytes",
         "_answers",
         "_body",
         "_body_bytes",
@@ -57,6 +58,7 @@ class RequestReader(asyncio.BufferedProtocol):
         "_held_bytes",
         "_io",
         "_is_http10",
+        "_is_screened",
         "_is_usual",
         "_keep_alive",
         "_length_seen",
@@ -66,6 +68,7 @@ class RequestReader(asyncio.BufferedProtocol):
         "_raw_bytes",
         "_replaying",
         "_since_us",
+        "_target",
         "_url",
         "buffer_updated",
         "get_buffer",
@@ -107,14 +110,19 @@ class RequestReader(asyncio.BufferedProtocol):
         """Send ``100 Continue`` after the pending responses."""
         raise NotImplementedError
 
+    def _screen(self) -> None:
+        """Refuse the request that is being read if its head shows that it may not pass."""
+        raise NotImplementedError
+
     # Known heads
 
     def on_partial_body(self, head: KnownHead, start: int, end: int, whole: int) -> None:
         self._begin_message()
         self._since_us = self._context.clock.monotonic_us()
         self._headers_done = True
-        self._method = head[0]
-        if whole - start > bounds.BODY_BYTES_MAX:
+        self._method, self._target, self._headers, _ = head
+        self._announced_bytes = whole - start
+        if self._announced_bytes > bounds.BODY_BYTES_MAX:
             self._refuse(_BIG_BODY)
             return
         if not self._hold(end - start):
@@ -171,10 +179,8 @@ class RequestReader(asyncio.BufferedProtocol):
             return head_end - 1
         self._parse(view[head_end - 1 : head_end])
         if self._is_usual and self._length_seen == digits:
-            target = parse_target(self._url)
-            if target is not None:
-                head: KnownHead = (self._method, target, self._headers, self._answers)
-                self._io.last_head = heads.learn(before, after, head)
+            head: KnownHead = (self._method, self._target, self._headers, self._answers)
+            self._io.last_head = heads.learn(before, after, head)
         return head_end
 
     # Unknown heads
@@ -272,8 +278,8 @@ class RequestReader(asyncio.BufferedProtocol):
             if self._length_seen:
                 framing.append((b"content-length", self._length_seen))
             self._body_framing = b"".join(b"%b: %b\r\n" % header for header in framing)
-        if len(self._length_seen) < 20 and int(self._length_seen or b"0") > bounds.BODY_BYTES_MAX:  # noqa: PLR2004
-            self._refuse(_BIG_BODY)
+        self._read_target()
+        self._read_length()
         for name, value in headers:
             if name == b"expect" and not self._is_http10 and not self._io.ignores_input:
                 self._expect(value)
@@ -301,20 +307,11 @@ class RequestReader(asyncio.BufferedProtocol):
     def on_message_complete(self) -> None:
         if self._io.ignores_input or (self._body_framing and self._parser.should_upgrade()):
             return
-        if len(self._url.partition(b"?")[0]) > bounds.PATH_BYTES_MAX:
-            self._refuse(_LONG_PATH)
-            return
         self._io.in_message = False
         self._raw_bytes = self._body_bytes = 0
-        target = parse_target(self._url)
-        if target is None and self._method == "CONNECT":
-            target = parse_target(b"/" + self._url)
-        if target is None:
-            self._refuse(refusal(400))
-            return
         body = self._body if isinstance(self._body, bytes) else memoryview(self._body)
         request = WebRequest(
-            self._method, target, self._headers, body, self._keep_alive, self._is_http10, self._answers
+            self._method, self._target, self._headers, body, self._keep_alive, self._is_http10, self._answers
         )
         request.client = cast("WebClient", self._io.client)
         self._body = b""
@@ -329,6 +326,8 @@ class RequestReader(asyncio.BufferedProtocol):
         self._is_http10 = False
         self._keep_alive = True
         self._is_usual = False
+        self._is_screened = False
+        self._announced_bytes = 0
         self._length_seen = b""
         self._method = ""
         self._body_framing = b""
@@ -344,10 +343,31 @@ class RequestReader(asyncio.BufferedProtocol):
         self._raw_bytes = 0
         self._owes_continue = False
 
+    def _read_target(self) -> None:
+        if len(self._url.partition(b"?")[0]) > bounds.PATH_BYTES_MAX:
+            self._refuse(_LONG_PATH)
+            return
+        target = parse_target(self._url)
+        if target is None and self._method == "CONNECT":
+            target = parse_target(b"/" + self._url)
+        if target is None:
+            self._refuse(refusal(400))
+        else:
+            self._target = target
+
+    def _read_length(self) -> None:
+        self._announced_bytes = int(self._length_seen.lstrip(b"0") or b"0")
+        if self._announced_bytes > bounds.BODY_BYTES_MAX:
+            self._refuse(_BIG_BODY)
+        elif self._announced_bytes > bounds.PAD_BYTES:
+            self._screen()
+
     def _expect(self, value: bytes) -> None:
         if value.lower() != b"100-continue":
             self._refuse(Response(417, close=True))
-        else:
+        elif self._announced_bytes:
+            self._screen()
+        if not self._io.ignores_input:
             self._owe_continue()
 
     def _hold(self, body_bytes: int) -> bool:
@@ -355,9 +375,15 @@ class RequestReader(asyncio.BufferedProtocol):
         self._body_bytes += body_bytes
         self._held_bytes += body_bytes
         self._context.bodies_bytes += body_bytes
+        all_bytes = self._context.bodies_bytes
+        is_long = self._announced_bytes > bounds.PAD_BYTES or self._body_bytes > bounds.PAD_BYTES
+        if is_long or all_bytes > bounds.UNSCREENED_BYTES_MAX:
+            self._screen()
         if self._body_bytes > bounds.BODY_BYTES_MAX:
             self._refuse(_BIG_BODY)
-        elif self._context.bodies_bytes > bounds.BODIES_BYTES_MAX:
+        elif all_bytes > bounds.BODIES_BYTES_MAX or (
+            self._body_bytes > bounds.LARGE_BODY_BYTES and all_bytes > bounds.LARGE_BODIES_BYTES_MAX
+        ):
             self._refuse(refusal(503))
         return not self._io.ignores_input
 

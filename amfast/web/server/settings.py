@@ -9,6 +9,9 @@ from typing import Final, NamedTuple
 
 from amfast.config.contexts import RenewedContext, server_source
 from amfast.config.files import read_bytes
+from amfast.config.lines import document
+from amfast.config.nodes import Mapping, Scalar
+from amfast.config.schema import is_null
 from amfast.config.server_tls import IF_GIVEN, REQUIRED
 from amfast.config.web_config import WebConfig, parse_web_config
 from amfast.model.errors import AmfastError, ConfigError
@@ -115,19 +118,43 @@ class WebSettings:
         return allowed is None or not subject_names(connection).isdisjoint(allowed)
 
     def _take(self, data: bytes) -> None:
-        if not data.strip() and self.config.protects:
-            raise ConfigError(f"{self._path}: is empty; to be without protection takes a restart")
         config = self._parse(data)
+        self._check_whole(data, config)
+        asked_certificates = bool(self.tls.client_auth)
         if self.has_tls and config.tls.pair:
             self._certificates = server_source(config.tls)
             self.tls = config.tls
         elif config.tls.pair or self.has_tls:
             word = "begin" if config.tls.pair else "cease"
             self._complain(f"{self._path}: to {word} to speak TLS takes a restart")
+        if self.config.users and not config.users:
+            self._log.warning(
+                "The web server no longer asks for passwords", extra=_attrs(file=str(self._path))
+            )
+        if asked_certificates and not self.tls.client_auth:
+            self._log.warning(
+                "The web server no longer asks for certificates", extra=_attrs(file=str(self._path))
+            )
         self._data = data
         self.config = config
         self.version += 1
         self._log.info("Took the changed configuration of the web server", extra=_attrs(file=str(self._path)))
+
+    def _check_whole(self, data: bytes, config: WebConfig) -> None:
+        """Raise ConfigError if a file that would end the protection looks as if only a part of it was written."""
+        root = document(data, str(self._path))
+        entries = root.entries if isinstance(root, Mapping) else []
+        if not entries and self.config.protects:
+            raise ConfigError(f"{self._path}: is empty; to be without protection takes a restart")
+        if not self.config.users or config.users:
+            return
+        users = [
+            value for key, value in entries if isinstance(key, Scalar) and key.text == "basic_auth_users"
+        ]
+        if is_null(users[0] if users else entries[-1][1]):
+            raise ConfigError(
+                f"{self._path}: seems to be cut off; to be without passwords, write basic_auth_users: {{}}"
+            )
 
     def _parse(self, data: bytes) -> WebConfig:
         config, warnings = parse_web_config(data, self._path)

@@ -13,8 +13,7 @@ from amfast._ext.codec.pb import encode_silence
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import label_key
 from amfast.model.silence import MatcherSpec, Silence, SilenceNotFound, SilenceRefused
-from amfast.mute.large_silences import MATCHERS_MAX
-from amfast.mute.silence_size import CREATED_BYTES_MAX
+from amfast.model.silence_limits import CREATED_BYTES_MAX, MATCHERS_MAX
 from tests.support.official_records import OFFICIAL, delimited, undelimited
 from tests.support.silences import HOUR_NS, JOB_A, build, wish
 from tests.support.virtual import VirtualClock, run_virtual

@@ -71,6 +71,13 @@ def test_a_replaced_token_is_refused_also_with_a_known_head(entrance):
     assert (entrance.status(post), entrance.status(post_with(NEXT_TOKEN))) == (401, 200)
 
 
+def test_a_rule_for_an_address_does_not_hold_behind_a_proxy_whose_token_is_unknown(entrance):
+    rules = [{"from": ["127.0.0.1"], "may": ["send"]}]
+    entrance.allow("bot", proxy={"as": "bot", "user_header": "X-User"}, rules=rules)
+    passed_on = request("POST", body=b"[]", authorization=f"Bearer {NEXT_TOKEN}", x_user="guest")
+    assert (entrance.status(passed_on), entrance.status(post_with(NEXT_TOKEN))) == (401, 200)
+
+
 def test_a_known_head_follows_each_of_several_reloads(entrance):
     post = post_with(TOKEN)
     for user, status in [("bot", 200), ("bot", 200), ("ada", 403), ("bot", 200)]:

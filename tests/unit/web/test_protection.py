@@ -196,7 +196,21 @@ def test_a_changed_file_is_in_force_for_the_next_connection_and_soon_for_those_t
         staying.close()
 
 
-@pytest.mark.parametrize("text", ["", " \n", "basic_auth_users: {ops: x}", "nonsense", None])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "",
+        " \n",
+        "# Users\n",
+        "---\n",
+        "{}",
+        "basic_auth_users:\n",
+        "http_server_config:\n",
+        "basic_auth_users: {ops: x}",
+        "nonsense",
+        None,
+    ],
+)
 def test_a_file_that_is_spoilt_leaves_in_force_what_was(
     file: Path, text: str | None, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -211,6 +225,17 @@ def test_a_file_that_is_spoilt_leaves_in_force_what_was(
         assert levels == ["ERROR"]
         file.write_text(good)
         assert asked(server.port, basic("ops", "secret")).status == 200
+
+
+@pytest.mark.parametrize("text", ["basic_auth_users: {}", "http_server_config: {http2: false}"])
+def test_passwords_that_are_removed_on_purpose_leave_a_warning(
+    file: Path, text: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    file.write_text(f"basic_auth_users: {{ops: {hashed('secret')}}}")
+    with served(file) as server:
+        file.write_text(text)
+        assert asked(server.port).status == 200
+    assert "no longer asks for passwords" in caplog.text
 
 
 def test_a_renewed_certificate_is_shown_to_the_next_connection(file: Path, authority: Authority) -> None:

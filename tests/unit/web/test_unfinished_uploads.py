@@ -1,0 +1,114 @@
+"""A client that will be refused cannot have the node hold its body."""
+
+import asyncio
+import json
+
+import pytest
+
+from amfast.web import bounds
+from amfast.web.access import passwords
+from tests.support.protected_server import basic, hashed
+from tests.support.running_node import RunningNode
+from tests.support.waiting import until
+from tests.support.web import request_bytes
+
+TOKEN = "a" * 20
+SIGNED = f"Authorization: Bearer {TOKEN}"
+LARGE = 3 * bounds.PAD_BYTES
+ANNOUNCED = f"Content-Length: {LARGE}"
+
+
+@pytest.fixture
+def node(tmp_path, monkeypatch, caplog):
+    return RunningNode(tmp_path, monkeypatch, caplog)
+
+
+def head(*headers, line="POST /api/v2/alerts"):
+    return request_bytes(*line.split(), None, ["Content-Type: application/json", *headers])
+
+
+async def status(node, data):
+    return (await (await node.connect(data)).answer()).status
+
+
+async def start_with_rules(node):
+    (node.folder / "token").write_text(TOKEN)
+    rules = [{"anybody": True, "may": ["health"]}, {"users": ["bot"], "may": ["send"]}]
+    file = node.folder / "amfast.yml"
+    file.write_text(json.dumps({"access": {"tokens": {"bot": {"file": "token"}}, "rules": rules}}))
+    await node.start(config_extra=str(file))
+
+
+async def start_with_password(node):
+    file = node.folder / "web.yml"
+    file.write_text(f"basic_auth_users: {{ops: {hashed('secret')}}}")
+    await node.start(web_config_file=str(file))
+
+
+UNFINISHED = {
+    "no token": (head(ANNOUNCED), 401),
+    "no permission": (head(ANNOUNCED, SIGNED, line="POST /api/v2/silences"), 403),
+    "an open route without bodies": (head(ANNOUNCED, line="GET /-/healthy"), 413),
+    "asks first": (head("Content-Length: 2", "Expect: 100-continue"), 401),
+    "chunks": (head("Transfer-Encoding: chunked") + b"%x\r\n" % LARGE + bytes(LARGE // 2), 401),
+}
+
+
+@pytest.mark.parametrize("case", UNFINISHED)
+def test_an_upload_is_refused_before_its_end_whether_or_not_its_head_is_known(node, case):
+    data, expected = UNFINISHED[case]
+
+    async def work():
+        await start_with_rules(node)
+        assert await status(node, data) == expected
+        if ANNOUNCED.encode() in data:
+            await status(node, data.replace(ANNOUNCED.encode(), b"Content-Length: 2") + b"[]")
+            assert await status(node, data) == expected
+        for _ in range(2):
+            assert await status(node, head(ANNOUNCED, SIGNED) + b"[]".ljust(LARGE)) == 200
+
+    node.run(work)
+
+
+def test_many_small_uploads_without_a_token_leave_room_for_the_sender(node):
+    node.patch.setattr(bounds, "UNSCREENED_BYTES_MAX", 2000)
+    node.patch.setattr(bounds, "BODIES_BYTES_MAX", 5000)
+
+    async def work():
+        await start_with_rules(node)
+        for wire in [await node.connect(head("Content-Length: 1001")) for _ in range(5)]:
+            await wire.send(bytes(1000))
+        await node.pass_s(0.1)
+        assert await status(node, head("Content-Length: 2", SIGNED) + b"[]") == 200
+
+    node.run(work)
+
+
+def test_a_large_body_waits_for_the_check_of_its_password(node):
+    async def work():
+        await start_with_password(node)
+        assert await status(node, head(ANNOUNCED, basic("ops", "wrong"))) == 401
+        assert await status(node, head(ANNOUNCED, basic("ops", "secret")) + b"[]".ljust(LARGE)) == 200
+
+    node.run(work)
+
+
+def test_few_bodies_wait_for_their_passwords_and_a_known_password_passes_them(node):
+    node.patch.setattr(bounds, "UNCHECKED_BODIES_MAX", 1)
+
+    def post(password):
+        return head("Content-Length: 2", basic("ops", password)) + b"[]"
+
+    async def work():
+        await start_with_password(node)
+        assert await status(node, post("secret")) == 200
+        verdict, asked = asyncio.Future(), []
+        node.patch.setattr(passwords, "_in_thread", lambda *claim: asked.append(claim) or verdict)
+        first = await node.connect(head(ANNOUNCED, basic("ops", "wrong")))
+        await until(lambda: asked)
+        assert await status(node, head(ANNOUNCED, basic("ops", "other"))) == 503
+        assert [await status(node, post(password)) for password in ("other", "secret")] == [503, 200]
+        verdict.set_result(False)
+        assert (await first.answer()).status == 401
+
+    node.run(work)
