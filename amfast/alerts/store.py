@@ -17,6 +17,7 @@ from amfast._ext.runtime.allocator import give_back
 from amfast.alerts.alertname_limit import AlertnameLimit
 from amfast.alerts.incidents import Incidents
 from amfast.alerts.recent import RecentAlerts
+from amfast.alerts.senders import SenderFaults
 from amfast.alerts.unconfirmed import UnconfirmedAlerts
 from amfast.model.alert import LEASE_NS, Alert, make_alert
 from amfast.model.metric import Family, Summary, single
@@ -88,6 +89,8 @@ class AlertStore:
         self._parser = AlertParser(self.table, classic_names=classic_names, is_uri=is_uri)
         self._copy_parser = AlertParser(self.table, classic_names=classic_names, is_uri=is_uri)
         """A parser predicts each alert from the one before, so copies have their own."""
+        self.senders = SenderFaults(clock, log)
+        self._parser.on_untimely = self.senders.note_untimely
         self._watcher: Watcher | None = None
         self._stopwatch_ns = stopwatch_ns
         self._stored = self._storing_ns = 0
@@ -201,6 +204,10 @@ class AlertStore:
         self._stored += posted.stored
         self._storing_ns += self._stopwatch_ns() - started_ns
         return posted
+
+    def note_invalid(self, address: str, reason: str) -> None:
+        """Have the log and the health say that posted alerts were refused."""
+        self.senders.note_invalid(address, reason)
 
     def post_copies(self, body: bytes | bytearray) -> int:
         """Store alerts from a peer, whose times the watcher supplies. Routing is left to :meth:`catch_up`.

@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import asyncio
 import json
+import logging
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import astuple
+from dataclasses import astuple, replace
 from itertools import count
 from typing import Any, Final, Protocol
 
 from amfast import __version__
 from amfast.answers.health_findings import conclude
 from amfast.answers.in_force import InForce
+from amfast.answers.member_clocks import MemberClocks
 from amfast.answers.member_settings import with_settings
 from amfast.answers.missing_files import MissingFiles
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
 from amfast.model.cluster_health import (
+    NO_SHARING_FLAG,
     SHARING_IS_OFF,
     AbsentPeer,
     ClusterHealth,
@@ -35,7 +38,9 @@ from amfast.notify.log_keys import IntegrationName
 from amfast.notify.missed import recent_loss
 from amfast.notify.nflog import NotificationLog
 from amfast.runtime.clock import Clock
+from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import RunInThread
+from amfast.runtime.tasks import Tasks
 from amfast.sharing.sharing import Sharing
 
 KIND: Final = "health"
@@ -52,7 +57,7 @@ _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 9
+_APPENDED_FIELDS: Final = 10
 """These are the fields from the holes on, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
@@ -88,43 +93,52 @@ class Health:
         *,
         disks: Sequence[Measured],
         limited_ns: Callable[[], int],
+        sender_warnings: Callable[[], Sequence[str]],
         access: AccessTroubles,
         peer_wait_s: Callable[[], float],
         sharing: Sharing | None,
         clock: Clock,
         run: RunInThread,
+        log: logging.Logger,
     ) -> None:
         self._in_force = in_force
         self.missing_files = MissingFiles(in_force, clock, run)
         self._peer = peer
         self._disks = disks
         self._limited_ns = limited_ns
+        self._sender_warnings = sender_warnings
+        self._clocks = None if peer is None else MemberClocks(peer, clock, log)
         self._access = access
         self._peer_wait_s = peer_wait_s
         self._sharing = sharing
         self._clock = clock
         self._slots = asyncio.Semaphore(ASKED_MAX)
 
-    def serve(self) -> None:
+    def serve(self, tasks: Tasks, clock_was_set: Signal) -> None:
         """Begin to answer other members. Call this once a configuration is in force."""
         if self._peer is not None:
             self._peer.questions.serve(_REPORT, lambda _: self._report())
+        if self._clocks is not None:
+            self._clocks.serve(clock_was_set)
+            tasks.keep(self._clocks.watch)
 
     async def of_cluster(self) -> ClusterHealth:
         """Ask all live members, and return what their reports show."""
         peer = self._peer
-        if peer is None:
+        if peer is None or self._clocks is None:
             alone = MemberHealth("", "", 0, "answered", await self._report())
             return conclude("", self._clock.now_ns(), [alone])
         # Reports have ages, which a wait for a silent member must not shift.
         asked_ns = self._clock.now_ns()
-        members = await asyncio.gather(
+        asking = asyncio.gather(
             *(
                 self._ask(peer, name, address, position)
                 for position, (name, address) in enumerate(peer.members())
             )
         )
-        return with_settings(conclude(peer.name, asked_ns, members), peer.roster)
+        members, wrong_clocks = await asyncio.gather(asking, self._clocks.compare())
+        health = with_settings(conclude(peer.name, asked_ns, members), peer.roster)
+        return replace(health, warnings=(*wrong_clocks, *health.warnings))
 
     async def _ask(self, peer: Peer, name: str, address: str, position: int) -> MemberHealth:
         if name == peer.name:
@@ -175,6 +189,7 @@ class Health:
             warnings=_shortened(
                 [
                     *self._dropping(),
+                    *self._sender_warnings(),
                     *self._of_access(),
                     *of_gossip,
                     *self._losses(),
@@ -189,6 +204,7 @@ class Health:
             missing_files=_shortened([*missing_files, *self._access.wrong_files(), *wrong_peer_files]),
             locked_out=_shortened(self._access.locked_out()),
             token_checksums=_shortened(self._access.token_checksums()),
+            flags=(NO_SHARING_FLAG,) if peer is not None and self._sharing is None else (),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:

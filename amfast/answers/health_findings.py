@@ -8,6 +8,7 @@ from operator import attrgetter
 from typing import Final
 
 from amfast.model.cluster_health import (
+    NO_SHARING_FLAG,
     SHARING_IS_OFF,
     AbsentPeer,
     ClusterHealth,
@@ -69,6 +70,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
             {member: report.templates[0] for member, report in reports.items() if report.templates},
         ),
         *_differing_tokens(reports),
+        *_apart_on_purpose(reports),
         *_shared("setting", {member: report.warnings for member, report in reports.items()}),
     ]
     return ClusterHealth(
@@ -199,9 +201,10 @@ def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:
         if peer in settled and settled[peer].config_hash == report.config_hash
     }
     apart = sorted({name for (name, _), reason in reasons.items() if reason == SHARING_IS_OFF})
-    if apart and len(apart) < len(settled):
-        text = f"sharing alerts is off at {_listed(apart)}, and on at the other members"
-        yield Finding("sharing", tuple(apart), text)
+    unintended = [name for name in apart if NO_SHARING_FLAG not in settled[name].flags]
+    if unintended and len(apart) < len(settled):
+        text = f"sharing alerts is off at {_listed(unintended)}, and on at the other members"
+        yield Finding("sharing", tuple(unintended), text)
     for (name, peer), reason in reasons.items():
         if name not in apart and peer not in apart:
             yield Finding("sharing", (name, peer), f"{name} gets no alerts from {peer}: {reason}")
@@ -211,6 +214,13 @@ def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:
     if differing := sorted(set[str]().union(*pairs)):
         text = f"the firing alerts of {_listed(differing)} stay different, although they share them"
         yield Finding("alerts", tuple(differing), text)
+
+
+def _apart_on_purpose(reports: Mapping[str, Report]) -> Iterator[Finding]:
+    apart = sorted(name for name, report in reports.items() if NO_SHARING_FLAG in report.flags)
+    if apart and len(apart) < len(reports):
+        text = f"sharing alerts is off at {_listed(apart)} by {NO_SHARING_FLAG}, so every sender has to send there too"
+        yield Finding("sharing", tuple(apart), text)
 
 
 def _listed(texts: Sequence[str], separator: str = ", ") -> str:

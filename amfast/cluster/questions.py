@@ -41,6 +41,7 @@ class Topic(Enum):
     HEALTH = auto()
     """The state of the node, and digests of its settings."""
     INCIDENTS = auto()
+    CLOCK = auto()
 
 
 class Refusal(StrEnum):

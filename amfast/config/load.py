@@ -18,6 +18,7 @@ from amfast.config.emit import Printed
 from amfast.config.extra_file import IN_EXTRA, IN_FIRST, joined, read_extra
 from amfast.config.files import read_bytes
 from amfast.config.lines import document, lines_of
+from amfast.config.nodes import content_digest
 from amfast.config.schema import ConfigWalk, YamlCursor
 from amfast.config.tree import File, read_file
 from amfast.config.types import Config
@@ -162,6 +163,7 @@ def _loads(data: bytes, name: str, walk: ConfigWalk) -> tuple[Config, File]:
         printed=Printed(file.shown),
         hash=hashed,
         hash_of_both=hashed,
+        content_digest=content_digest(root),
         warnings=tuple(lines_of(name, [*walk.warnings, *values_lost_to_comments(data, root)])),
         intervals=file.intervals,
         templates=file.templates,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from dataclasses import dataclass
 
 
@@ -34,3 +35,21 @@ class Mapping:
 
 
 Node = Scalar | Sequence | Mapping
+
+
+def content_digest(root: Node) -> str:
+    """Return twelve hexadecimal digits that depend on all keys and values, and not on comments or layout."""
+    return _digest(root, {}).hex()[:12]
+
+
+def _digest(node: Node, known: dict[Node, bytes]) -> bytes:
+    """``known`` keeps a node from being read again for each of its aliases."""
+    if node not in known:
+        if isinstance(node, Scalar):
+            content = (b"=" if node.plain else b'"') + node.text.encode(errors="surrogatepass")
+        elif isinstance(node, Sequence):
+            content = b"[" + b"".join([_digest(item, known) for item in node.items])
+        else:
+            content = b"{" + b"".join([_digest(part, known) for entry in node.entries for part in entry])
+        known[node] = hashlib.blake2s(content, digest_size=12).digest()
+    return known[node]

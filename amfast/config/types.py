@@ -103,6 +103,8 @@ class Config:
     """The value of ``alertmanager_config_hash``: the first six bytes of the file's MD5, little-endian."""
     hash_of_both: int
     """The same for this file and ``amfast.yml`` together. Without that file, it equals ``hash``."""
+    content_digest: str = field(compare=False)
+    """Files that differ only in comments and layout have the same. ``amfast.yml`` does not count."""
     warnings: tuple[str, ...] = ()
     """One line each, for the log: settings that work but should be changed."""
     intervals: Intervals = ()

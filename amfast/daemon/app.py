@@ -253,7 +253,7 @@ class App:
         await self._coordinator.start(config, restored.timers, restored.config_hash)
         await self._answers.note_restored()
         await self._follow_failures(self._coordinator)
-        self.health.serve()
+        self.health.serve(self._tasks, self._store.clock_was_set)
         self._tasks.keep(partial(self.health.missing_files.watch, self._coordinator.applied))
         self._queue.add(self._answers.begin(self._coordinator))
         if self._installation is not None:
@@ -571,6 +571,8 @@ class App:
             self._peer,
             disks=[self._folder] if self._history is None else [self._folder, self._history],
             limited_ns=lambda: self._store.limited_ns,
+            sender_warnings=self._store.senders.warnings,
+            log=parts.logger("cluster"),
             access=self._web.control,
             peer_wait_s=self._cluster_wait_s,
             sharing=self.sharing,

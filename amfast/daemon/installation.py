@@ -26,7 +26,7 @@ from amfast.model.errors import ConfigError
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Rounds
 from amfast.runtime.tasks import Tasks
-from amfast.sharing.policy import Policy, configurations_in
+from amfast.sharing.policy import CONTENT, Policy, configurations_in
 from amfast.sharing.sharing import Sharing
 from amfast.storage.disk import MACHINE
 from amfast.storage.folder import DataFolder
@@ -105,7 +105,7 @@ class Installation:
             self._update(coordinator.config)
             is_changed.set()
             # Earlier configurations age, and the web server's file may begin to ask for passwords at any time.
-            is_steady = len(self._policy.configurations) == 1 and not self._options.web_config_file
+            is_steady = not self._policy.has_earlier and not self._options.web_config_file
             return _SAVE_AGAIN_S if is_steady and folder.is_ours() else 0.0
 
         async def save() -> None:
@@ -130,8 +130,16 @@ class Installation:
 
     def _update(self, config: Config) -> None:
         peer_fields = (member.fields for member in self._peer.roster.others())
-        self._policy.update(f"{config.hash:012x}", peer_fields, self._clock.monotonic_us())
-        self._peer.roster.announce(**{INSTALLATION: self._policy.field, ACCESS: _digest(config.extra.access)})
+        self._policy.update(
+            f"{config.hash:012x}", peer_fields, self._clock.monotonic_us(), config.content_digest
+        )
+        self._peer.roster.announce(
+            **{
+                INSTALLATION: self._policy.field,
+                CONTENT: config.content_digest,
+                ACCESS: _digest(config.extra.access),
+            }
+        )
         if self.sharing is not None:
             self._offer(self.sharing)
 

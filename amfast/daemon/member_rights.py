@@ -26,8 +26,8 @@ class MemberRights:
     def refusal(self, topic: Topic, member: LiveMember) -> str:
         """Return why a member gets no answer about a topic now, or an empty text if it gets one."""
         match topic:
-            case Topic.INCIDENTS:
-                # Escalations depend on them, and every member has such fingerprints from the notification log.
+            case Topic.INCIDENTS | Topic.CLOCK:
+                # Escalations depend on incidents, and the notification log gives every member fingerprints and times.
                 return ""
             case Topic.HEALTH:
                 return self._exposure()

@@ -293,6 +293,7 @@ class _Explainer:
             is_other_time=self._at_ns is not None,
             past=about.past,
             ended_by=self._ended_by(about, alert),
+            wrong_clock=self._parts.store.senders.wrong_clock(alert, has_ended=has_ended) if alert else "",
             is_resolved_late=alert is not None and is_resolved_late(alert, about.past),
             coverage=evidence.coverage,
             doubt=about.doubt,

@@ -416,6 +416,8 @@ class Explanation:
     """This is set if the labels are those of the question, and not of an alert."""
     ended_by: EndedBy | None = None
     """What has ended an alert that is over; None if that is not known."""
+    wrong_clock: str = ""
+    """What is wrong with the sender's clock, if that puts the state in doubt."""
     is_resolved_late: bool = False
     """Whether the sender's resolution has come after the recorded end, as after an expiry."""
     coverage: Coverage | None = None

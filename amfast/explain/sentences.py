@@ -50,6 +50,9 @@ def sentences(about: Explanation) -> list[str]:
 
 def _all(about: Explanation) -> Iterator[str]:
     yield from _which_alert(about)
+    if about.wrong_clock:
+        doubt = "It may have ended" if about.state == "firing" else "It may still fire"
+        yield f"{doubt}, because {about.wrong_clock}."
     if about.is_other_time:
         yield from _other_time(about)
         yield from _failures(about)
@@ -98,7 +101,8 @@ def _end(about: Explanation) -> str:
     ended_ns = about.ends_at_ns
     if about.past and is_overwritten:
         ended_ns = about.past.ends_at_ns
-    return f"{_ENDED[about.ended_by]} at {moment(ended_ns or about.now_ns)}"
+    ended_by = None if about.wrong_clock else about.ended_by
+    return f"{_ENDED[ended_by]} at {moment(ended_ns or about.now_ns)}"
 
 
 def _unconfirmed(member: str, until_ns: int | None) -> str:

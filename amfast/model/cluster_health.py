@@ -9,6 +9,9 @@ from amfast.model.timestamp import Time, format_ms
 
 SHARING_IS_OFF: Final = "sharing is off on this node"
 """Members of all versions give this reason in :attr:`Report.not_sharing_with`."""
+NO_SHARING_FLAG: Final = "--no-cluster.share-alerts"
+CLOCKS_APART_MAX_S: Final = 119
+"""The guarantees hold while the clocks of senders and nodes are within this time of each other."""
 
 
 class FailingIntegration(NamedTuple):
@@ -72,6 +75,8 @@ class Report:
     """A sentence for each program whose alerts or reloads the access rules refuse."""
     token_checksums: tuple[str, ...] = ()
     """For each token its user, a blank, and a checksum that is too short to find the token by."""
+    flags: tuple[str, ...] = ()
+    """Those of its flags that show a finding to be intended."""
 
 
 @dataclass(frozen=True, slots=True)

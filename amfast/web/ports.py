@@ -50,6 +50,10 @@ class AlertSink(Protocol):
         """Return when the alerts that no sender would repeat are on disk, or the disk has failed."""
         ...
 
+    def note_invalid(self, address: str, reason: str) -> None:
+        """Have the log and the health say that alerts from an IP address were refused."""
+        ...
+
     async def post_in_parts(self, body: bytes, resolve_timeout_ns: int) -> Sequence[PostedAlerts]:
         """Store and route the alerts of a large body, with pauses."""
         ...

@@ -83,13 +83,13 @@ def test_a_rolling_reload_and_a_rolling_restart_do_not_interrupt_sharing(
     config = slow_but_for_loud(sink)
     cluster = start_cluster(["amfast"] * 3, config)
     for node in cluster:
-        node.config_file.write_text(f"{config}# reloaded\n")
+        node.config_file.write_text(f"{config}templates: [reloaded/*]\n")
         assert node.api.reload() == (200, "")
         share(cluster, f"reload of {node.name}")
     for node in cluster:
         node.terminate()
         share(cluster.others(node), f"stop of {node.name}")
-        node.config_file.write_text(f"{config}# restarted\n")
+        node.config_file.write_text(f"{config}templates: [restarted/*]\n")
         node.start()
         node.wait_ready(3)
         share(cluster, f"start of {node.name}")

@@ -81,6 +81,9 @@ class Ours:
     def try_post(self, body: bytes | memoryview, resolve_timeout_ns: int) -> PostedAlerts:
         return self._intake.post(body, time.time_ns(), 0, resolve_timeout_ns)
 
+    def note_invalid(self, address: str, reason: str) -> None:
+        """Only the answers are compared."""
+
     def answer(self, body: bytes) -> tuple[int, str]:
         try:
             answer = self._api.post(WebRequest("POST", RequestTarget("/", "/", ""), [], body))

@@ -1,7 +1,7 @@
 from collections.abc import Callable
 from typing import Self, final, overload
 
-from amfast._ext.alerts.table import Table
+from amfast._ext.alerts.table import StoredAlert, Table
 
 class BodyEmpty(ValueError):  # noqa: N818 - what it is, not what went wrong
     """The body contains no JSON value."""
@@ -34,6 +34,12 @@ class AlertParser:
     """Reads the bodies of ``POST /api/v2/alerts`` into a table.
 
     See docs/development/alertmanager/api.md, Posted alerts.
+    """
+
+    on_untimely: Callable[[StoredAlert, int, int], None] | None
+    """This gets an alert with its posted start and end in seconds, if the start is in the future, or if the end has
+    changed and the old or the new one is past. Of a body it gets only the lowest fingerprint, so that a storm costs
+    little and the repeats of a body yield the same alert.
     """
 
     def __new__(cls, table: Table, *, classic_names: bool, is_uri: Callable[[str], bool]) -> Self:

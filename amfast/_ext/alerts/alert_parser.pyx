@@ -24,7 +24,7 @@ from amfast._ext.codec.scan cimport (
 )
 from amfast._ext.containers.sections cimport section_of
 from amfast._ext.containers.slots cimport NOTHING, slots_expect
-from amfast._ext.alerts.table cimport Form, Report, Table
+from amfast._ext.alerts.table cimport STORED, Form, Report, StoredAlert, Table
 from amfast._ext.codec.xxh64 cimport xxh64_with
 
 cdef enum:
@@ -122,6 +122,9 @@ cdef class AlertParser:
     cdef Guess label_guesses[GUESSES]
     cdef Guess note_guesses[GUESSES]
     cdef Guess url_guess
+    cdef public object on_untimely
+    cdef StoredAlert untimely  # the alert of this body that ``on_untimely`` will get
+    cdef Report untimely_report
 
     def __cinit__(self, Table table, *, bint classic_names, is_uri):
         self.table = table
@@ -176,6 +179,7 @@ cdef class AlertParser:
             self.alerts = NULL
             self.alerts_room = 0
         PyBuffer_Release(view)
+        self.untimely = None
         self.table.end_body()
         return 0
 
@@ -538,6 +542,8 @@ cdef class AlertParser:
             for i in range(first, last):
                 self._store_alert(&self.alerts[i], posted, now, timeout)
             first = last
+        if self.untimely is not None:
+            self.on_untimely(self.untimely, self.untimely_report.starts.s, self.untimely_report.ends.s)
         posted.has_recent = len(self.table.recent) > recent
         posted.needs_follow_up = posted.has_recent or (
             posted.dropped or len(self.table.news) or len(self.table.posted) or self.table.router.has_waiting()
@@ -662,10 +668,30 @@ cdef class AlertParser:
         if self.previous_form < self.table.forms_size:
             self.table.forms[self.previous_form].following = form
         self.previous_form = form
+        cdef bint is_untimely = self._is_untimely(row, &reported, now)
         if self.table.report(row, form, &reported, now):
             posted.dropped += 1
         else:
             posted.stored += 1
+            if is_untimely and self.on_untimely is not None:
+                self._keep_untimely(row, &reported)
+        return 0
+
+    cdef inline bint _is_untimely(self, uint32_t row, Report* reported, Instant* now) noexcept:
+        cdef int64_t stored_end_s
+        if reported.is_timeout:
+            return False
+        if reported.starts.s > now.s:
+            return True
+        if not self.table.states[row] & STORED:
+            return reported.ends.s < now.s
+        stored_end_s = self.table.rows[row].ends.s
+        return min(stored_end_s, reported.ends.s) < now.s and stored_end_s != reported.ends.s
+
+    cdef int _keep_untimely(self, uint32_t row, Report* reported) except -1:
+        if self.untimely is None or self.table.rows[row].fingerprint < self.table.rows[self.untimely.row].fingerprint:
+            self.untimely = self.table.look_at(row)
+            self.untimely_report = reported[0]
         return 0
 
     cdef uint32_t _new_form(self, ParsedAlert* alert, uint32_t row) except? 0xFFFFFFFF:

@@ -36,6 +36,14 @@ def _refusal(error: ValueError) -> RequestRefused:
     return body_unreadable("alerts", str(error))
 
 
+def _reason(error: ValueError) -> str:
+    """Describe a parser's error for others than the sender. A URL is left out, as it may have a password."""
+    if isinstance(error, BodyInvalid):
+        _, url = error.args
+        return "an alert has no labels" if url is None else "the generatorURL of an alert is no URL"
+    return "the body is empty" if isinstance(error, BodyEmpty) else str(error)
+
+
 class AlertsApi:
     """Receives and lists alerts."""
 
@@ -63,40 +71,48 @@ class AlertsApi:
         try:
             posted = self._sink.try_post(request.body, timeout_ns)
         except _BODY_ERRORS as error:
+            self._note_invalid(request, _reason(error))
             raise _refusal(error) from None
         if posted is None:
             request.body = body = bytes(request.body)  # The connection then keeps the same copy.
             storing = self._sink.post_in_parts(body, timeout_ns)
             # Storing continues even if the client does not wait for the response.
-            return asyncio.shield(asyncio.ensure_future(self._post_large(storing)))
+            return asyncio.shield(asyncio.ensure_future(self._post_large(request, storing)))
         if posted.has_recent or self._sink.is_behind:
-            return asyncio.shield(asyncio.ensure_future(self._answer_later(posted)))
-        return self._answer(posted)
+            return asyncio.shield(asyncio.ensure_future(self._answer_later(request, posted)))
+        return self._answer(request, posted)
 
-    async def _answer_later(self, posted: PostedAlerts) -> Response:
+    async def _answer_later(self, request: WebRequest, posted: PostedAlerts) -> Response:
         await self._sink.catch_up()
         if posted.has_recent:
             await self._sink.saved()
-        return self._answer(posted)
+        return self._answer(request, posted)
 
-    async def _post_large(self, storing: Awaitable[Sequence[PostedAlerts]]) -> Response:
+    async def _post_large(self, request: WebRequest, storing: Awaitable[Sequence[PostedAlerts]]) -> Response:
         try:
             posted = await storing
         except _BODY_ERRORS as error:
+            self._note_invalid(request, _reason(error))
             raise _refusal(error) from None
         if any(part.has_recent for part in posted):
             await self._sink.saved()
-        return self._answer(*posted)
+        return self._answer(request, *posted)
 
-    def _answer(self, *posted: PostedAlerts) -> Response:
+    def _answer(self, request: WebRequest, *posted: PostedAlerts) -> Response:
         texts: list[str] = []
         for part in posted:
             self._firing += part.firing
             self._resolved += part.resolved
             for text, name in part.complaints or ():
                 texts.append(text if name is None else text + quote(name))
+        if not texts:
+            return Response(200)
         self._invalid += len(texts)
-        return json_response(400, "\n".join(texts)) if texts else Response(200)
+        self._note_invalid(request, texts[0])
+        return json_response(400, "\n".join(texts))
+
+    def _note_invalid(self, request: WebRequest, reason: str) -> None:
+        self._sink.note_invalid(request.client.address if request.client else "", reason)
 
     def get(self, request: WebRequest) -> Response | Awaitable[Response]:
         """List alerts by fingerprint."""

@@ -17,7 +17,7 @@ CONFIG = """
 route: {receiver: page, group_wait: 1s}
 receivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]
 """
-CHANGE = "# another configuration\n"
+CHANGE = "global: {resolve_timeout: 6m}\n"
 RULES = "access: {rules: [{anybody: true, may: [send, read]}]}"
 PRIVATE = {"alertname": "Down", "customer": "for-members-only"}
 
@@ -76,6 +76,27 @@ def test_another_installation_is_refused_with_the_reason_and_health_reports_it(f
         with pytest.raises(RefusedError, match="another installation"):
             ask_for_heartbeats(nodes)
         assert (problems(nodes), len(nodes.notified)) == (["configuration"], 1)
+
+
+@pytest.mark.parametrize("shares", [None, False])
+def test_members_whose_files_differ_by_a_comment_are_one_installation(flags, tmp_path, shares):
+    flags["cluster_share_alerts"] = shares
+    with Nodes(CONFIG, 2).with_histories(tmp_path) as nodes:
+        nodes.config += "# am-2\n"
+        nodes.replace(1)
+        nodes.pass_s(20)
+        assert seen_by_second(nodes) == (True, [])
+        assert len(nodes.get("alerts", 1)) == (shares is None)
+
+
+def test_a_member_that_is_told_not_to_share_beside_one_that_does_is_only_a_warning(flags):
+    with Nodes(CONFIG, 2) as nodes:
+        flags["cluster_share_alerts"] = None
+        nodes.restart(0)
+        nodes.pass_s(20)
+        for node in (0, 1):
+            assert health(nodes, node).verdict == "ok"
+            assert "off at node1 by --no-cluster.share-alerts" in warnings(nodes, node)
 
 
 def test_nodes_that_are_told_to_share_are_one_installation(flags, tmp_path):

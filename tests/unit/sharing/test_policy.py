@@ -3,7 +3,9 @@
 import pytest
 
 from amfast.cluster.roster import META_BYTES_MAX
-from amfast.sharing.policy import EARLIER_US, FIELD
+from amfast.config.load import loads
+from amfast.sharing.policy import CONTENT, EARLIER_US, FIELD
+from tests.support.health import CONFIG
 from tests.unit.sharing.policies import FOREIGN, NEW, OLD, fields, policy, share
 
 
@@ -46,3 +48,38 @@ def test_the_field_stays_short_and_keeps_the_configuration_of_a_member_whose_rel
         busy.update(f"{number:012x}", [fields(stuck)], number)
     assert len(busy.field) < META_BYTES_MAX // 4
     assert share(busy, stuck)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_same"),
+    [
+        ("\n", " # am-2\r\n\n", True),
+        ("receivers: ", "receivers:\n    ", True),
+        ("http://page/", "http://page/#secret", False),
+        ("30s", "31s", False),
+    ],
+)
+def test_the_content_of_a_file_has_its_secrets_but_neither_comments_nor_layout(old, new, is_same):
+    one, other = (loads(text, "am.yml").content_digest for text in (CONFIG, CONFIG.replace(old, new)))
+    assert (one == other) is is_same
+
+
+def test_a_release_that_knows_only_the_bytes_of_a_file_keeps_sharing_also_if_it_is_not_reloaded():
+    upgraded, earlier = policy(), policy(OLD)
+    upgraded.update(OLD, [fields(earlier)], 0, "a" * 12)
+    assert share(upgraded, earlier)
+    assert (upgraded.configurations[0], upgraded.has_earlier) == (OLD, False)
+    for hours in (1, 5):
+        upgraded.update(NEW, [fields(earlier)], hours * EARLIER_US, "b" * 12)
+    assert share(upgraded, earlier)
+
+
+def test_a_reloaded_node_keeps_sharing_with_many_members_that_each_have_their_own_comment():
+    reloaded, *stuck = members = [policy() for _ in range(20)]
+    for number, member in enumerate(members, 1):
+        member.update(f"{number:012x}", [], 0, OLD)
+    for hours in (1, 5):
+        reloaded.update(
+            "a" * 12, [fields(member) | {CONTENT: OLD} for member in stuck], hours * EARLIER_US, NEW
+        )
+    assert all(share(reloaded, member) for member in stuck)
