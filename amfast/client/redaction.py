@@ -11,7 +11,8 @@ import html
 import re
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator
-from os.path import commonprefix
+from itertools import takewhile
+from operator import eq
 from typing import Final
 from urllib.parse import unquote, urlsplit
 
@@ -112,7 +113,7 @@ def _find(text: str, forms: Iterable[str]) -> Iterator[Span]:
         prefix = needle if is_address else needle[:_START_CHARS]
         start = text.find(prefix)
         while start >= 0:
-            end = start + len(commonprefix([needle, text[start : start + len(needle)]]))  # noqa: RUF071 - no paths
+            end = start + sum(takewhile(bool, map(eq, needle, text[start : start + len(needle)])))
             if not (_WORD.fullmatch(needle) and (_is_in_word(text, start) or _is_in_word(text, end))):
                 yield start, end
             start = text.find(prefix, end)

@@ -118,11 +118,11 @@ def uvloop_loop():
 class OwnLoop(asyncio.SelectorEventLoop):
     """Asyncio's, but for the connections that it forgets to close: those of a server that closes as it accepts them."""
 
-    def _make_socket_transport(self, sock, protocol, waiter=None, *, extra=None, server=None):
+    def _make_socket_transport(self, sock, protocol, waiter=None, *, server=None, **options):
         if server is not None and not server.sockets:
             sock.close()
             raise ConnectionAbortedError
-        return super()._make_socket_transport(sock, protocol, waiter, extra=extra, server=server)
+        return super()._make_socket_transport(sock, protocol, waiter, server=server, **options)
 
 
 @pytest.fixture(params=[OwnLoop, uvloop_loop], ids=["asyncio", "uvloop"])

@@ -177,5 +177,5 @@ def test_what_fails_in_the_background_is_one_line_that_says_where():
     lost, divided = stream.getvalue().splitlines()
     assert 'component=background what="a socket was lost"' in lost
     assert re.search(
-        r'at=test_logs\.py:\d+ err="ZeroDivisionError: integer division or modulo by zero"$', divided
+        r'at=test_logs\.py:\d+ err="ZeroDivisionError: [a-z ]*division[a-z ]* by zero"$', divided
     )

@@ -190,7 +190,9 @@ def test_a_reply_too_many_never_makes_a_mail_count_as_delivered() -> None:
         await greet(wire)
         await accept_mail(wire, last_reply=OK + OK)
         await reply(wire, OK, OK, OK, GO_ON)
-        assert b"Subject" not in await wire[0].read()
+        # A newer aiosmtplib drops the surplus reply, and so gets as far as the message.
+        await wire[0].readuntil(END)
+        wire[1].write(b"554 not this one\r\n")
 
     assert outcomes(serve, serve_one_mail, mails=2) == ["", ""], "the second mail takes a new connection"
 
