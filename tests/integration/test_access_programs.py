@@ -148,4 +148,4 @@ def test_the_tool_says_what_the_rules_do_to_an_explanation_an_expiry_and_an_impo
         status, output = await tool("silence", "expire", others, own)
         assert status == 1, output
         assert f"{others}: bot may" in output
-        assert f"{own} has ended" in output
+        assert [silence["id"] for silence in await node.silences()] == [others]
