@@ -282,7 +282,6 @@ class _Explainer:
         evidence = about.evidence
         if evidence is None:
             evidence = await self._inquiry.of_all() if alert is None else Evidence()
-        names_lack = evidence.has_failed or alert is None
         was_reloaded = (
             about.firing_ns is not None
             and max(about.firing_ns[0], about.since_ns or 0) < self._parts.loaded_ns
@@ -297,7 +296,7 @@ class _Explainer:
             is_resolved_late=alert is not None and is_resolved_late(alert, about.past),
             coverage=evidence.coverage,
             doubt=about.doubt,
-            no_history=evidence.lack if names_lack else "",
+            no_history=evidence.lack if evidence.has_failed or alert is None else "",
             was_reloaded=was_reloaded,
             labels=labels,
             fingerprint=fingerprint,
