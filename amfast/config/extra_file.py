@@ -15,6 +15,7 @@ from amfast.config.emit import Printed
 from amfast.config.extra import KNOWN, NOTIFIED, UNKNOWN, Extra, ReceiverExtra
 from amfast.config.globals import inherit_global
 from amfast.config.lines import document, lines_of
+from amfast.config.nodes import Mapping
 from amfast.config.receivers.email import with_oauth2
 from amfast.config.schema import Block, ConfigWalk, Rows, YamlCursor, read_block, rows_of
 from amfast.config.tree import ReceiverKind, rows
@@ -62,7 +63,7 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
         raise ConfigError(f"{name}:{line}: access stands in a second document; remove the --- before it")
     return ExtraFile(
         extra,
-        is_empty=not cursor.values,
+        is_empty=isinstance(root, Mapping) and not root.entries,
         notified=frozenset(walk.notes.get(NOTIFIED, ())),
         unknown=frozenset(walk.notes.get(UNKNOWN, ())),
         warnings=tuple(lines_of(name, [*walk.warnings, *values_lost_to_comments(data, root)])),

@@ -150,7 +150,7 @@ class App:
         """What inhibition and silences have muted, as far as the history knows."""
         self._mutes_in_force = MutesInForce()
         self._explain_thread = SearchThread(clock)
-        self._web = WebAccess(options, clock, environment.run, self._tasks)
+        self._web = WebAccess(options, clock, environment, self._tasks)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
         self._server = self._web.server(self._answer, self._permission_of, rng)
         self._installation = self._build_installation(environment)
@@ -206,6 +206,7 @@ class App:
     def _begin_writing(self, changes: IntegrationChanges, tasks: Tasks) -> None:
         """Run what writes into the data folder, for as long as this node owns that."""
         tasks.keep(changes.keep_saved)
+        tasks.keep(self._web.keep_saved)
         if self._history is not None:
             tasks.keep(self._history.run)
 
@@ -225,6 +226,7 @@ class App:
             await self._recorder.start(config.event_recorder)
             self._record(Started(API_VERSION, f"({_build_info().runtime})"))
         self._open_folder()
+        self._web.check_start(config)
         self._answers.begin_recording()
         self._missed.begin()
         if self._peer is not None:

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import asyncio
 import random
 from collections.abc import Callable
 from functools import partial
+from pathlib import Path
 
 from amfast.cli.flags import Options
 from amfast.config.types import Config
 from amfast.daemon import parts
+from amfast.daemon.environment import Environment
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
+from amfast.model.errors import ConfigError
 from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import RunInThread
 from amfast.runtime.tasks import Tasks
+from amfast.storage.disk import MACHINE
+from amfast.storage.lines_file import LinesFile
 from amfast.web.access.control import AccessControl
 from amfast.web.access.guard import Guard
 from amfast.web.access.origins import AllowedOrigins
@@ -24,12 +29,17 @@ from amfast.web.server.http_server import Server
 class WebAccess:
     """Has all that decides who gets in. Raises AmfastError for a wrong flag or web configuration."""
 
-    def __init__(self, options: Options, clock: Clock, run: RunInThread, tasks: Tasks) -> None:
+    def __init__(self, options: Options, clock: Clock, environment: Environment, tasks: Tasks) -> None:
         self._clock = clock
-        self._run = run
+        self._run = environment.run
         self._tasks = tasks
         self._log = parts.logger("api")
-        self._watches_tokens = False
+        self._has_rules = asyncio.Event()
+        """Once a process has rules, it keeps some until it ends."""
+        self._extra_path = options.config_extra
+        self._file = LinesFile(
+            Path(options.storage_path) / "access", b"rules", environment.disk or MACHINE, self._run, self._log
+        )
         self.origins = AllowedOrigins(options.web_cors_origin)
         self.settings = parts.web_settings(options)
         self.control = AccessControl(clock, self._log)
@@ -62,14 +72,32 @@ class WebAccess:
             self.settings is not None and self.settings.asks_credentials
         )
 
+    def check_start(self, config: Config) -> None:
+        """Warn if the rules of the last process are gone. Raises ConfigError if their file has no keys at all."""
+        if not self._file.read() or config.extra.access is not None:
+            return
+        if config.has_empty_extra:
+            raise ConfigError(
+                f"{self._extra_path}: has no keys, and this node last ran with access rules; "
+                "restore the file, or start without --config.extra to be without rules"
+            )
+        self._log.warning("This node last ran with access rules, and now has none")
+
+    async def keep_saved(self) -> None:
+        """Note for the next process whether this one has rules."""
+        if not self._has_rules.is_set():
+            await self._file.save([])
+            await self._has_rules.wait()
+        await self._file.save(["rules"])
+
     def prepare(self, config: Config) -> Callable[[], None]:
         """Read the tokens of a configuration. Returns a function that puts its rules in force. Raises AmfastError."""
         policy = self.control.prepare(config.extra)
 
         def put_in_force() -> None:
             self.control.put_in_force(policy)
-            if policy is not None and not self._watches_tokens:
-                self._watches_tokens = True
+            if policy is not None and not self._has_rules.is_set():
+                self._has_rules.set()
                 self._tasks.every(WATCH_INTERVAL_S, partial(self.control.read_tokens, self._run))
 
         return put_in_force
