@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from amfast._ext.template.render_budget import RenderBudget
+from amfast._ext.template.render_budget import RenderBudget, length_from
 from amfast.template.errors import at
 from amfast.template.nodes import Node, Tree
 
@@ -39,7 +39,7 @@ class Meter(RenderBudget):
     def check_limits(self, tree: Tree, node: Node) -> None:
         """Refill ``until_check``. Raises TemplateError at ``node`` if no steps remain or the output is too long."""
         output = self.output or []
-        self.size += sum(map(len, output[self.parts_counted :]))
+        self.size += length_from(output, self.parts_counted)
         self.parts_counted = len(output)
         if self.size > OUTPUT_MAX:
             raise at(tree, node, f"the text is longer than {OUTPUT_MAX} characters")

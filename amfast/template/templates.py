@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
+from itertools import accumulate
 from typing import Final, NamedTuple, Self, TypeAlias
 
-from amfast._ext.template.render_budget import RenderRun
+from amfast._ext.template.render_budget import RenderRun, length_from
 from amfast.template import html
 from amfast.template.access import type_of_all
 from amfast.template.builtin import BUILTINS
@@ -178,12 +179,13 @@ class Templates:
         outer = meter.enter(run.output)
         try:
             main[type(data)](run, data)
-            text = "".join(run.output)
-            if meter.until_check < 0 or len(text) > OUTPUT_MAX:
+            if meter.until_check < 0 or length_from(run.output, 0) > OUTPUT_MAX:
                 first_node = main.tree.root.nodes[0] if main.tree.root.nodes else _NOWHERE
                 meter.check_limits(main.tree, first_node)
+            text = "".join(run.output)
         except TemplateError as error:
-            error.written = whole("".join(run.output))
+            fitting = sum(length <= OUTPUT_MAX for length in accumulate(map(len, run.output)))
+            error.written = whole("".join(run.output[:fitting]))
             raise
         except RecursionError:
             raise TemplateError(f"template: exceeded maximum template depth ({DEPTH_MAX})") from None
@@ -217,13 +219,14 @@ def _direct(prepared: _Prepared) -> _Prepared:
 def _fixed(tree: Tree, definitions: Mapping[str, _Definition], depth: int = 0) -> str | None:
     """Return the output of a template if it does not depend on the data, and otherwise None."""
     parts: list[str] = []
+    length = 0
     for node in tree.root.nodes:
         part = node.text if isinstance(node, TextNode) else None
         if isinstance(node, CallNode) and depth < _FIXED_DEPTH_MAX and node.name in definitions:
             takes_dot = node.pipe is None or str(node.pipe) == "."
             if takes_dot:
                 part = _fixed(definitions[node.name].tree, definitions, depth + 1)
-        if part is None:
+        if part is None or (length := length + len(part)) > OUTPUT_MAX:
             return None
         parts.append(part)
     return whole("".join(parts))

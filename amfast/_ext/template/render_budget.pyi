@@ -90,3 +90,6 @@ class TemplateCallSite:
         """Return the definition. Raises if it is missing or the nesting is too deep."""
 
     def __call__(self, run: RenderRun, dot: Any) -> None: ...  # noqa: ANN401 - both are the templates' own
+
+def length_from(output: list[str], start: int) -> int:
+    """Return the length of the parts from ``start`` on. A long text may be among them too often to be joined."""

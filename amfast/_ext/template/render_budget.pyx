@@ -31,6 +31,13 @@ cdef inline bint has_parts(value):
     return not (value is None or isinstance(value, (str, int, float)))
 
 
+cpdef Py_ssize_t length_from(list output, Py_ssize_t start) except -1:
+    cdef Py_ssize_t index, length = 0
+    for index in range(max(start, 0), len(output)):
+        length += len(output[index])
+    return length
+
+
 cdef class RenderBudget:
     cdef public long long until_check, in_reserve, varying_uses
     cdef public Py_ssize_t parts_counted, size
@@ -146,7 +153,5 @@ cdef class TemplateCallSite:
         budget.depth += 1
         definition[type(dot)](run, dot)
         budget.depth -= 1
-        if is_whole and budget.varying_uses == varying_uses:
-            cached_output = "".join(output[start:])
-            if len(cached_output) <= KEPT_MAX:
-                definition.mark, definition.cached_output = run.mark, cached_output
+        if is_whole and budget.varying_uses == varying_uses and length_from(output, start) <= KEPT_MAX:
+            definition.mark, definition.cached_output = run.mark, "".join(output[start:])

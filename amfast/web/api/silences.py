@@ -100,23 +100,26 @@ class SilencesApi:
 
     def post(self, request: WebRequest) -> Response | Awaitable[Response]:
         """Create or update a silence. Raises RequestRefused."""
-        body = bytes(request.body)
+        request.body = body = bytes(request.body)  # The connection then keeps the same copy.
         user = request.user or ""
         if len(body) > LARGE_BYTES or may_be_large(body.decode("latin-1")):
             return self._post_large(body, user, request.grants)
         return self._set(partial(self._read, body, user), user, request.grants)
 
     async def _post_large(self, body: bytes, user: str, grants: Grants) -> Response:
-        def read() -> tuple[Sequence[Pattern], Silence]:
-            return patterns_in(body), self._read(body, user)
+        def read() -> tuple[Sequence[Pattern], Silence] | Response:
+            try:
+                return patterns_in(body), self._read(body, user)
+            except SilenceRefused as error:
+                # An error that leaves the thread is part of a cycle, which would keep the body in memory.
+                return json_response(400, str(error))
 
-        try:
-            # Patterns are not compiled again as long as something refers to them.
-            patterns, silence = await self._thread.run(read)
-        except SilenceRefused as error:
-            return json_response(400, str(error))
+        if isinstance(outcome := await self._thread.run(read), Response):
+            return outcome
+        # Patterns are not compiled again as long as something refers to them.
+        patterns, silence = outcome
         answer = self._set(lambda: silence, user, grants)
-        del patterns
+        del patterns, outcome
         return answer if isinstance(answer, Response) else await answer
 
     def _read(self, body: bytes, user: str) -> Silence:
