@@ -176,10 +176,12 @@ class GroupSchedule:
         return self._fired if is_extra else NO_HASHES
 
     def on_older_incidents(self) -> None:
-        """Incidents have turned out to be older: flush as soon as the lead may be called, as that may be due."""
-        if self._shared.pipeline.min_age_ns:
-            now_us = self._shared.context.clock.monotonic_us()
-            self.flush_by(max(now_us, self._rested_us()) if self.escalation.has_begun else now_us)
+        """Incidents have turned out to be older: flush soon if an escalation is awaited, as that may be due."""
+        now_us = self._shared.context.clock.monotonic_us()
+        if self._shared.pipeline.min_age_ns and not self.escalation.has_begun:
+            self.flush_by(now_us)
+        elif self.escalation.has_young:
+            self.flush_by(max(now_us, self._rested_us()))
 
     # Awaited alerts
 

@@ -91,7 +91,7 @@ class MinAge(Stage):
             ):
                 due_ns |= spared_ns
             due_ns = _with_followers(due_ns, spacing_ns(self._min_age_ns))
-        elif due_ns and not _calls_anyway(flush, background, alerts, due_ns):
+        elif due_ns and not await self._calls_anyway(flush, background, alerts, due_ns):
             due_ns |= self._further_due_ns(flush, background, due_ns)
         young = {alert_hash: at_ns for alert_hash, at_ns in due_ns.items() if at_ns > flush.now_ns}
         has_passed = len(young) < len(alerts.firing)
@@ -124,6 +124,18 @@ class MinAge(Stage):
     async def next_change_ns(self, flush: Flush, _alerts: Alerts) -> int | None:
         """A regular flush takes the alerts that have become old enough."""
         return flush.now_ns if flush.group.escalation.has_young else None
+
+    async def _calls_anyway(
+        self, flush: Flush, background: Background, alerts: Alerts, due_ns: Mapping[int, int]
+    ) -> bool:
+        """Whether a flush has a relapse, a repeat or a resolution for the lead. What is old enough goes along."""
+        has_relapse = bool(frozenset(alerts.firing).difference(due_ns, background.notified))
+        if has_relapse or background.called_ns + flush.repeat_interval_ns < flush.now_ns:
+            return True
+        if not (resolved := background.notified.intersection(alerts.resolved)):
+            return False
+        # An end before the last message is no news, although some integration may still have the alert as firing.
+        return len(await self._ended_by(only(alerts, resolved), background.called_ns)) < len(resolved)
 
     def _further_due_ns(
         self, flush: Flush, background: Background, due_ns: Mapping[int, int]
@@ -288,17 +300,17 @@ class MinAge(Stage):
             await self._context.clock.pause()
         if resolved := changed.keys() & alerts.resolved:
             # A peer may have the next incident already, and would take a reading from now for one of that.
-            for alert_hash in await self._over(only(alerts, resolved), now_ns):
+            for alert_hash in await self._ended_by(only(alerts, resolved), now_ns - QUIET_S * NS):
                 del changed[alert_hash]
         if changed or (saved and ages.are_expiring(nflog, key, now_ns)):
             ages.write_readings(nflog, key, ages.still_needed(saved, alerts.hashes, now_ns) | changed)
         return readings
 
-    async def _over(self, resolved: Alerts, now_ns: int) -> list[int]:
-        """The hashes of the resolved alerts whose incident has ended."""
+    async def _ended_by(self, resolved: Alerts, time_ns: int) -> list[int]:
+        """The hashes of the resolved alerts that had ended by a time."""
         over = []
         for position, alert in enumerate(resolved):
-            if alert.ends_at.ns + QUIET_S * NS <= now_ns:
+            if alert.ends_at.ns <= time_ns:
                 over.append(resolved.hashes[position])
             if position % STEP_ITEMS == 0:
                 await self._context.clock.pause()
@@ -346,13 +358,6 @@ def _is_escalated(background: Background, alert_hash: int, began_ns: int) -> boo
     if recovered_ns is None:
         return alert_hash in background.logged
     return recovered_ns > began_ns
-
-
-def _calls_anyway(flush: Flush, background: Background, alerts: Alerts, due_ns: Mapping[int, int]) -> bool:
-    """Whether a flush has a resolution, a relapse or a repeat for the lead. What is old enough goes along with it."""
-    has_resolution = not background.notified.isdisjoint(alerts.resolved)
-    has_relapse = bool(frozenset(alerts.firing).difference(due_ns, background.notified))
-    return has_resolution or has_relapse or background.called_ns + flush.repeat_interval_ns < flush.now_ns
 
 
 def _with_followers(due_ns: Mapping[int, int], within_ns: int) -> dict[int, int]:

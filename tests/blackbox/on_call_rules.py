@@ -142,15 +142,22 @@ def spaced(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complai
             )
             # Nodes whose groups are out of step each have their own interval, for a pager too.
             is_same_series = goes_on and message.node == earlier.node
-            # Resolutions and relapses follow the regular flushes, and take along what is old enough.
-            has_other_news = (
-                message.resolved
-                or any(facts.ended(alert, message.at_s) for alert in earlier.firing)
-                or any(destination.was_told_within(alert, 0, earlier.at_s) for alert in further)
-            )
-            if is_same_series and further and gap_s < interval_s - NEWS_S and is_calm and not has_other_news:
+            is_soon = is_same_series and further and gap_s < interval_s - NEWS_S and is_calm
+            if is_soon and not _cannot_wait(destination, earlier, message, interval_s):
                 text = f"{further[0].name} was escalated {gap_s:.1f} s after the last message of its group"
                 yield Complaint(message.at_s, further[0], text)
+
+
+def _cannot_wait(destination: Destination, earlier: Request, message: Request, interval_s: float) -> bool:
+    """Return whether a lead's message has a resolution, a relapse, or an alert that was due a whole interval ago."""
+    if message.resolved or any(destination.facts.ended(alert, message.at_s) for alert in earlier.firing):
+        return True
+    min_age_s, due_s = destination.receiver.min_age_s, message.at_s - interval_s
+    return any(
+        touches(destination.incidents[alert].maybe_aged(min_age_s), due_s, due_s + NEWS_S)
+        for alert in message.firing
+        if alert not in earlier.firing
+    )
 
 
 def handed(destination: Destination, _debts: Sequence[Debt]) -> Iterator[Complaint]:

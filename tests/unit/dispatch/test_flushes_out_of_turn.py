@@ -67,6 +67,9 @@ class Scene:
             await end.wait()
         return self.pending
 
+    def notified_ns(self, _group_key, _receiver):
+        return 0
+
     def never_arrived(self, _group_key):
         return self.failed
 

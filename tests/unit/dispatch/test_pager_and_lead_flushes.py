@@ -189,9 +189,9 @@ def test_the_flushes_of_a_lead_move_to_an_old_alert_that_they_have_found_in_a_ga
         assert next_flush_s(nodes, "lead") == expected_s
 
 
-def test_incidents_that_turn_out_older_flush_a_lead_as_soon_as_it_may_be_called():
+def test_incidents_that_turn_out_older_flush_only_a_lead_that_awaits_an_escalation():
     with outage() as nodes:
-        for time_s, expected_s in ((60, [100, 60]), (160, [200, 245])):
+        for time_s, expected_s in ((60, [100, 60]), (160, [200, 3650])):
             nodes.until(time_s)
             for receiver in ("pager", "lead"):
                 group_of(nodes, receiver).on_older_incidents()
