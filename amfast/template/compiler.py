@@ -75,12 +75,11 @@ class _Body(Expressions):
 
     def _emit_texts(self) -> None:
         texts, self._waiting = self._waiting, []
-        if texts:
-            if len(texts) == 1:
-                self._emit(f"out({texts[0]})")
-            else:
-                replacements = "".join(f"{{{text}}}" for text in texts)
-                self._emit(f'out(f"{replacements}")')
+        if len(texts) == 1:
+            self._emit(f"out({texts[0]})")
+        elif texts:
+            # Joining them here would copy a long text in each round of a loop, before the output is measured.
+            self._emit(f"run.output.extend(({', '.join(texts)}))")
 
     def _check_nesting(self) -> None:
         for line in self._lines:
