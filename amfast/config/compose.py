@@ -64,9 +64,8 @@ def compose(data: bytes, *, alone: bool = False) -> Node | None:
             # The parser stops far behind the beginning of something that is never closed.
             mark = error.context_mark
         line, column = (mark.line + 1, mark.column + 1) if mark else (1, 1)
-        if "maximum nesting depth" in str(
-            error.problem
-        ):  # A newer libyaml reads ahead up to a limit of its own.
+        # A newer libyaml reads ahead up to a limit of its own.
+        if "maximum nesting depth" in str(error.problem):
             raise YamlError(f"nested deeper than {DEPTH_MAX} levels", line, column) from None
         message, line, column = syntax_errors.unparsable(
             data, str(error.problem or error.context), line, column

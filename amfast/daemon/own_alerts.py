@@ -62,6 +62,8 @@ class Watchers:
             repeated_us=int(REPEATED_S * 1e6),
             assumes_repeats=is_replay,
         )
+        if peer is not None and is_stranger is not None:
+            self._heartbeats.has_stranger = lambda: any(map(is_stranger, peer.roster.others()))
         self._heartbeats.expect(coordinator.config.extra.expect)
         self._reminders = Reminders(
             store, queries.mutes.silences, self._count, queries.firing_state, clock, url
@@ -143,7 +145,6 @@ class Watchers:
             ],
             may_answer_later=any(answer.is_silent for answer in unanswered.values()),
             is_any_withheld=any(answer.is_withheld and answer != stranger for answer in unanswered.values()),
-            has_stranger=stranger in unanswered.values(),
         )
 
 

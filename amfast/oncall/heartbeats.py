@@ -64,8 +64,6 @@ class HeartbeatAnswers(NamedTuple):
     may_answer_later: bool = False
     is_any_withheld: bool = False
     """Whether some member may not answer this node, so that its reports are known only from the log."""
-    has_stranger: bool = False
-    """Whether some member is of another installation. Only the log can show that it gets one of our heartbeats."""
 
     def of(self, expectation: Expectation) -> list[HeartbeatSighting]:
         """Return what the members that watch a heartbeat know of it. Other matchers make another heartbeat."""
@@ -149,6 +147,8 @@ class Heartbeats:
         self._watches: dict[str, _HeartbeatWatch] = {}
         self.listener = HeartbeatListener(store.table, clock, self._note, assumes_repeats=assumes_repeats)
         self.alerts = OwnAlerts(HEARTBEAT_MISSING, EXPECT_LABEL, store, clock)
+        self.has_stranger: Callable[[], bool] = bool
+        """Says whether some member is of another installation."""
         self.revived = Signal()
         """This is sent at the report of a heartbeat that was not known to be alive."""
         self.are_assumed_alive = False
@@ -169,7 +169,7 @@ class Heartbeats:
         now_us = self._clock.monotonic_us()
         sightings = {}
         for name, watch in self._watches.items():
-            watch.report.read_log()
+            watch.report.read_log(has_stranger=self.has_stranger())
             # The one who asks adds ``within`` to this time, and so waits for a repeat as long as this node does.
             seen_us = max(watch.report.witnessed_us, watch.repeat_due_us - watch.within_us)
             sightings[name] = HeartbeatSighting(
@@ -186,7 +186,7 @@ class Heartbeats:
         watches = self._watches
         asked_us = self._clock.monotonic_us()
         for watch in watches.values():
-            watch.report.read_log()
+            watch.report.read_log(has_stranger=self.has_stranger())
         is_all_well = all(watch.has_asked and watch.is_alive(asked_us) for watch in watches.values())
         must_ask = not is_all_well or self.alerts.firing
         answers = await self._ask() if must_ask else HeartbeatAnswers()
@@ -252,9 +252,7 @@ class Heartbeats:
             watch.report.known_us == NEVER_US and now_us < watch.report.awaited_since_us + watch.within_us
         )
         logged_due_us = watch.report.known_us + max(watch.within_us, self._repeated_us + _LATE_REPEAT_US)
-        was_reported_elsewhere = watch.report.known_us > watch.report.witnessed_us
-        depends_on_log = answers.is_any_withheld or (answers.has_stranger and was_reported_elsewhere)
-        may_live_elsewhere = depends_on_log and now_us < logged_due_us + _LOG_BEHIND_US
+        may_live_elsewhere = answers.is_any_withheld and now_us < logged_due_us + _LOG_BEHIND_US
         if is_first_awaited or may_live_elsewhere or self.are_assumed_alive:
             return False
         # Reports may have been lost while no node listened, so the sender gets the time to repeat.

@@ -66,12 +66,17 @@ class LastReport:
         """Take a report that a member has named."""
         self.known_us = max(self.known_us, at_us)
 
-    def read_log(self) -> None:
-        """Take the report that the log has. One from the future counts from when it is first read."""
+    def read_log(self, *, has_stranger: bool = False) -> None:
+        """Take the report that the log has. One from the future counts from when it is first read.
+
+        A member of another installation writes to the same entry. Beside one, the log counts only at the start.
+        """
         logged_ns = self._reported.read_ns()
         if logged_ns is None or logged_ns == self._read_ns:
             return
         self._read_ns = logged_ns
+        if has_stranger and not self._is_starting:
+            return
         logged_us = self._monotonic_us(logged_ns)
         now_us = self._clock.monotonic_us()
         self.known_us = max(self.known_us, min(logged_us, now_us))

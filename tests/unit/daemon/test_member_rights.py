@@ -132,18 +132,25 @@ def test_an_earlier_release_is_known_by_its_sharing_and_always_gets_heartbeats(f
         assert (seen_by_second(nodes), ask_for_heartbeats(nodes)) == (seen, b"{}")
 
 
-@pytest.mark.parametrize("refusal", [Refusal.STRANGER, Refusal.SWITCHED_OFF], ids=["stranger", "flag"])
-def test_a_refusal_neither_raises_a_heartbeat_alarm_nor_prevents_one(flags, refusal):
-    flags["cluster_answer_peers"] = refusal is Refusal.STRANGER
+def test_a_refusal_neither_raises_a_heartbeat_alarm_nor_prevents_one(flags):
+    flags["cluster_answer_peers"] = False
     with Nodes(heartbeats.CONFIG, 2, extra=heartbeats.EXTRA) as nodes:
-        if refusal is Refusal.STRANGER:
-            estrange(nodes)
         heartbeats.beat(nodes, 500, only=0)
         assert heartbeats.states(nodes) == []
         nodes.pass_s(400)
-        # Each installation raises an alarm of its own, as the first does not wait for the second.
-        assert heartbeats.states(nodes) == ["firing"] * (2 if refusal is Refusal.STRANGER else 1)
-        assert f"node0 ({refusal})" in heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
+        assert heartbeats.states(nodes) == ["firing"]
+        assert (
+            f"node0 ({Refusal.SWITCHED_OFF})" in heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
+        )
+
+
+def test_the_very_same_heartbeat_of_another_installation_does_not_stand_in_for_ours():
+    with Nodes(heartbeats.CONFIG, 2, extra=heartbeats.EXTRA) as nodes:
+        estrange(nodes)
+        heartbeats.beat(nodes, 500, only=0)
+        assert heartbeats.states(nodes) == ["firing"]
+        assert heartbeats.missing(nodes, 0) == []
+        assert f"node0 ({Refusal.STRANGER})" in heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
 
 
 @pytest.mark.parametrize(("within", "gaps_s"), [("10s", [60, 120, 120]), ("5m", [25, 295])])

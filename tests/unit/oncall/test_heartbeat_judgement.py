@@ -312,16 +312,3 @@ def test_a_heartbeat_of_the_same_name_with_other_matchers_neither_hides_nor_rais
         assert await watcher.alarm_s() == 300
 
     run_virtual(main)
-
-
-@pytest.mark.parametrize(("gets_ours", "alarm_s"), [(False, 300), (True, 430)])
-def test_another_installation_is_waited_for_only_if_it_has_logged_our_heartbeat(gets_ours, alarm_s):
-    async def main(clock):
-        watcher = Watcher(clock)
-        watcher.answers = HeartbeatAnswers(has_stranger=True)
-        if gets_ours:
-            await watcher.alarm_s(10)
-        await (Watcher(clock, watcher.nflog) if gets_ours else watcher).report()
-        assert await watcher.alarm_s() == alarm_s
-
-    run_virtual(main)
