@@ -309,13 +309,23 @@ class GroupSchedule:
     def _flush_for_further(self, alert: StoredAlert, now_ns: int, waited_us: int) -> None:
         """Flush when an alert may escalate beside one that has. One that came of age in a gap has to fire a while."""
         aged_ns = alert.incident_began_ns + self._shared.pipeline.min_age_ns
+        rested_us = self._rested_us()
         if aged_ns >= now_ns:
             due_us = self._shared.context.clock.monotonic_us() + (aged_ns - now_ns) // 1000
-        elif aged_ns > self.escalation.flushed_ns or alert_hash(alert.labels) in self.escalation.in_gap:
+        elif alert_hash(alert.labels) in self.escalation.in_gap:
+            due_us = waited_us
+            if (
+                not self._running
+                and self.due_us is not None
+                and rested_us <= due_us < self.due_us - MARGIN_US
+            ):
+                # Regular flushes that stayed in the gaps of this alert would resolve it after each call.
+                self.timer.set_phase(due_us + MARGIN_US)
+        elif aged_ns > self.escalation.flushed_ns:
             due_us = waited_us
         else:
             return  # A relapse is left to the regular flushes, as it is for the pager.
-        self.flush_by(max(due_us, self._rested_us()) + MARGIN_US)
+        self.flush_by(max(due_us, rested_us) + MARGIN_US)
 
     def _flush_when_old_enough(self, alert: StoredAlert, now_ns: int, paged_ns: int) -> None:
         """Flush when an alert reaches ``min_age``, as no regular flush may see it firing.

@@ -198,6 +198,18 @@ def test_incidents_that_turn_out_older_flush_only_a_lead_that_awaits_an_escalati
             assert [next_flush_s(nodes, receiver) for receiver in ("pager", "lead")] == expected_s
 
 
+@pytest.mark.parametrize(("learnt_s", "expected_s"), [(210, 245), (260, 260)])
+def test_a_further_incident_that_turns_out_older_flushes_the_lead_once_it_has_rested(learnt_s, expected_s):
+    config = CONFIG.replace("LEAD_INTERVAL", "150s, repeat_interval: 1h")
+    with Nodes(config, 1, "pager lead", "receivers: {lead: {min_age: 100s}}") as nodes:
+        fire(nodes, "a", 45)
+        fire(nodes, "b", 190)
+        nodes.until(learnt_s)
+        assert next_flush_s(nodes, "lead") == 290
+        group_of(nodes, "lead").on_older_incidents()
+        assert next_flush_s(nodes, "lead") == expected_s
+
+
 def test_a_lead_looks_for_mutes_as_often_as_the_pager_until_it_is_called():
     with outage() as nodes:
         nodes.until(61)

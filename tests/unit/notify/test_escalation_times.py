@@ -301,3 +301,13 @@ def test_an_alert_that_comes_of_age_in_a_gap_beside_a_young_one_escalates_after_
         nodes.post(A)
         nodes.until(120)
         assert got(nodes) == [(115, 1, 0)]
+
+
+@pytest.mark.parametrize("begins_s", [130, 140, 150])
+def test_a_further_alert_that_flaps_between_the_flushes_does_not_keep_calling_the_lead(begins_s):
+    with firing(interval="40s") as nodes:
+        for at_s in range(begins_s, 800, 40):
+            nodes.until(at_s)
+            nodes.post(B, ends_in_s=12)
+        last_s, firing_count, _ = got(nodes)[-1]
+        assert (firing_count, last_s < begins_s + 200) == (2, True)
