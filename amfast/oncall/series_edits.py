@@ -304,9 +304,10 @@ class SeriesEdits:
         ]
         if existing is not None and not (is_scheduled(posted) or is_there):
             return self._run_again(series, origin, posted, user)
-        twin = next(
-            (other_series for other_series in going_on if _is_twin(other_series.coming(now_ns)[-1], posted)),
-            None,
+        twin = max(
+            (other for other in going_on if _is_twin(other, other.coming(now_ns)[-1], posted)),
+            key=lambda other: other.coming(now_ns)[-1].created_by == posted.created_by,
+            default=None,
         )
         if series is None and twin is not None:
             return self._add_again(twin, posted, user)
@@ -454,9 +455,13 @@ def _has_id(series: StoredSeries, any_id: str) -> bool:
     )
 
 
-def _is_twin(window: Silence, posted: Silence) -> bool:
-    """Whether somebody posts their own series again. With the id of a colleague's, they might later end that one."""
-    return window.created_by == posted.created_by and mute_alike(window, posted)
+def _is_twin(series: StoredSeries, window: Silence, posted: Silence) -> bool:
+    """Whether somebody posts their own series again. With the id of a colleague's, they might later end that one.
+
+    Clients post whoever edits a window as its author, so the author of any stored window counts.
+    """
+    is_own = any(stored.created_by == posted.created_by for stored in series.windows())
+    return is_own and mute_alike(window, posted)
 
 
 def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> bool:
@@ -466,7 +471,7 @@ def _is_of(series: StoredSeries, posted: Silence, origin: str, now_ns: int) -> b
     if not origin:
         return False
     return any(
-        _is_twin(window, posted) and (series.id == origin or _described(window) == _described(posted))
+        _is_twin(series, window, posted) and (series.id == origin or _described(window) == _described(posted))
         for window in series.coming(now_ns)
     )
 
@@ -480,7 +485,7 @@ def _ending_twin_id(stored: list[StoredSeries], posted: Silence, now_ns: int) ->
         if series.current is not None:
             continue
         for window in series.windows():
-            if window.state(now_ns) == "active" and _is_twin(window, posted):
+            if window.state(now_ns) == "active" and _is_twin(series, window, posted):
                 return series.id
     return ""
 

@@ -182,6 +182,8 @@ def _change(action: str, done: str, any_id: str, call: Call) -> str:
                 f"this node cannot {action} a window: ask an amfast node of this version"
             ) from None
         raise AmfastError(f"cannot {action} {any_id}: {error}") from None
+    with formats.optional():
+        _warn_of_like_series(answer["seriesID"], answer["window"], call)
     if call.common.output == "json":
         return formats.json_line(answer)
     with formats.expected():
@@ -189,6 +191,29 @@ def _change(action: str, done: str, any_id: str, call: Call) -> str:
         if "next" in answer:
             rest = f"The next is {_span(answer['next'], call)}."
         return formats.lines([f"{done} the window {_span(answer['window'], call)}. {rest}"])
+
+
+def _warn_of_like_series(series_id: str, span: dict[str, str], call: Call) -> None:
+    """Name the other series with the same matchers that mute when a finished or skipped window would have."""
+    windows = list(filter(is_window, call.api.get("/silences")))
+    own = [window for window in windows if origin(window) == series_id]
+    matchers = [_matcher_set(window) for window in own]
+    authors = {
+        origin(window): window["createdBy"]
+        for window in windows
+        if window not in own
+        and window["status"]["state"] != "expired"
+        and not was_finished(window)
+        and times.order(window["startsAt"]) < times.order(span["endsAt"])
+        and times.order(span["startsAt"]) < times.order(window["endsAt"])
+        and _matcher_set(window) in matchers
+    }
+    for like_id, author in authors.items():
+        call.warning(f"the series {like_id} of {author} still mutes the same alerts in that window")
+
+
+def _matcher_set(window: dict[str, Any]) -> set[frozenset[tuple[str, object]]]:
+    return {frozenset(matcher.items()) for matcher in window["matchers"]}
 
 
 def _span(window: dict[str, str], call: Call) -> str:

@@ -230,7 +230,8 @@ def expire(options: ExpireOptions, call: Call) -> None:
             running_by_series[str(answer["seriesID"])] = answer.get("runningID", "")
     for series_id, running_id in running_by_series.items():
         rest = f"but its running window {running_id} goes on" if running_id else "with all its windows"
-        call.hint(formats.lines([f"The series {series_id} has ended, {rest}."]))
+        say = call.warn if running_id else call.hint
+        say(formats.lines([f"The series {series_id} has ended, {rest}."]))
     if refused_count:
         raise AmfastError(f"access was refused for {refused_count} of the silences, which stay as they were")
 

@@ -392,3 +392,19 @@ def test_a_window_that_is_moved_back_says_which_skipped_one_mutes_again(run: Run
     run("skip", series_id, series_id)
     said = run("update", *back)
     assert f"the windows from {second['startsAt']} on had been skipped, and mute again" in said
+
+
+def test_a_script_is_told_what_still_mutes(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("sys.stderr.isatty", lambda: False)
+    own_id = add(run)
+    flags = *schedule_flags(exported(run)[0]), "-cx", "--author=bob"
+    like_id, unlike_id = (run("add", matcher, *flags).split()[0] for matcher in ("job=a", "job=b"))
+    for action in "skip", "finish":
+        warnings = run(action, own_id).splitlines()[1:]
+        assert warnings == [
+            f"Warning: the series {like_id} of bob still mutes the same alerts in that window"
+        ]
+        assert "Warning" not in run(action, like_id)
+    windows = [window for window in exported(run) if window["annotations"]["amfast_origin"] == unlike_id]
+    assert f"its running window {unlike_id} goes on" in run("expire", windows[-1]["id"])
+    assert run("expire", own_id) == ""

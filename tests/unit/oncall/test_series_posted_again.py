@@ -265,3 +265,23 @@ def test_a_schedule_that_cannot_be_read_is_logged_once(node, caplog):
     for repeat in (RUNS_NOW, RUNS_LATER):
         node.post(node.wish(repeat))
         assert caplog.text.count("A maintenance window does not repeat") == 1
+
+
+@pytest.mark.parametrize("has_ended", [False, True])
+def test_a_series_stays_its_authors_when_a_colleague_edits_and_skips_the_next_window(node, has_ended):
+    series_id = node.post(node.wish())
+    node.post(node.coming()[-1], created_by="bob")
+    node.edits.skip(series_id)
+    if has_ended:
+        node.edits.finish(series_id)
+        node.post(node.coming()[-1], comment="later")
+    before = node.coming()[-1]
+    assert node.post(node.wish()) == series_id
+    assert [window for window in node.coming() if window.starts_at_ns > node.clock.now_ns()] == [before]
+
+
+def test_ones_own_series_goes_before_a_colleagues_of_which_one_has_edited_a_window(node):
+    series_ids = {author: node.post(node.wish(), created_by=author) for author in ("ada", "bob")}
+    for author, colleague in ("ada", "bob"), ("bob", "ada"):
+        node.post(node.silences.get(series_ids[colleague]), created_by=author)
+        assert node.post(node.wish(), created_by=author) == series_ids[author]
