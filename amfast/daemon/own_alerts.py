@@ -136,7 +136,11 @@ class Watchers:
             for member in self._peer.roster.others():
                 if self._is_stranger is not None and self._is_stranger(member):
                     answers[member.name] = stranger
-        unanswered = {name: answer for name, answer in answers.items() if isinstance(answer, Unanswered)}
+        unanswered = {
+            name: answer
+            for name, answer in answers.items()
+            if isinstance(answer, Unanswered) and answer != stranger
+        }
         return HeartbeatAnswers(
             [answer for answer in answers.values() if not isinstance(answer, Unanswered)],
             [
@@ -144,7 +148,8 @@ class Watchers:
                 for name, answer in unanswered.items()
             ],
             may_answer_later=any(answer.is_silent for answer in unanswered.values()),
-            is_any_withheld=any(answer.is_withheld and answer != stranger for answer in unanswered.values()),
+            is_any_withheld=any(answer.is_withheld for answer in unanswered.values()),
+            strangers=[name for name, answer in answers.items() if answer == stranger],
         )
 
 

@@ -64,6 +64,8 @@ class HeartbeatAnswers(NamedTuple):
     may_answer_later: bool = False
     is_any_withheld: bool = False
     """Whether some member may not answer this node, so that its reports are known only from the log."""
+    strangers: Sequence[str] = ()
+    """The names of the members of another installation, whose answers are set aside."""
 
     def of(self, expectation: Expectation) -> list[HeartbeatSighting]:
         """Return what the members that watch a heartbeat know of it. Other matchers make another heartbeat."""
@@ -280,6 +282,11 @@ class Heartbeats:
             )
         if unasked := answers.unasked:
             description += f" These members could not be asked whether they have one: {', '.join(unasked)}."
+        if strangers := answers.strangers:
+            description += (
+                " These members have another configuration and are taken for another installation,"
+                f" so their heartbeats do not count: {', '.join(strangers)}."
+            )
         annotations = {"description": description, "summary": f"The heartbeat {expectation.name} is missing"}
         return OwnAlert(missing_labels(expectation), annotations, self._url)
 

@@ -150,7 +150,9 @@ def test_the_very_same_heartbeat_of_another_installation_does_not_stand_in_for_o
         heartbeats.beat(nodes, 500, only=0)
         assert heartbeats.states(nodes) == ["firing"]
         assert heartbeats.missing(nodes, 0) == []
-        assert f"node0 ({Refusal.STRANGER})" in heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
+        description = heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
+        assert description.endswith("another installation, so their heartbeats do not count: node0.")
+        assert "could not be asked" not in description
 
 
 @pytest.mark.parametrize(("within", "gaps_s"), [("10s", [60, 120, 120]), ("5m", [25, 295])])
