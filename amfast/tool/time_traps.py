@@ -23,7 +23,6 @@ _WHOLE_WEEK: Final = (1 << _WEEK_MINUTES) - 1
 """A set of minutes of the week is a number with a bit for each, from Sunday 00:00 UTC on."""
 _SAMPLE_NS: Final = int(dt.datetime(2028, 1, 15, tzinfo=dt.UTC).timestamp()) * NS
 """Zones and calendars are looked at in one fixed leap year, so that a file gets the same notes on every day."""
-_URGENT_SEVERITIES: Final = ("critical", "page")
 
 
 class TimeTraps:
@@ -91,9 +90,9 @@ class TimeTraps:
                 )
 
     def _unmuted_below(self, parent: Route) -> Iterator[Route]:
-        """Routes for urgent alerts and for heartbeats are the usual exceptions from quiet hours, and are meant."""
+        """The route of a heartbeat has to notify at any hour."""
         for child in parent.children:
-            if _interval_names(child) or _picks_urgent_alerts(child):
+            if _interval_names(child):
                 continue
             if self._notifies(child) and child not in self._heartbeat_routes:
                 yield child
@@ -103,43 +102,41 @@ class TimeTraps:
         """An ``end_time`` is not part of its interval."""
         for shift in dict.fromkeys(route.shift for route in self._routes if self._notifies(route)):
             for name in shift.active + shift.mute:
-                if any(self._leaves_gap(interval, shift) for interval in self._alternatives[name]):
-                    effect = "notify" if name in shift.mute else "are muted"
+                effect = "notify" if name in shift.mute else "are muted"
+                intervals = self._alternatives[name]
+                if any(self._leaves_gap(interval, shift, is_end=True) for interval in intervals):
                     yield (
                         f"the time interval {name!r} ends at 23:59, so its routes {effect} "
                         "for the minute before midnight: write end_time: '24:00'"
                     )
+                if any(self._leaves_gap(interval, shift, is_end=False) for interval in intervals):
+                    yield (
+                        f"the time interval {name!r} starts at 00:01, so its routes {effect} "
+                        "for the minute after midnight: write start_time: '00:00'"
+                    )
 
-    def _leaves_gap(self, interval: TimeInterval, shift: Shift) -> bool:
-        """Whether the minute 23:59 differs from both its neighbours on some day on which the interval ends then."""
-        if all(times.last != _DAY_MINUTES - 2 for times in interval.times or ()):
+    def _leaves_gap(self, interval: TimeInterval, shift: Shift, *, is_end: bool) -> bool:
+        """Whether an end at 23:59, or a start at 00:01, interrupts some night for a minute or two."""
+        edge, step_ns = (_DAY_MINUTES - 2, _MINUTE_NS) if is_end else (1, -_MINUTE_NS)
+        if all((times.last if is_end else times.first) != edge for times in interval.times or ()):
             return False
-        first = (interval.location or UTC).at(_SAMPLE_NS).replace(day=1, hour=23, minute=58)
+        first = (interval.location or UTC).at(_SAMPLE_NS).replace(day=1, hour=edge // 60, minute=edge % 60)
         if interval.years and dt.MINYEAR < interval.years[-1].first < dt.MAXYEAR - 1:
             first = first.replace(year=interval.years[-1].first)
         for day in range(366):
-            last_ns = int((first + dt.timedelta(days=day)).timestamp()) * NS
-            if interval.contains(last_ns):
-                before, during, after = (
-                    bool(self._intervals.muting(shift.active, shift.mute, last_ns + minute * _MINUTE_NS))
-                    for minute in range(3)
+            edge_ns = int((first + dt.timedelta(days=day)).timestamp()) * NS
+            if interval.contains(edge_ns):
+                inside, outside, *beyond = (
+                    bool(self._intervals.muting(shift.active, shift.mute, edge_ns + minute * step_ns))
+                    for minute in range(4)
                 )
-                if before == after != during:
+                if inside != outside and inside in beyond:
                     return True
         return False
 
 
 def _interval_names(route: Route) -> tuple[str, ...]:
     return route.active_time_intervals + route.mute_time_intervals
-
-
-def _picks_urgent_alerts(route: Route) -> bool:
-    return any(
-        matcher.name == "severity"
-        and any(map(matcher.matches, _URGENT_SEVERITIES))
-        and not matcher.matches("warning")
-        for matcher in route.matchers
-    )
 
 
 def _week_minutes(interval: TimeInterval) -> int:

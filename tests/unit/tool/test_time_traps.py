@@ -16,6 +16,7 @@ time_intervals:
 - {name: always, time_intervals: [{}]}
 - {name: evening, time_intervals: [{times: [&evening {start_time: '18:00', end_time: '23:59'}]}]}
 - {name: morning, time_intervals: [{times: [&morning {start_time: '00:00', end_time: '06:00'}]}]}
+- {name: early, time_intervals: [{times: [{start_time: '00:01', end_time: '06:00'}]}]}
 - {name: late, time_intervals: [{times: [{start_time: '22:00', end_time: '24:00'}]}]}
 - {name: night, time_intervals: [{times: [*evening, *morning], location: Europe/Paris}]}
 - {name: one_day, time_intervals: [{times: [*evening, *morning], days_of_month: ['1']}]}
@@ -48,6 +49,8 @@ def notes(tmp_path, capsys):
         (f"{MUTE}: [weekend], routes: [{{matchers: [c=d]}}]", f"repeat {MUTE}: [weekend]"),
         (f"{ACTIVE}: [office], routes: [{{matchers: [c=d]}}, {{receiver: team}}]", "and 1 more"),
         (f"{MUTE}: [weekend], routes: [{{receiver: nobody, routes: [{{receiver: team}}]}}]", "any hour"),
+        (f"{MUTE}: [weekend], routes: [{{matchers: [severity=critical]}}]", "any hour"),
+        (f"{MUTE}: [late, early]", "'early' starts at 00:01"),
         (f"{MUTE}: [night]", "'night' ends at 23:59, so its routes notify"),
         (f"{ACTIVE}: [night]", "'night' ends at 23:59, so its routes are muted"),
         (f"{MUTE}: [morning, evening]", "'evening' ends at 23:59"),
@@ -73,11 +76,17 @@ def test_a_trap_gets_one_note_and_fails_nothing(notes, route: str, words: str) -
         f"{MUTE}: [weekend], routes: [{{{MUTE}: [weekend]}}]",
         f"{MUTE}: [weekend], routes: [{{receiver: nobody}}]",
         f"{MUTE}: [weekend], routes: [{{routes: [{{{ACTIVE}: [office]}}]}}]",
-        f"{MUTE}: [weekend], routes: [{{matchers: [severity=critical]}}, {{matchers: [alertname=Watchdog]}}]",
+        f"{MUTE}: [weekend], routes: [{{matchers: [alertname=Watchdog]}}]",
         f"{MUTE}: [evening]",
+        f"{MUTE}: [early]",
         f"{MUTE}: [evening, late, morning]",
         f"{MUTE}: [one_day]",
     ],
 )
 def test_a_sound_route_gets_no_note(notes, route: str) -> None:
     assert notes(route) == []
+
+
+def test_a_night_that_lacks_a_minute_on_each_side_of_midnight_gets_both_remedies(notes) -> None:
+    remedies = [note.partition(": write ")[2] for note in notes(f"{MUTE}: [evening, early]")]
+    assert remedies == ["end_time: '24:00'", "start_time: '00:00'"]
