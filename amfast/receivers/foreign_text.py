@@ -19,19 +19,27 @@ Defuse = Callable[[str], str]
 """Makes a text harmless for one service. Doing so twice changes nothing more."""
 
 _TO_FULL_WIDTH: Final = ord("\N{FULLWIDTH LESS-THAN SIGN}") - ord("<")
-_MENTION: Final = r"(?<![A-Za-z0-9])@|@(?=everyone|here)"
-"""This spares mail addresses. Discord finds its two words even there."""
+_NOT_EVERYBODY: Final = r"(?!(?i:(?:all|channel)(?![a-z0-9])|everyone|here))"
+_WEB_ADDRESS: Final = rf"(?P<spared>\bhttps?://[\w.-]+(?::\d+)?/(?:[\w.-]+/)*@{_NOT_EVERYBODY})"
+_MENTION: Final = rf"{_WEB_ADDRESS}|(?<![A-Za-z0-9])@|@(?=everyone|here)(?![\w-]+\.\w)"
+"""This spares web and mail addresses."""
+_DISCORD_MENTION: Final = "@(?=everyone|here)"
+"""Discord finds its two words even in a mail address."""
 _LINK: Final = r"(?<=\])\(|(?<=\]):(?=\s*\w*:?//)"
 _HIDING: Final = r"`(?=``)|~(?=~)|\|(?=\|)"
 """A code block, a strikethrough or a spoiler that is left open would swallow the alerts behind it."""
 _BARE_AMPERSAND: Final = re.compile("&(?!amp;|lt;|gt;)")
-_ONE_PERSON: Final = re.compile(r"@(?!(?:all|channel)(?![a-z0-9])|everyone|here)[\w.-]+", re.IGNORECASE)
+_ONE_PERSON: Final = re.compile(rf"@{_NOT_EVERYBODY}[\w.-]+|<@(?:[UW][A-Z0-9]+|!?\d+)>")
+"""A name, or the id of a user of Slack or Discord."""
 _FALLBACK_REASON: Final = "amfast_fallback_reason"
 
 
 def _widening(*patterns: str) -> Defuse:
-    """Each pattern matches one character."""
-    return partial(re.compile("|".join(patterns)).sub, lambda mark: chr(ord(mark[0]) + _TO_FULL_WIDTH))
+    """Each pattern matches one character, or text that stays as the group ``spared``."""
+    return partial(
+        re.compile("|".join(patterns)).sub,
+        lambda mark: mark[0] if mark.lastgroup == "spared" else chr(ord(mark[0]) + _TO_FULL_WIDTH),
+    )
 
 
 without_tags: Final = _widening("<")
@@ -44,8 +52,9 @@ def _for_slack(text: str) -> str:
 
 
 DEFUSE_BY_KIND: Final[Mapping[str, Defuse]] = {
-    **dict.fromkeys(("discord", "mattermost", "msteams", "msteamsv2", "rocketchat"), without_markdown),
+    **dict.fromkeys(("mattermost", "msteams", "msteamsv2", "rocketchat"), without_markdown),
     **dict.fromkeys(("dingtalk", "feishu", "webex", "wechat", "wecom"), without_markdown),
+    "discord": _widening("<", _MENTION, _DISCORD_MENTION, _LINK, _HIDING),
     "jira": _widening(r"\[(?=[~^])", r"\|(?=[^|\]]*\])", r"!(?=[^\s!=~][^!]*!)", r"\{(?=\w+[:}])"),
     "opsgenie": without_tags,
     "slack": _for_slack,

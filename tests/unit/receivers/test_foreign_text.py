@@ -103,3 +103,24 @@ def test_ordinary_words_and_defused_ones_stay_as_they_are(kind: str) -> None:
     defuse = DEFUSE_BY_KIND[kind]
     for text in ('a/email[0]: ann@example.org at [::1]:25 (no_route) {a!="b",c!~"d|e"}', defuse(FOREIGN)):
         assert defuse(text) == text
+
+
+@pytest.mark.parametrize("kind", DEFUSE_BY_KIND)
+def test_addresses_stay_whole_unless_they_would_call_everybody(kind: str) -> None:
+    defuse = DEFUSE_BY_KIND[kind]
+    assert defuse("see https://example.org/@ann") == "see https://example.org/@ann"
+    assert (defuse("ann@here.example") == "ann@here.example") == (kind != "discord")
+
+
+@pytest.mark.parametrize("kind", ["mattermost", "wecom"])
+def test_only_a_persons_name_in_a_web_address_is_spared(kind: str) -> None:
+    text = sent(kind, REMINDER | {"created_by": "https://example.org/@ann https://example.org/@all a/@bob"})
+    assert set(re.findall(r"@\w+", text)) == {"@ann"}
+
+
+@pytest.mark.parametrize(
+    ("kind", "author", "stays"),
+    [("slack", "<@U123>", True), ("discord", "<@123>", True), ("discord", "<@&123>", False)],
+)
+def test_an_author_may_be_the_id_of_a_person_but_not_of_a_role(kind: str, author: str, stays: bool) -> None:
+    assert (author in sent(kind, REMINDER | {"created_by": author})) == stays
