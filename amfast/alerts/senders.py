@@ -1,4 +1,4 @@
-"""Notices the senders whose alerts are invalid or whose clocks are wrong, for the log, the health and explain.
+"""Notices the senders whose alerts are refused or whose clocks are wrong, for the log, the health and explain.
 
 A report does not say when it was sent. One from a clock that is far behind has ended when it arrives, like a
 resolution. But Prometheus repeats a resolution with the same end, and a firing alert with a later end each time.
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import re
+from http import HTTPStatus
 from typing import Final, NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert
@@ -31,10 +32,23 @@ _REASON_CHARS_MAX: Final = 250
 _HOST: Final = re.compile(r"\w+://(?:[^/]*@)?([^/?#]+)")
 
 
+class _EarlyAlert(NamedTuple):
+    """An alert that has started in the future. Once its start has passed, its ends still show the wrong clock."""
+
+    alert: StoredAlert
+    lifetime_s: int
+    """Its sender puts an end at most this far ahead of its own clock."""
+
+    def is_still_ahead(self, now_ns: int) -> bool:
+        sent_ns = self.alert.ends_at_ns - self.lifetime_s * NS
+        return sent_ns > max(self.alert.updated_at_ns + _ON_TIME_S * NS, now_ns - _SHOWN_US * 1000)
+
+
 class _Fault(NamedTuple):
     sentence: str
     seen_us: int
     logged_us: int
+    early: _EarlyAlert | None
 
 
 class _Faults:
@@ -48,11 +62,18 @@ class _Faults:
 
     def current(self) -> dict[str, _Fault]:
         since_us = self._clock.monotonic_us() - _SHOWN_US
-        return {sender: fault for sender, fault in self._by_sender.items() if fault.seen_us > since_us}
+        self._by_sender = {
+            sender: fault
+            for sender, fault in self._by_sender.items()
+            if fault.seen_us > since_us or self._is_still_ahead(fault)
+        }
+        return self._by_sender
 
-    def note(self, sender: str, sentence: str, **attrs: object) -> None:
-        self._by_sender = self.current()
-        earlier = self._by_sender.get(sender)
+    def _is_still_ahead(self, fault: _Fault) -> bool:
+        return fault.early is not None and fault.early.is_still_ahead(self._clock.now_ns())
+
+    def note(self, sender: str, sentence: str, early: _EarlyAlert | None = None, **attrs: object) -> None:
+        earlier = self.current().get(sender)
         if earlier is None and len(self._by_sender) >= SENDERS_MAX:
             return
         logged_us = now_us = self._clock.monotonic_us()
@@ -60,7 +81,9 @@ class _Faults:
             logged_us = earlier.logged_us
         else:
             self._log.warning(self._message, extra={"attrs": {"sender": sender, **attrs}})
-        self._by_sender[sender] = _Fault(sentence, now_us, logged_us)
+        if earlier is not None and self._is_still_ahead(earlier):
+            early = earlier.early  # The first report of an alert shows its lifetime best.
+        self._by_sender[sender] = _Fault(sentence, now_us, logged_us, early)
 
 
 class SenderFaults:
@@ -69,6 +92,7 @@ class SenderFaults:
     def __init__(self, clock: Clock, log: logging.Logger) -> None:
         self._clock = clock
         self._invalid = _Faults(clock, log, "Failed to validate alerts")
+        self._over_limit = _Faults(clock, log, "Refused alerts at a limit")
         self._behind = _Faults(clock, log, "The clock of a sender seems to be behind")
         self._ahead = _Faults(clock, log, "The clock of a sender seems to be ahead")
         self._late_firings: dict[tuple[int, int], tuple[int, int]] = {}
@@ -76,7 +100,7 @@ class SenderFaults:
 
     def warnings(self) -> list[str]:
         """Return a sentence for each fault."""
-        kinds = self._behind, self._ahead, self._invalid
+        kinds = self._behind, self._ahead, self._invalid, self._over_limit
         return [fault.sentence for faults in kinds for fault in faults.current().values()]
 
     def wrong_clock(self, alert: StoredAlert, *, has_ended: bool) -> str:
@@ -92,12 +116,20 @@ class SenderFaults:
         sentence = f"alerts from {sender} were refused as invalid, so nobody is notified of them: {reason}"
         self._invalid.note(sender, sentence, err=reason)
 
+    def note_over_limit(self, address: str, status: int) -> None:
+        """Note that a post from an IP address was refused with 413 or 503."""
+        sender = address or "a local process"
+        is_too_large = status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
+        reason = "the request is too large" if is_too_large else "too many bodies are in memory at once"
+        sentence = f"alerts from {sender} were refused with status {status}: {reason}"
+        self._over_limit.note(sender, sentence, status=status, err=reason)
+
     def note_untimely(self, alert: StoredAlert, starts_s: int, ends_s: int) -> None:
         """Judge a report that starts in the future, has ended, or has come after the end of the one before."""
         now_s = self._clock.now_ns() // NS
         ends_in_s = ends_s - now_s
         # People and scripts, which name no generator, choose late starts and short lives on purpose.
-        if ends_in_s >= -_ON_TIME_S and (ends_in_s <= _ON_TIME_S or not _generator_of(alert)):
+        if ends_in_s >= -_ON_TIME_S and not _generator_of(alert):
             return
         sender = _sender_of(alert)
         if starts_s - now_s > CLOCKS_APART_MAX_S:
@@ -105,14 +137,18 @@ class SenderFaults:
                 f"the clock of {sender} seems to be ahead of the node's: "
                 "its alerts start in the future, and their resolutions take effect late"
             )
-            self._ahead.note(sender, sentence, starts_in=f"{starts_s - now_s}s")
+            early = _EarlyAlert(alert, ends_s - starts_s)
+            self._ahead.note(sender, sentence, early, starts_in=f"{starts_s - now_s}s")
         elif (
             starts_s <= now_s
             and ends_in_s < _LIFETIME_S - CLOCKS_APART_MAX_S
             and self._keeps_moving((alert.fingerprint, starts_s), ends_s)
         ):
             effect = "run out between its repeats" if ends_in_s > 0 else "arrive as ended and notify nobody"
-            sentence = f"the clock of {sender} seems to be behind the node's: its firing alerts {effect}"
+            doubt = ", or its endsAt is too near" if ends_in_s >= -_ON_TIME_S else ""
+            sentence = (
+                f"the clock of {sender} seems to be behind the node's{doubt}: its firing alerts {effect}"
+            )
             self._behind.note(sender, sentence, ends_in=f"{ends_in_s}s")
 
     def _keeps_moving(self, firing: tuple[int, int], ends_s: int) -> bool:

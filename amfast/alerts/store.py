@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager, nullcontext
 from itertools import pairwise
 from typing import Final, cast
 
-from amfast._ext.alerts.alert_parser import AlertParser, BodyError, PostedAlerts
+from amfast._ext.alerts.alert_parser import AlertParser, BodyError, BodyInvalid, PostedAlerts
 from amfast._ext.alerts.alert_rows import dump, restore
 from amfast._ext.alerts.grouping import Places
 from amfast._ext.alerts.table import StoredAlert, Table, Watcher
@@ -36,8 +36,6 @@ The 256 alerts that Prometheus sends at a time stay below this, unless they are 
 """
 ALERTS_MAX = 250_000
 """The parser refuses a body with more alerts than this."""
-_OVER_LIMIT: Final = "it holds more than", "an alert holds more than"
-"""These errors name no position, so a large body need not be read whole to word them."""
 GONE_MIN = 10_000
 """Memory goes back to the system once this many alerts are removed, because that takes some milliseconds."""
 MANY_ALERTS = 10_000
@@ -242,13 +240,7 @@ class AlertStore:
 
     async def post_in_parts(self, body: bytes, resolve_timeout_ns: int) -> list[PostedAlerts]:
         """Store and route the alerts of a large body, with pauses between its parts. All parts are checked first."""
-        try:
-            starts = await self._check_parts(body)
-        except ValueError as error:
-            if str(error).startswith(_OVER_LIMIT):
-                raise
-            # This raises the error that the whole body would get.
-            return [self.post(body, resolve_timeout_ns)]
+        starts = await self._check_parts(body)
         posted = []
         request = object()
         self.arrivals.begin(request, OWN_WORK_S)
@@ -264,16 +256,33 @@ class AlertStore:
         return posted
 
     async def _check_parts(self, body: bytes) -> list[int]:
-        """Return where the parts of a body start, followed by a 0. Raises ValueError if the body is invalid."""
+        """Return where the parts of a body start, followed by a 0. Raises the error that the whole body gets."""
         starts = [0]
         count = 0
+        wrong_type: ValueError | None = None
+        invalid_alert: ValueError | None = None
+
+        def keep_error(error: ValueError) -> None:
+            nonlocal wrong_type, invalid_alert
+            if isinstance(error, BodyInvalid):
+                invalid_alert = invalid_alert or error
+            else:
+                wrong_type = wrong_type or error
+
         while len(starts) == 1 or starts[-1]:
-            part_count, following = self._parser.check_part(body, starts[-1], PART_EFFORT)
+            part_count, following = self._parser.check_part(body, starts[-1], PART_EFFORT, count, keep_error)
             count += part_count
             if count > ALERTS_MAX:
                 raise BodyError(f"it holds more than {ALERTS_MAX} alerts; send fewer at a time")
             starts.append(following)
             await self._clock.pause()
+        try:
+            if wrong_type is not None:
+                raise wrong_type
+            if invalid_alert is not None:
+                raise invalid_alert
+        finally:
+            wrong_type = invalid_alert = None  # A cycle through the traceback would keep the body in memory.
         return starts
 
     @property

@@ -57,7 +57,7 @@ _REPEATED_NS: Final = 300 * NS
 """A sender repeats an alert within this time, so that one which does not fit is dropped again."""
 _FIRST_FIELDS: Final = 10
 """The report of every version has this many fields."""
-_APPENDED_FIELDS: Final = 10
+_APPENDED_FIELDS: Final = 11
 """These are the fields from the holes on, which older versions do not report."""
 _FILES: Final = {
     "amfast_silences_disk_failing": "silences",
@@ -205,6 +205,7 @@ class Health:
             locked_out=_shortened(self._access.locked_out()),
             token_checksums=_shortened(self._access.token_checksums()),
             flags=(NO_SHARING_FLAG,) if peer is not None and self._sharing is None else (),
+            contents=(self._in_force.config.content_digest, self._in_force.config.extra_content_digest),
         )
 
     def _not_sharing_with(self) -> Iterator[tuple[str, str]]:

@@ -40,7 +40,7 @@ def conclude(name: str, now_ns: int, members: Sequence[MemberHealth]) -> Cluster
             if member.answer == "noAnswer"
         ),
         *_views(name, {member.name for member in members}, reports),
-        *_differing("configuration", {member: f"{report.config_hash}" for member, report in reports.items()}),
+        *_differing_configurations(reports),
         *_differing("version", {member: report.version for member, report in reports.items()}),
         *(finding for member, report in reports.items() for finding in _failures(member, report)),
         *_outages(reports, now_ns),
@@ -130,6 +130,19 @@ def _differing(kind: str, values: Mapping[str, str]) -> Iterator[Finding]:
         yield Finding(kind, tuple(values), f"the {kind}s differ: {listed}")
 
 
+def _have_one_configuration(*reports: Report) -> bool:
+    """Compare by content, or byte for byte if an older member is among them."""
+    by_content = all(report.contents for report in reports)
+    return len({report.contents if by_content else report.config_hash for report in reports}) <= 1
+
+
+def _differing_configurations(reports: Mapping[str, Report]) -> Iterator[Finding]:
+    if not _have_one_configuration(*reports.values()):
+        yield from _differing(
+            "configuration", {member: f"{report.config_hash}" for member, report in reports.items()}
+        )
+
+
 def _differing_tokens(reports: Mapping[str, Report]) -> Iterator[Finding]:
     members_by_user: dict[str, dict[str, list[str]]] = {}
     for member, report in reports.items():
@@ -198,7 +211,7 @@ def _sharing(reports: Mapping[str, Report]) -> Iterator[Finding]:
         (name, peer): reason
         for name, report in settled.items()
         for peer, reason in report.not_sharing_with
-        if peer in settled and settled[peer].config_hash == report.config_hash
+        if peer in settled and _have_one_configuration(settled[peer], report)
     }
     apart = sorted({name for (name, _), reason in reasons.items() if reason == SHARING_IS_OFF})
     unintended = [name for name in apart if NO_SHARING_FLAG not in settled[name].flags]

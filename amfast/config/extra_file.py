@@ -15,7 +15,7 @@ from amfast.config.emit import Printed
 from amfast.config.extra import KNOWN, NOTIFIED, UNKNOWN, Extra, ReceiverExtra
 from amfast.config.globals import inherit_global
 from amfast.config.lines import document, lines_of
-from amfast.config.nodes import Mapping
+from amfast.config.nodes import Mapping, content_digest
 from amfast.config.receivers.email import with_oauth2
 from amfast.config.schema import Block, ConfigWalk, Rows, YamlCursor, read_block, rows_of
 from amfast.config.tree import ReceiverKind, rows
@@ -40,6 +40,7 @@ class ExtraFile:
 
     extra: Extra
     is_empty: bool
+    content_digest: str
     notified: frozenset[str]
     unknown: frozenset[str]
     warnings: tuple[str, ...]
@@ -64,6 +65,7 @@ def read_extra(data: bytes, name: str, walk: ConfigWalk, first: Config | None) -
     return ExtraFile(
         extra,
         is_empty=isinstance(root, Mapping) and not root.entries,
+        content_digest=content_digest(root),
         notified=frozenset(walk.notes.get(NOTIFIED, ())),
         unknown=frozenset(walk.notes.get(UNKNOWN, ())),
         warnings=tuple(lines_of(name, [*walk.warnings, *values_lost_to_comments(data, root)])),
@@ -87,6 +89,7 @@ def joined(first: Config, file: ExtraFile) -> Config:
         extra=file.extra,
         printed_extra=printed_extra,
         has_empty_extra=file.is_empty,
+        extra_content_digest="" if file.is_empty else file.content_digest,
         notified_without_route=file.notified,
         unknown_receivers=file.unknown,
         warnings=first.warnings + file.warnings,

@@ -123,6 +123,8 @@ class Config:
     """What ``amfast.yml`` says."""
     printed_extra: Printed | None = field(default=None, repr=False, compare=False)
     """``amfast.yml`` as it was understood, with masked secrets; None if it sets nothing."""
+    extra_content_digest: str = field(default="", repr=False, compare=False)
+    """The ``content_digest`` of ``amfast.yml``. It is empty if there is no such file, or one without keys."""
     has_empty_extra: bool = field(default=False, repr=False, compare=False)
     """Whether ``amfast.yml`` was given, and has no keys."""
     notified_without_route: frozenset[str] = frozenset()

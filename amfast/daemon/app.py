@@ -152,7 +152,9 @@ class App:
         self._explain_thread = SearchThread(clock)
         self._web = WebAccess(options, clock, environment, self._tasks)
         self._answers = AnsweringParts(self._peer, self._history, self._nflog, self._recording, clock)
-        self._server = self._web.server(self._answer, self._permission_of, rng)
+        self._server = self._web.server(
+            self._answer, self._permission_of, rng, self._store.senders.note_over_limit
+        )
         self._installation = self._build_installation(environment)
         self._missed = MissedNews(self._nflog)
         saved = parts.saved_alerts(

@@ -34,18 +34,29 @@ class WebAccess:
         self._run = environment.run
         self._tasks = tasks
         self._log = parts.logger("api")
-        self._has_rules = asyncio.Event()
+        self._has_rules = False
         """Once a process has rules, it keeps some until it ends."""
         self._extra_path = options.config_extra
         self._file = LinesFile(
-            Path(options.storage_path) / "access", b"rules", environment.disk or MACHINE, self._run, self._log
+            Path(options.storage_path) / "access",
+            b"rules|passwords",
+            environment.disk or MACHINE,
+            self._run,
+            self._log,
         )
         self.origins = AllowedOrigins(options.web_cors_origin)
         self.settings = parts.web_settings(options)
+        self._changed = asyncio.Event()
+        if self.settings is not None:
+            self.settings.on_change = self._changed.set
         self.control = AccessControl(clock, self._log)
 
     def server(
-        self, answer: Handler, permission_of: Callable[[WebRequest], Permission], rng: random.Random
+        self,
+        answer: Handler,
+        permission_of: Callable[[WebRequest], Permission],
+        rng: random.Random,
+        on_lost_alerts: Callable[[str, int], None],
     ) -> Server:
         """Return the web server. ``answer`` gets the requests that are allowed."""
         guard = Guard(
@@ -56,6 +67,7 @@ class WebAccess:
             origins=self.origins,
             clock=self._clock,
             secret=b"" if self.settings is None else rng.randbytes(32),
+            on_lost_alerts=on_lost_alerts,
         )
         return Server(
             guard.handle,
@@ -64,6 +76,7 @@ class WebAccess:
             settings=self.settings,
             still_allows=guard.still_allows,
             screen=guard.screen,
+            on_over_limit=guard.note_over_limit,
         )
 
     def asks_credentials(self) -> bool:
@@ -72,9 +85,16 @@ class WebAccess:
             self.settings is not None and self.settings.asks_credentials
         )
 
+    @property
+    def _has_passwords(self) -> bool:
+        return self.settings is not None and bool(self.settings.config.users)
+
     def check_start(self, config: Config) -> None:
-        """Warn if the rules of the last process are gone. Raises ConfigError if their file has no keys at all."""
-        if not self._file.read() or config.extra.access is not None:
+        """Warn of lost passwords and rules. Raises ConfigError if the file that had the rules has no keys at all."""
+        last_guards = self._file.read()
+        if "passwords" in last_guards and not self._has_passwords:
+            self._log.warning("This node last ran with passwords, and now asks for none")
+        if "rules" not in last_guards or config.extra.access is not None:
             return
         if config.has_empty_extra:
             raise ConfigError(
@@ -84,11 +104,12 @@ class WebAccess:
         self._log.warning("This node last ran with access rules, and now has none")
 
     async def keep_saved(self) -> None:
-        """Note for the next process whether this one has rules."""
-        if not self._has_rules.is_set():
-            await self._file.save([])
-            await self._has_rules.wait()
-        await self._file.save(["rules"])
+        """Note for the next process whether this one has rules and passwords."""
+        while True:
+            self._changed.clear()
+            guards = {"rules": self._has_rules, "passwords": self._has_passwords}
+            await self._file.save([name for name, is_in_force in guards.items() if is_in_force])
+            await self._changed.wait()
 
     def prepare(self, config: Config) -> Callable[[], None]:
         """Read the tokens of a configuration. Returns a function that puts its rules in force. Raises AmfastError."""
@@ -96,8 +117,9 @@ class WebAccess:
 
         def put_in_force() -> None:
             self.control.put_in_force(policy)
-            if policy is not None and not self._has_rules.is_set():
-                self._has_rules.set()
+            if policy is not None and not self._has_rules:
+                self._has_rules = True
+                self._changed.set()
                 self._tasks.every(WATCH_INTERVAL_S, partial(self.control.read_tokens, self._run))
 
         return put_in_force

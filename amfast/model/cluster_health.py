@@ -77,6 +77,8 @@ class Report:
     """For each token its user, a blank, and a checksum that is too short to find the token by."""
     flags: tuple[str, ...] = ()
     """Those of its flags that show a finding to be intended."""
+    contents: tuple[str, ...] = ()
+    """The digests of its two files of configuration, without comments. An older member does not report them."""
 
 
 @dataclass(frozen=True, slots=True)

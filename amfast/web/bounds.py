@@ -22,8 +22,8 @@ UNSCREENED_BYTES_MAX: Final = 4 << 20
 
 That spares the posts of Prometheus a second decision, and a client that is refused keeps its connection.
 """
-UNCHECKED_BODIES_MAX: Final = 128
-"""So many requests with a body may wait for the check of their passwords."""
+UNCHECKED_BYTES_MAX: Final = 32 << 20
+"""When bodies of this size together wait for the check of their passwords, no further one may."""
 HEADER_TIMEOUT_US: Final = 30_000_000
 BODY_TIMEOUT_US: Final = 30_000_000
 BODY_BYTES_PER_S: Final = 16_384

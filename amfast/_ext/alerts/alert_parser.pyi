@@ -63,9 +63,19 @@ class AlertParser:
         Effort is counted in bytes read. Alerts that are posted again take few.
         """
 
-    def check_part(self, body: bytes, start: int, effort: int) -> tuple[int, int]:
+    def check_part(
+        self,
+        body: bytes,
+        start: int,
+        effort: int,
+        alerts_before: int = 0,
+        on_invalid: Callable[[ValueError], None] | None = None,
+    ) -> tuple[int, int]:
         """Check the alerts from ``start`` on, at least one, until the effort is spent. Nothing is stored.
 
         Returns their number and the start of the next part, which is behind a comma, or 0 after the last part. The
         first part starts at 0. Raises as :meth:`post` does, but may name another one of several faults.
+
+        ``on_invalid`` takes the error of a part that was read to its end, which is then not raised. An error
+        numbers the alerts from ``alerts_before`` on.
         """

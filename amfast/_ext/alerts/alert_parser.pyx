@@ -146,19 +146,24 @@ cdef class AlertParser:
             self._read(<const uint8_t*>view.buf, view.len, 0)
             if self.effort_left < 0:
                 return None
-            self._check()
+            self._check(0)
             return self._store(&now, &timeout)
         finally:
             self._close(&view)
 
-    def check_part(self, body, Py_ssize_t start, int64_t effort):
+    def check_part(self, body, Py_ssize_t start, int64_t effort, uint32_t alerts_before=0, on_invalid=None):
         cdef Py_buffer view
         self._open(body, &view, effort)
         try:
             if not 0 <= start <= view.len:
                 raise IndexError("the part is outside of the body")
             start = self._read(<const uint8_t*>view.buf, view.len, start)
-            self._check()
+            try:
+                self._check(alerts_before)
+            except ValueError as error:
+                if on_invalid is None:
+                    raise
+                on_invalid(error)
             return self.alerts_size, start
         finally:
             self._close(&view)
@@ -506,12 +511,13 @@ cdef class AlertParser:
 
     # Checking
 
-    cdef int _check(self) except -1:
+    cdef int _check(self, uint32_t alerts_before) except -1:
         """Raise for the first value of a wrong type, or else for the first alert with an invalid URL or no labels."""
         cdef uint32_t i
         cdef ParsedAlert* alert
         cdef Text valid_url  # the last valid URL; the next one is usually the same
         if self.has_trouble:
+            self.trouble.alert += alerts_before
             raise BodyError(self._trouble_text())
         valid_url.at, valid_url.size = NULL, 0
         for i in range(self.alerts_size):
@@ -524,10 +530,10 @@ cdef class AlertParser:
                 if not is_plain_url(alert.url.at, alert.url.size):
                     url = alert.url.at[: alert.url.size].decode("utf-8")
                     if not self.is_uri(url):
-                        raise BodyInvalid(i, url)
+                        raise BodyInvalid(alerts_before + i, url)
                 valid_url = alert.url
             if not alert.labels.is_there:
-                raise BodyInvalid(i, None)
+                raise BodyInvalid(alerts_before + i, None)
         return 0
 
     # Storing

@@ -52,7 +52,9 @@ class Guard:
         origins: AllowedOrigins,
         clock: Clock,
         secret: bytes,
+        on_lost_alerts: Callable[[str, int], None] = lambda _address, _status: None,
     ) -> None:
+        self._on_lost_alerts = on_lost_alerts
         self._settings = settings
         self._handler = handler
         self._access = access
@@ -60,7 +62,8 @@ class Guard:
         self._origins = origins
         self._clock = clock
         self._passwords = Passwords(secret)
-        self._unchecked_bodies: set[asyncio.Future[bool]] = set()
+        self._unchecked_bytes = 0
+        self._check_of_refused: asyncio.Future[bool] | None = None
         self._bucket = TokenBucket(RateLimit() if settings is None else settings.config.rate_limit, clock)
 
     def handle(self, request: WebRequest) -> Response | Awaitable[Response]:
@@ -77,7 +80,7 @@ class Guard:
             return self._check(request, claim)
         return self._admit(request, claim.user if is_right else None)
 
-    def screen(self, request: WebRequest) -> Response | Awaitable[object] | None:
+    def screen(self, request: WebRequest, held_bytes: int) -> Response | Awaitable[object] | None:
         """Refuse a request before its body is read. One that passes still goes through :meth:`handle`."""
         bucket = self._present_bucket()
         if not bucket.has_token():
@@ -86,7 +89,9 @@ class Guard:
         if (claim := self._claim_of(request)) is not None:
             is_right = self._passwords.remembered(claim.password, claim.hashed)
             if is_right is None:
-                return text_error(503, _CROWDED) if self._is_crowded else self._check_with_body(claim)
+                if self._is_crowded:
+                    return text_error(503, _CROWDED)
+                return self._check_with_body(claim, held_bytes)
             password_user = claim.user if is_right else None
         if not self._decide(request, password_user):
             bucket.take()
@@ -95,6 +100,25 @@ class Guard:
             return text_error(413, "This request takes no body")
         return None
 
+    def note_over_limit(self, request: WebRequest, status: int) -> None:
+        """Report alerts that were refused at a limit, if their sender would have been let in."""
+        if request.method != "POST" or self._permission_of(request) is not Permission.SEND:
+            return
+        claim = self._claim_of(request)
+
+        def report(_checked: object = None) -> None:
+            user = claim.user if claim and self._passwords.remembered(claim.password, claim.hashed) else None
+            if self._decide(request, user):
+                self._on_lost_alerts(request.client.address, status)
+
+        if claim is None or self._passwords.remembered(claim.password, claim.hashed) is not None:
+            report()
+        elif self._check_of_refused is None or self._check_of_refused.done():
+            # Only one such check waits at a time, so that refused requests cannot pile up work.
+            checking = self._passwords.check(claim.password, claim.hashed)
+            self._check_of_refused = asyncio.ensure_future(checking)
+            self._check_of_refused.add_done_callback(report)
+
     def _present_bucket(self) -> TokenBucket:
         if self._settings is not None and self._bucket.limit != self._settings.config.rate_limit:
             self._bucket = TokenBucket(self._settings.config.rate_limit, self._clock)
@@ -102,13 +126,17 @@ class Guard:
 
     @property
     def _is_crowded(self) -> bool:
-        return len(self._unchecked_bodies) >= bounds.UNCHECKED_BODIES_MAX
+        return self._unchecked_bytes >= bounds.UNCHECKED_BYTES_MAX
 
-    def _check_with_body(self, claim: _PasswordClaim) -> Awaitable[bool]:
+    def _check_with_body(self, claim: _PasswordClaim, held_bytes: int) -> Awaitable[bool]:
         """Check a password, and count the body that is held meanwhile."""
+
+        def release(_checked: object) -> None:
+            self._unchecked_bytes -= held_bytes
+
         checking = asyncio.ensure_future(self._passwords.check(claim.password, claim.hashed))
-        self._unchecked_bodies.add(checking)
-        checking.add_done_callback(self._unchecked_bodies.discard)
+        self._unchecked_bytes += held_bytes
+        checking.add_done_callback(release)
         return checking
 
     def still_allows(self, request: WebRequest) -> bool:
@@ -140,9 +168,10 @@ class Guard:
         if not request.body:
             is_right = await self._passwords.check(claim.password, claim.hashed)
         elif self._is_crowded:
+            self.note_over_limit(request, 503)
             return text_error(503, _CROWDED)
         else:
-            is_right = await self._check_with_body(claim)
+            is_right = await self._check_with_body(claim, len(request.body))
         # The settings may have changed during the check.
         is_signed_in = is_right and self._claim_of(request) == claim
         response = self._admit(request, claim.user if is_signed_in else None)

@@ -53,10 +53,16 @@ def _number(text: str) -> float:  # noqa: ARG001
 
 
 def _whole_text(text: str) -> str:
-    return _LONE_SURROGATE.sub(_REPLACEMENT, text)
+    return text if text.isascii() else _LONE_SURROGATE.sub(_REPLACEMENT, text)
 
 
-def _whole_pairs(pairs: list[tuple[str, Any]]) -> Pairs:
+class _EscapedPairs(tuple[tuple[str, Any], ...]):
+    """An object that may have lone surrogates. Replacing them is slow, so that waits until :func:`pairs` reads it."""
+
+    __slots__ = ()
+
+
+def _whole_pairs(pairs: Pairs) -> Pairs:
     return tuple(
         (_whole_text(name), _whole_text(value) if isinstance(value, str) else value) for name, value in pairs
     )
@@ -66,7 +72,7 @@ _PLAIN = json.JSONDecoder(
     object_pairs_hook=tuple, parse_int=_number, parse_float=_number, parse_constant=_refuse_constant
 )
 _ESCAPED = json.JSONDecoder(
-    object_pairs_hook=_whole_pairs, parse_int=_number, parse_float=_number, parse_constant=_refuse_constant
+    object_pairs_hook=_EscapedPairs, parse_int=_number, parse_float=_number, parse_constant=_refuse_constant
 )
 
 
@@ -90,7 +96,7 @@ def first_value(body: bytes) -> Any:  # noqa: ANN401 - any JSON value
 def pairs(value: Any, where: str) -> Pairs:  # noqa: ANN401 - any JSON value
     if not isinstance(value, tuple):
         raise JsonBodyError(f"{where} must be an object, not {_kind(value)}")
-    return value
+    return _whole_pairs(value) if isinstance(value, _EscapedPairs) else value
 
 
 def array(value: Any, where: str) -> list[Any]:  # noqa: ANN401 - any JSON value

@@ -175,9 +175,10 @@ class ServerConnection(RequestReader):
         is_in_body = self._io.in_message and self._headers_done and not self._io.ignores_input
         if self._is_screened or self._screening is not None or not is_in_body:
             return
-        request = WebRequest(self._method, self._target, self._headers, _UNREAD_BODY)
-        request.client = cast("WebClient", self._io.client)
-        verdict = self._context.screen(request)
+        request = self._unread_request()
+        # The rest of the present read is taken in before reading pauses.
+        held_bytes = min(self._body_bytes + bounds.PAD_BYTES, self._announced_bytes or bounds.BODY_BYTES_MAX)
+        verdict = self._context.screen(request, held_bytes)
         if verdict is None:
             self._is_screened = True
         elif isinstance(verdict, Response):
@@ -186,6 +187,11 @@ class ServerConnection(RequestReader):
             self._screening = asyncio.ensure_future(verdict)
             self._screening.add_done_callback(lambda done: self._screen_again(request, done))
             self.tune_reading()
+
+    def _unread_request(self) -> WebRequest:
+        request = WebRequest(self._method, self._target, self._headers, _UNREAD_BODY)
+        request.client = cast("WebClient", self._io.client)
+        return request
 
     def _screen_again(self, request: WebRequest, screening: asyncio.Future[object]) -> None:
         self._screening = None
@@ -208,6 +214,8 @@ class ServerConnection(RequestReader):
             self._drop_body_buffer()
             self._release(self._body_bytes)
             self._body_bytes = 0
+            if response.status in (413, 503):
+                self._context.on_over_limit(self._unread_request(), response.status)
             self._take(response)
 
     @property

@@ -17,8 +17,11 @@ from amfast.web.server.answer_heads import AnswerHeads
 from amfast.web.server.settings import WebSettings
 from amfast.web.server.sockets import format_address
 
-Screen: TypeAlias = Callable[[WebRequest], Response | Awaitable[object] | None]
-"""Judges a request by its head. It returns a refusal, what to await before it is asked again, or None to read on."""
+Screen: TypeAlias = Callable[[WebRequest, int], Response | Awaitable[object] | None]
+"""Judges a request by its head, and by the bytes of its body that are held at most if it has to wait.
+
+It returns a refusal, what to await before it is asked again, or None to read on.
+"""
 
 
 class Open(Protocol):
@@ -46,6 +49,7 @@ class ServerContext(ServerShared):
         "connections",
         "handler",
         "log",
+        "on_over_limit",
         "screen",
         "settings",
         "still_allows",
@@ -55,7 +59,8 @@ class ServerContext(ServerShared):
         self, handler: Handler, clock: Clock, log: logging.Logger, settings: WebSettings | None = None
     ) -> None:
         self.settings = settings
-        self.screen: Screen = lambda _request: None
+        self.screen: Screen = lambda _request, _held_bytes: None
+        self.on_over_limit: Callable[[WebRequest, int], None] = lambda _request, _status: None
         self.still_allows: Callable[[WebRequest], bool] = lambda _request: True
         self.answer_heads = AnswerHeads(
             clock, tuple if settings is None else lambda: settings.config.http.headers

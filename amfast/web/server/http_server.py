@@ -33,15 +33,18 @@ class Server:
         log: logging.Logger,
         settings: WebSettings | None = None,
         still_allows: Callable[[WebRequest], bool] = lambda _request: True,
-        screen: Screen = lambda _request: None,
+        screen: Screen = lambda _request, _held_bytes: None,
+        on_over_limit: Callable[[WebRequest, int], None] = lambda _request, _status: None,
     ) -> None:
         """``settings`` are those of ``--web.config.file``, if any. Passwords are checked by the handler.
 
-        A long response is cut when ``still_allows`` no longer holds for its request.
+        A long response is cut when ``still_allows`` no longer holds for its request. ``on_over_limit`` gets each
+        request whose body is too large or finds no room, and the status of its refusal.
         """
         self._context = ServerContext(handler, clock, log, settings)
         self._context.still_allows = still_allows
         self._context.screen = screen
+        self._context.on_over_limit = on_over_limit
         self._clock = clock
         self._log = log
         self.has_tls = settings is not None and settings.has_tls

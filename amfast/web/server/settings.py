@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import logging
 import ssl
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from amfast.config.contexts import RenewedContext, server_source
 from amfast.config.files import read_bytes
 from amfast.config.lines import document
-from amfast.config.nodes import Mapping, Scalar
+from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.schema import is_null
 from amfast.config.server_tls import IF_GIVEN, REQUIRED
 from amfast.config.web_config import WebConfig, parse_web_config
@@ -50,6 +51,7 @@ class WebSettings:
         self._log = log
         self._complaint = ""
         self._certificates: RenewedContext | None = None
+        self.on_change: Callable[[], None] = lambda: None
         self.version = 0
         """This number changes whenever other settings come into force."""
         self._data = read_bytes(path, _FILE_DESCRIPTION)
@@ -138,6 +140,7 @@ class WebSettings:
         self._data = data
         self.config = config
         self.version += 1
+        self.on_change()
         self._log.info("Took the changed configuration of the web server", extra=_attrs(file=str(self._path)))
 
     def _check_whole(self, data: bytes, config: WebConfig) -> None:
@@ -151,7 +154,7 @@ class WebSettings:
         users = [
             value for key, value in entries if isinstance(key, Scalar) and key.text == "basic_auth_users"
         ]
-        if is_null(users[0] if users else entries[-1][1]):
+        if is_null(users[0] if users else _last_value(root)):
             raise ConfigError(
                 f"{self._path}: seems to be cut off; to be without passwords, write basic_auth_users: {{}}"
             )
@@ -168,6 +171,15 @@ class WebSettings:
                 "The configuration of the web server is not in force",
                 extra=_attrs(file=str(self._path), err=line),
             )
+
+
+def _last_value(node: Node) -> Node:
+    """Return the value with which the text of a node ends, however deeply it is nested."""
+    if isinstance(node, Mapping) and node.entries:
+        return _last_value(node.entries[-1][1])
+    if isinstance(node, Sequence) and node.items:
+        return _last_value(node.items[-1])
+    return node
 
 
 def _attrs(**attrs: str) -> dict[str, dict[str, str]]:

@@ -32,7 +32,13 @@ def report(nodes, starts_s, ends_s, url="http://me:secret@prom-1:9090/graph"):
 
 @pytest.mark.parametrize(
     ("wrong_s", "effect"),
-    [(-600, "arrive as ended"), (-200, "run out between"), (600, "start in the future")],
+    [
+        (-600, "arrive as ended"),
+        (-245, "arrive as ended"),
+        (-240, "arrive as ended"),
+        (-200, "or its endsAt is too near: its firing alerts run out between"),
+        (600, "start in the future"),
+    ],
 )
 def test_a_sender_with_a_wrong_clock_is_named_until_that_is_over(caplog, wrong_s, effect):
     with Nodes(CONFIG) as nodes:
@@ -44,7 +50,21 @@ def test_a_sender_with_a_wrong_clock_is_named_until_that_is_over(caplog, wrong_s
             assert effect in text
             assert "Resolved by its sender" not in text
         assert "The clock of a sender" in caplog.text
-        nodes.pass_s(300)
+        nodes.pass_s(300 + max(wrong_s, 0))
+        assert warnings(nodes) == ""
+
+
+@pytest.mark.parametrize("lifetime_s", [240, 1200])
+def test_a_sender_that_is_ahead_is_named_after_the_start_of_its_alert_until_its_clock_is_set(lifetime_s):
+    with Nodes(CONFIG) as nodes:
+        starts_s = nodes.now_s + 600
+        for _ in range(20):
+            report(nodes, starts_s, nodes.now_s + 600 + lifetime_s)
+            nodes.pass_s(60)
+        assert "seems to be ahead" in warnings(nodes)
+        for _ in range(11):
+            report(nodes, starts_s, nodes.now_s + lifetime_s)
+            nodes.pass_s(60)
         assert warnings(nodes) == ""
 
 
@@ -59,7 +79,7 @@ def test_of_two_replicas_only_the_one_that_is_behind_is_named():
 
 SOUND = {
     "repeated resolutions of replicas": lambda _: [(-900, -300), (-890, -280), (-880, -260), (-100, -50)],
-    "a script that resolves at each run": lambda now_s: [(0, now_s - 1)],
+    "a script that resolves at each run": lambda now_s: [(0, now_s - 1, "")],
     "past events": lambda now_s: [(now_s - 90, now_s - 60)],
     "a clock a little behind": lambda now_s: [(-100, now_s + 140)],
     "a clock a little ahead": lambda now_s: [(130, now_s + 340)],
@@ -70,8 +90,8 @@ SOUND = {
 def test_a_sound_sender_is_not_named(caplog, sender):
     with Nodes(CONFIG) as nodes:
         for _ in range(6):
-            for starts_s, ends_s in SOUND[sender](nodes.now_s):
-                report(nodes, starts_s, ends_s)
+            for fields in SOUND[sender](nodes.now_s):
+                report(nodes, *fields)
             nodes.pass_s(60)
         assert warnings(nodes) == ""
     assert "clock of" not in caplog.text

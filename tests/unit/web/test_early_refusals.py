@@ -8,6 +8,7 @@ import pytest
 from amfast.alerts import store
 from amfast.matching import regex
 from amfast.model.silence import SilenceRefused
+from amfast.web.api import json_in
 from amfast.web.api.parse_silence import parse_silence
 from tests.support.running_node import RunningNode
 
@@ -35,16 +36,33 @@ def test_escapes_do_not_make_a_silence_too_large():
     assert parsed(matchers=[UNCOMPILABLE | {"isRegex": False}], comment=comment).comment == comment
 
 
-def test_a_body_with_too_many_alerts_is_never_read_whole(tmp_path, monkeypatch, caplog):
+def test_the_texts_of_too_many_matchers_are_not_looked_at(monkeypatch):
+    monkeypatch.setattr(json_in, "_whole_text", looked_at := Mock(side_effect=str))
+    with pytest.raises(SilenceRefused, match="can have at most"):
+        parsed(matchers=[UNCOMPILABLE] * 1001, comment="😀")
+    assert looked_at.call_count < 20
+
+
+@pytest.mark.parametrize(
+    ("count", "last", "status", "reason"),
+    [
+        (30_000, {}, 400, "more than 10000 alerts"),
+        (9000, {"labels": {"a": 1}}, 400, "cannot unmarshal number"),
+        (9000, {}, 422, "9000.labels"),
+    ],
+)
+def test_a_large_body_that_is_refused_is_never_read_whole(
+    tmp_path, monkeypatch, caplog, count, last, status, reason
+):
     node = RunningNode(tmp_path, monkeypatch, caplog)
     monkeypatch.setattr(store, "ALERTS_MAX", 10_000)
 
     async def work():
         await node.start()
         monkeypatch.setattr(store.AlertStore, "post", Mock(side_effect=AssertionError))
-        answer = await node.ask("POST", "/api/v2/alerts", [{"labels": {"a": "b"}}] * 30_000)
-        assert answer.status == 400
-        assert "more than 10000 alerts" in answer.text
+        answer = await node.ask("POST", "/api/v2/alerts", [{"labels": {"a": "b"}}] * count + [last])
+        assert answer.status == status
+        assert reason in answer.text
 
     node.run(work)
 

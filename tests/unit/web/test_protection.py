@@ -206,6 +206,7 @@ def test_a_changed_file_is_in_force_for_the_next_connection_and_soon_for_those_t
         "{}",
         "basic_auth_users:\n",
         "http_server_config:\n",
+        "http_server_config:\n  headers:\n",
         "basic_auth_users: {ops: x}",
         "nonsense",
         None,

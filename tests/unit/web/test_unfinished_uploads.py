@@ -94,7 +94,7 @@ def test_a_large_body_waits_for_the_check_of_its_password(node):
 
 
 def test_few_bodies_wait_for_their_passwords_and_a_known_password_passes_them(node):
-    node.patch.setattr(bounds, "UNCHECKED_BODIES_MAX", 1)
+    node.patch.setattr(bounds, "UNCHECKED_BYTES_MAX", 1)
 
     def post(password):
         return head("Content-Length: 2", basic("ops", password)) + b"[]"
@@ -110,5 +110,44 @@ def test_few_bodies_wait_for_their_passwords_and_a_known_password_passes_them(no
         assert [await status(node, post(password)) for password in ("other", "secret")] == [503, 200]
         verdict.set_result(False)
         assert (await first.answer()).status == 401
+
+    node.run(work)
+
+
+def test_many_small_posts_wait_for_the_first_check_of_their_password(node):
+    async def work():
+        await start_with_password(node)
+        verdict = asyncio.Future()
+        node.patch.setattr(passwords, "_in_thread", lambda *_: verdict)
+        post = head("Content-Length: 2", basic("ops", "secret")) + b"[]"
+        wires = [await node.connect(post) for _ in range(200)]
+        verdict.set_result(True)
+        assert {(await wire.answer()).status for wire in wires} == {200}
+
+    node.run(work)
+
+
+@pytest.mark.parametrize(
+    ("start", "signed", "limit", "expected"),
+    [
+        (start_with_rules, SIGNED, "BODY_BYTES_MAX", 413),
+        (start_with_rules, SIGNED, "BODIES_BYTES_MAX", 503),
+        (start_with_password, basic("ops", "secret"), "BODY_BYTES_MAX", 413),
+        (start_with_password, basic("ops", "secret"), "UNCHECKED_BYTES_MAX", 503),
+    ],
+    ids=["too large", "no room", "too large with a new password", "no room to wait"],
+)
+def test_alerts_beyond_a_limit_are_a_warning_if_their_sender_has_access(node, start, signed, limit, expected):
+    async def work():
+        await start(node)
+        node.patch.setattr(bounds, limit, 0)
+        warnings = node._app.store.senders.warnings
+        await status(node, head("Content-Length: 2") + b"[]")
+        await status(node, head("Content-Length: 2", signed, line="POST /api/v2/silences") + b"[]")
+        assert not warnings()
+        assert await status(node, head("Content-Length: 2", signed) + b"[]") == expected
+        await until(warnings)
+        assert f"refused with status {expected}" in warnings()[0]
+        assert "Refused alerts at a limit" in node.warnings()
 
     node.run(work)
