@@ -171,7 +171,7 @@ class Heartbeats:
         now_us = self._clock.monotonic_us()
         sightings = {}
         for name, watch in self._watches.items():
-            watch.report.read_log(has_stranger=self.has_stranger())
+            self._read_log(watch)
             # The one who asks adds ``within`` to this time, and so waits for a repeat as long as this node does.
             seen_us = max(watch.report.witnessed_us, watch.repeat_due_us - watch.within_us)
             sightings[name] = HeartbeatSighting(
@@ -188,7 +188,7 @@ class Heartbeats:
         watches = self._watches
         asked_us = self._clock.monotonic_us()
         for watch in watches.values():
-            watch.report.read_log(has_stranger=self.has_stranger())
+            self._read_log(watch)
         is_all_well = all(watch.has_asked and watch.is_alive(asked_us) for watch in watches.values())
         must_ask = not is_all_well or self.alerts.firing
         answers = await self._ask() if must_ask else HeartbeatAnswers()
@@ -212,6 +212,11 @@ class Heartbeats:
             if name not in self.alerts.firing and not self.are_assumed_alive:
                 due_us.append(min(watch.due_us, now_us + _LOG_RENEWED_US))
         return (min(due_us) - now_us) / 1e6 if due_us else UNTIL_WOKEN
+
+    def _read_log(self, watch: _HeartbeatWatch) -> None:
+        """Another installation writes the same entry. Beside one, the log counts only at a start, and ends no alarm."""
+        is_starting_well = not watch.has_asked and watch.expectation.name not in self.alerts.firing
+        watch.report.read_log(is_trusted=is_starting_well or not self.has_stranger())
 
     def _watch_of(self, expectation: Expectation) -> _HeartbeatWatch:
         watch = self._watches.get(expectation.name)

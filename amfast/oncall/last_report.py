@@ -66,16 +66,13 @@ class LastReport:
         """Take a report that a member has named."""
         self.known_us = max(self.known_us, at_us)
 
-    def read_log(self, *, has_stranger: bool = False) -> None:
-        """Take the report that the log has. One from the future counts from when it is first read.
-
-        A member of another installation writes to the same entry. Beside one, the log counts only at the start.
-        """
+    def read_log(self, *, is_trusted: bool = True) -> None:
+        """Take the report that the log has. One from the future counts from when it is first read."""
         logged_ns = self._reported.read_ns()
         if logged_ns is None or logged_ns == self._read_ns:
             return
         self._read_ns = logged_ns
-        if has_stranger and not self._is_starting:
+        if not is_trusted:
             return
         logged_us = self._monotonic_us(logged_ns)
         now_us = self._clock.monotonic_us()

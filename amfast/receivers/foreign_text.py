@@ -81,6 +81,5 @@ def defuse_additions(data: Data, defuse: Defuse) -> None:
 def _defuse_values(defuse: Defuse, *mappings: KeyValues) -> None:
     """An author such as ``@ann`` stays, because a template may address the reminder by it."""
     for values in mappings:
-        values.update(
-            {name: defuse(text) for name, text in values.items() if not _ONE_PERSON.fullmatch(text)}
-        )
+        kept = "created_by" if _ONE_PERSON.fullmatch(values.get("created_by", "")) else None
+        values.update({name: defuse(text) for name, text in values.items() if name != kept})

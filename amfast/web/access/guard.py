@@ -89,7 +89,8 @@ class Guard:
         if (claim := self._claim_of(request)) is not None:
             is_right = self._passwords.remembered(claim.password, claim.hashed)
             if is_right is None:
-                if self._is_crowded:
+                # Unfinished bodies leave a quarter of the room to whole ones, such as those of Prometheus.
+                if self._unchecked_bytes >= 0.75 * bounds.UNCHECKED_BYTES_MAX:
                     return text_error(503, _CROWDED)
                 return self._check_with_body(claim, held_bytes)
             password_user = claim.user if is_right else None
@@ -123,10 +124,6 @@ class Guard:
         if self._settings is not None and self._bucket.limit != self._settings.config.rate_limit:
             self._bucket = TokenBucket(self._settings.config.rate_limit, self._clock)
         return self._bucket
-
-    @property
-    def _is_crowded(self) -> bool:
-        return self._unchecked_bytes >= bounds.UNCHECKED_BYTES_MAX
 
     def _check_with_body(self, claim: _PasswordClaim, held_bytes: int) -> Awaitable[bool]:
         """Check a password, and count the body that is held meanwhile."""
@@ -167,7 +164,7 @@ class Guard:
     async def _check(self, request: WebRequest, claim: _PasswordClaim) -> Response:
         if not request.body:
             is_right = await self._passwords.check(claim.password, claim.hashed)
-        elif self._is_crowded:
+        elif self._unchecked_bytes >= bounds.UNCHECKED_BYTES_MAX:
             self.note_over_limit(request, 503)
             return text_error(503, _CROWDED)
         else:

@@ -241,7 +241,9 @@ def test_a_resolution_that_a_node_has_sent_while_it_was_cut_off_is_named(
         assert false_resolution in text(nodes)
 
 
-def test_a_replaced_node_names_the_earlier_escalation_of_its_peer(tmp_path: Path) -> None:
+def test_a_replaced_node_agrees_on_an_escalation_and_its_peer_names_its_earlier_repeat(
+    tmp_path: Path,
+) -> None:
     routes = "receiver: pager, continue: true}\n  - {matchers: [severity=page], receiver: lead}"
     config, extra = CONFIG.replace("receiver: pager}", routes), "receivers: {lead: {min_age: 10m}}"
     with Nodes(config, 2, "chat pager lead", extra).with_histories(tmp_path) as nodes:
@@ -253,13 +255,12 @@ def test_a_replaced_node_names_the_earlier_escalation_of_its_peer(tmp_path: Path
         nodes.pass_s(12)
         nodes.post(PAGE, began_s=60)
         nodes.pass_s(20)
-        # The stop takes a random part of a second.
-        assert re.search("lead is notified at 08:11:3[78]Z unless", text(nodes))
-        assert "node1 expects to notify lead earlier, at 08:11:00Z." in text(nodes)
+        assert "lead is notified at 08:15:30Z unless" in text(nodes)
         of_peer = str(nodes.get("explain?filter=instance=a", 1)["alerts"][0]["sentences"])
         assert "lead earlier" not in of_peer
+        # The stop takes a random part of a second.
         assert re.search("node0 expects to notify pager earlier, at 2027-01-15T12:01:3[78]Z", of_peer)
-        nodes.until(11 * 60 + 20)
+        nodes.until(15 * 60 + 50)
         assert [len(one.firing) for one in nodes.notified if one.receiver == "lead"] == [1, 2]
 
 

@@ -114,6 +114,23 @@ def test_few_bodies_wait_for_their_passwords_and_a_known_password_passes_them(no
     node.run(work)
 
 
+def test_unfinished_uploads_with_wrong_passwords_leave_room_for_a_whole_post(node):
+    node.patch.setattr(bounds, "UNCHECKED_BYTES_MAX", 2 << 20)
+
+    async def work():
+        await start_with_password(node)
+        verdict = asyncio.Future()
+        node.patch.setattr(passwords, "_in_thread", lambda *_: verdict)
+        uploads = [await node.connect(head(ANNOUNCED, basic("ops", "wrong"))) for _ in range(20)]
+        assert (await uploads[-1].answer()).status == 503
+        post = await node.connect(head("Content-Length: 2", basic("ops", "secret")) + b"[]")
+        assert await status(node, head(ANNOUNCED, basic("ops", "wrong"))) == 503
+        verdict.set_result(True)
+        assert (await post.answer()).status == 200
+
+    node.run(work)
+
+
 def test_many_small_posts_wait_for_the_first_check_of_their_password(node):
     async def work():
         await start_with_password(node)
