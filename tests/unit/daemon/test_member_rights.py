@@ -150,7 +150,7 @@ def test_the_very_same_heartbeat_of_another_installation_does_not_stand_in_for_o
         heartbeats.beat(nodes, 500, only=0)
         assert heartbeats.states(nodes) == ["firing"]
         nodes.restart(1)
-        heartbeats.beat(nodes, 120, only=0)
+        heartbeats.beat(nodes, nodes.now_s + 120, only=0)
         assert heartbeats.states(nodes) == ["firing"]
         assert heartbeats.missing(nodes, 0) == []
         description = heartbeats.missing(nodes, 1)[0]["annotations"]["description"]
