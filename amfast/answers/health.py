@@ -31,12 +31,12 @@ from amfast.model.cluster_health import (
 from amfast.model.labels import format_labels
 from amfast.model.metric import Measured
 from amfast.model.timestamp import NS
-from amfast.notify.delivery import Delivery
-from amfast.notify.failing import named_integrations, untried_outage
-from amfast.notify.failure_log import SetAside
-from amfast.notify.log_keys import IntegrationName
+from amfast.notify.health.failing import named_integrations, untried_outage
+from amfast.notify.health.failure_log import SetAside
+from amfast.notify.log.log_keys import IntegrationName
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.missed import recent_loss
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.sending.delivery import Delivery
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import RunInThread

@@ -7,11 +7,11 @@ from typing import Protocol
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
-from amfast.notify.attempts import TrackedIntegration
-from amfast.notify.delivery import Delivery
-from amfast.notify.failing import Failing
-from amfast.notify.log_keys import IntegrationName
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.health.attempts import TrackedIntegration
+from amfast.notify.health.failing import Failing
+from amfast.notify.log.log_keys import IntegrationName
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.sending.delivery import Delivery
 
 
 class InForce(Protocol):

@@ -20,7 +20,7 @@ from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.model.metric import Family, single
-from amfast.notify.failing import named_integrations
+from amfast.notify.health.failing import named_integrations
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds, Signal
 from amfast.runtime.slices import RunInThread

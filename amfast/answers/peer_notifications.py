@@ -13,10 +13,9 @@ from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.events import ONLY_CHANGES_DETAILS, Delivered, GroupInfo, Recording, warning_details
 from amfast.matching.matcher import MatcherError, MatcherMode, parse_matcher
-from amfast.notify.fallback import notified_and_owner
-from amfast.notify.log_keys import IntegrationName
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import (
+from amfast.notify.log.log_keys import IntegrationName
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import (
     ALL_LISTED_AT,
     LEFT_OUT,
     NO_RESOLUTIONS,
@@ -24,7 +23,8 @@ from amfast.notify.receiver_data import (
     WARNING_CHARS_MAX,
     listed_in,
 )
-from amfast.notify.writer import Writer, writer_of
+from amfast.notify.log.writer import Writer, writer_of
+from amfast.notify.sending.fallback import notified_and_owner
 from amfast.runtime.slices import batches
 
 EARLY_MAX: Final = 20_000

@@ -15,9 +15,9 @@ from amfast.dispatch.route import Route
 from amfast.matching.budget import Budget
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
-from amfast.notify.attempts import Attempt, Attempts
-from amfast.notify.failing import failing, named_integrations
-from amfast.notify.log_keys import IntegrationName
+from amfast.notify.health.attempts import Attempt, Attempts
+from amfast.notify.health.failing import failing, named_integrations
+from amfast.notify.log.log_keys import IntegrationName
 from amfast.runtime.clock import Clock
 from amfast.sharing.sharing import Sharing
 from amfast.web.ports import ClusterStatus, IntegrationStatus, RouteStatus

@@ -16,7 +16,7 @@ from amfast.configtest.verdict import SentNotification
 from amfast.model.duration import format_duration
 from amfast.model.pace import UNPACED, Destination, DestinationOf, Pace, Rate
 from amfast.model.timestamp import NS
-from amfast.notify.rate_window import RESERVED_PART
+from amfast.notify.queue.rate_window import RESERVED_PART
 from amfast.receivers.destinations import destination_of
 from amfast.template.rendering import Renderer
 

@@ -17,8 +17,8 @@ from amfast.history.asking import KIND, ClusterHistory
 from amfast.history.history import History
 from amfast.history.query import NoHistory
 from amfast.matching.search_thread import SearchThread
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.writer import Writer, writer_of
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.writer import Writer, writer_of
 from amfast.runtime.clock import Clock
 from amfast.web.ports import Explain, StatusReader
 

@@ -67,14 +67,14 @@ from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
-from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.hand_over import hand_over
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.restored_alerts import MissedNews
-from amfast.notify.stages import Muters, Stage, build_stages
-from amfast.notify.unconfirmed import RunOut
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.view.cold_start import REPEATED_S, ColdStart
+from amfast.notify.view.restored_alerts import MissedNews
+from amfast.notify.view.stages import Muters, Stage, build_stages
+from amfast.notify.view.unconfirmed import RunOut
 from amfast.oncall import rules
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes

@@ -36,20 +36,20 @@ from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
-from amfast.notify.attempts import TrackedIntegration, carried_over, note_changes
-from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.failed_addresses import FailedAddresses
-from amfast.notify.failing import Failing, failing, named_integrations
-from amfast.notify.failure_log import renew_outage
-from amfast.notify.fallback import FallbackSettings
-from amfast.notify.log_keys import IntegrationName, key_of_integration
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.outage_changes import excuse_unreached, follow_configuration, follow_moves
-from amfast.notify.outgoing import Outgoing
+from amfast.notify.health.attempts import TrackedIntegration, carried_over, note_changes
+from amfast.notify.health.failed_addresses import FailedAddresses
+from amfast.notify.health.failing import Failing, failing, named_integrations
+from amfast.notify.health.failure_log import renew_outage
+from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
+from amfast.notify.log.log_keys import IntegrationName, key_of_integration
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.stages import Stage
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.fallback import FallbackSettings
+from amfast.notify.sending.outgoing import Outgoing
 from amfast.notify.traced import TracedPipeline
+from amfast.notify.view.stages import Stage
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.backlogs import backlogs
 from amfast.receivers.destinations import address_of, destination_of
@@ -227,7 +227,7 @@ class Coordinator:
         )
 
     async def follow_moves(self, since_ns: int) -> None:
-        """See :func:`amfast.notify.outage_changes.follow_moves`."""
+        """See :func:`amfast.notify.health.outage_changes.follow_moves`."""
         used = {
             receiver.name: self.integrations(receiver.name)
             for receiver in self.config.receivers
@@ -236,7 +236,7 @@ class Coordinator:
         await in_steps(follow_moves(self.nflog, used, since_ns), self._parts.clock.pause)
 
     def excuse_unreached(self, since_ns: int) -> None:
-        """See :func:`amfast.notify.outage_changes.excuse_unreached`."""
+        """See :func:`amfast.notify.health.outage_changes.excuse_unreached`."""
         for receiver in self.config.receivers:
             excuse_unreached(self.nflog, receiver.name, self.integrations(receiver.name), since_ns)
 

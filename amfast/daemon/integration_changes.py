@@ -15,8 +15,8 @@ from amfast.config.types import IntegrationConfig
 from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.environment import Environment
 from amfast.daemon.parts import logger
-from amfast.notify.attempts import Attempts
-from amfast.notify.failing import named_integrations
+from amfast.notify.health.attempts import Attempts
+from amfast.notify.health.failing import named_integrations
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.storage.disk import MACHINE
@@ -31,7 +31,7 @@ _QUESTION: Final = Question("integrations", TIMEOUT_S, BYTES, BYTES, Topic.HEALT
 
 
 class IntegrationChanges:
-    """Keeps :attr:`amfast.notify.attempts.Attempts.changed_ns` of all integrations in a file."""
+    """Keeps :attr:`amfast.notify.health.attempts.Attempts.changed_ns` of all integrations in a file."""
 
     def __init__(
         self,

@@ -15,8 +15,8 @@ from amfast.daemon.coordinator import Coordinator
 from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.own_alerts import SILENCE_ENDS_SOON
-from amfast.notify.cold_start import REPEATED_S
-from amfast.notify.heartbeat_log import HeartbeatEntry
+from amfast.notify.log.heartbeat_log import HeartbeatEntry
+from amfast.notify.view.cold_start import REPEATED_S
 from amfast.oncall.heartbeats import HeartbeatAnswers, Heartbeats, HeartbeatSighting
 from amfast.oncall.own_alerts import OwnAlert
 from amfast.oncall.reminders import Reminders

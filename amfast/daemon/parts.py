@@ -36,8 +36,8 @@ from amfast.matching.matcher import MatcherMode
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.mute.silences import SilenceLimits, Silences
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.restored_alerts import MissedNews
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.view.restored_alerts import MissedNews
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
 from amfast.runtime.clock import Clock

@@ -15,13 +15,13 @@ from amfast.events import Delivered, GroupInfo, Recording, warning_details
 from amfast.model.entry_kinds import TEST_REASON
 from amfast.model.labels import Labels, format_labels, make_labels
 from amfast.model.notification import Notification, NotifyError
-from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import FIRST
-from amfast.notify.delivery import Delivery
-from amfast.notify.failed_addresses import FailedAddress
-from amfast.notify.failing import failing, has_one_address, note_overdue, untried_outage
-from amfast.notify.failure_log import LoggedOutage, end_outage, logged_outage
-from amfast.notify.log_keys import IntegrationName, key_of_integration
+from amfast.notify.health.attempts import Attempt
+from amfast.notify.health.failed_addresses import FailedAddress
+from amfast.notify.health.failing import failing, has_one_address, note_overdue, untried_outage
+from amfast.notify.health.failure_log import LoggedOutage, end_outage, logged_outage
+from amfast.notify.log.log_keys import IntegrationName, key_of_integration
+from amfast.notify.sending.delivery import Delivery
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import in_steps
 from amfast.template.data import data_in_steps

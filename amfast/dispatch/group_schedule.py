@@ -3,9 +3,9 @@
 An alert that joins a group normally waits for the next regular flush. It need not if the group *awaits* it
 (``group_state.py``), if it flaps so that no regular flush sees it (``blips.py``), or if it reaches a ``min_age``.
 
-Other parts ask too: for an escalation (``notify/min_age.py``), at the end of a cold start
-(``notify/stages.py``), for restored alerts (``notify/alert_choice.py``, ``notify/delivery.py``) and when a mute
-ends (``daemon/brief_mutes.py``). All reach ``GroupTimer.ask_for``, which keeps only the earliest time.
+Other parts ask too: for an escalation (``notify/view/min_age.py``), at the end of a cold start
+(``notify/view/stages.py``), for restored alerts (``notify/alert_choice.py``, ``notify/sending/delivery.py``) and when a
+mute ends (``daemon/brief_mutes.py``). All reach ``GroupTimer.ask_for``, which keeps only the earliest time.
 """
 
 from __future__ import annotations

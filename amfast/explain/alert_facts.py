@@ -13,8 +13,8 @@ from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS
-from amfast.notify.fallback import notified_and_owner
-from amfast.notify.log_keys import LogKey
+from amfast.notify.log.log_keys import LogKey
+from amfast.notify.sending.fallback import notified_and_owner
 
 
 class AlertFacts(NamedTuple):

@@ -21,14 +21,14 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.model.unconfirmed import ReportGap
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.log_keys import (
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.log_keys import (
     key_of_corrections,
     key_of_partial,
     key_of_readings,
     key_of_recoveries,
 )
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.slices import in_steps
@@ -163,7 +163,7 @@ class DryRun:
         self.restored: frozenset[int] = frozenset()
         """The alerts that were read from disk at the start and have not been received since."""
         self.unconfirmed: dict[int, ReportGap] = {}
-        """See :meth:`amfast.notify.unconfirmed.RunOut.among`."""
+        """See :meth:`amfast.notify.view.unconfirmed.RunOut.among`."""
         self.maybe_inhibited: frozenset[int] = frozenset()
         """The alerts whose inhibiting alert may not have been received since the start."""
         self.held_until_us = 0

@@ -59,15 +59,15 @@ from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
-from amfast.notify.attempts import Attempt
-from amfast.notify.delivery import Delivery
-from amfast.notify.destination_queue import DestinationQueue
-from amfast.notify.log_keys import LogKey
-from amfast.notify.nflog import COLLISION_NS, NotificationLog
-from amfast.notify.outgoing import Outgoing
+from amfast.notify.health.attempts import Attempt
+from amfast.notify.log.log_keys import LogKey
+from amfast.notify.log.nflog import COLLISION_NS, NotificationLog
+from amfast.notify.log.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
+from amfast.notify.log.writer import Writer
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
-from amfast.notify.writer import Writer
+from amfast.notify.queue.destination_queue import DestinationQueue
+from amfast.notify.sending.delivery import Delivery
+from amfast.notify.sending.outgoing import Outgoing
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from amfast.explain import explanation as ex
-from amfast.notify.attempts import Attempt
-from amfast.notify.delivery import Delivery
-from amfast.notify.failing import failing
-from amfast.notify.failure_log import clock_since_ns, failing_since_ns
-from amfast.notify.log_keys import LogKey
+from amfast.notify.health.attempts import Attempt
+from amfast.notify.health.failing import failing
+from amfast.notify.health.failure_log import clock_since_ns, failing_since_ns
+from amfast.notify.log.log_keys import LogKey
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.delivery import Delivery
 
 
 def fallback_of(

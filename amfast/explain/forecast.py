@@ -9,7 +9,7 @@ from amfast.dispatch.group_state import GroupState
 from amfast.explain.dry_run import FLUSHES_FOR_ALL, WHOLE, Choose, DryNotification, DryRun, Scope
 from amfast.explain.explanation import NextNotification
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.runtime.clock import Clock
 

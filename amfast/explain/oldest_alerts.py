@@ -15,9 +15,9 @@ from amfast.dispatch.flush import spacing_ns
 from amfast.model.flush_alerts import Alerts
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
-from amfast.notify.ages import Reading, read_readings, write_readings
-from amfast.notify.log_keys import Key
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.view.ages import Reading, read_readings, write_readings
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
 

@@ -25,8 +25,8 @@ from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.restored_alerts import NOTHING_RESTORED
-from amfast.notify.stages import Muters, build_stages
+from amfast.notify.view.restored_alerts import NOTHING_RESTORED
+from amfast.notify.view.stages import Muters, build_stages
 from amfast.runtime.clock import Clock
 
 _SUCCESSOR_DUE_NS: Final = 16 * NS
@@ -52,7 +52,7 @@ def as_of(silences: Sequence[Silence], at_ns: int, now_ns: int) -> Iterator[Sile
 
 
 class _NoInhibitions:
-    """See :class:`amfast.notify.stage.Muter`. Nobody knows which other alerts will fire."""
+    """See :class:`amfast.notify.view.stage.Muter`. Nobody knows which other alerts will fire."""
 
     def may_mute(self, _alerts: Alerts) -> bool:
         return False
@@ -65,7 +65,7 @@ class _NoInhibitions:
 
 
 class _PlannedSilences:
-    """See :class:`amfast.notify.stage.Silencer`. It has the silences that match the one alert of a group."""
+    """See :class:`amfast.notify.view.stage.Silencer`. It has the silences that match the one alert of a group."""
 
     has_acknowledgements = False
     """Before the first notification, an acknowledgement does the same as any other silence."""

@@ -33,7 +33,7 @@ from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS
-from amfast.notify.outbox import DAY_US
+from amfast.notify.sending.outbox import DAY_US
 
 
 def why_not(

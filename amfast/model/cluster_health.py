@@ -15,7 +15,7 @@ CLOCKS_APART_MAX_S: Final = 119
 
 
 class FailingIntegration(NamedTuple):
-    """An integration that is failing (``notify/failing.py``)."""
+    """An integration that is failing (``notify/health/failing.py``)."""
 
     receiver: str
     integration: str

@@ -1,8 +1,8 @@
 """Says which inhibition rules, time intervals and silences mute an alert. Begin with ``recorded.py``.
 
 A muted alert is stored and grouped like any other. Each flush asks anew, and drops the alerts that are muted then
-(``notify/stages.py``). ``recorded.py`` answers for rules and silences, and tells the history what has muted an alert.
-Time intervals mute a whole route, and do not look at alerts (``intervals.py``).
+(``notify/view/stages.py``). ``recorded.py`` answers for rules and silences, and tells the history what has muted an
+alert. Time intervals mute a whole route, and do not look at alerts (``intervals.py``).
 
 There may be ten thousand silences and rules, and the same alerts are asked about again and again. So each question has
 two parts. **What the labels match is cached** under the alert's key, because it does not depend on the time. **The time

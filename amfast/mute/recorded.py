@@ -110,7 +110,7 @@ class _Searches:
 
 
 class RecordingInhibitor:
-    """See :class:`amfast.notify.stage.Muter`."""
+    """See :class:`amfast.notify.view.stage.Muter`."""
 
     def __init__(
         self,
@@ -225,7 +225,7 @@ class RecordingInhibitor:
 
 
 class RecordingSilences:
-    """See :class:`amfast.notify.stage.Silencer`."""
+    """See :class:`amfast.notify.view.stage.Silencer`."""
 
     def __init__(
         self,
@@ -290,7 +290,7 @@ class RecordingSilences:
     async def acknowledged(
         self, alerts: Alerts, now_ns: int
     ) -> tuple[dict[int, tuple[str, ...]], dict[int, int]]:
-        """See :meth:`amfast.notify.stage.Silencer.acknowledged`."""
+        """See :meth:`amfast.notify.view.stage.Silencer.acknowledged`."""
         silences = self._silences
         acknowledged_by = {}
         ends_ns = {}

@@ -13,9 +13,9 @@ from amfast.dispatch.flush import MARGIN_US, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.notify.acknowledged import with_acknowledged
-from amfast.notify.entries import firing_in, resolved_in
 from amfast.notify.ledger import IntegrationLedger
-from amfast.notify.log_keys import Key
+from amfast.notify.log.entries import firing_in, resolved_in
+from amfast.notify.log.log_keys import Key
 from amfast.notify.relapses import (
     ends_among_sent,
     recovered_ns,

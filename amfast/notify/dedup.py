@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.log_keys import Key
+from amfast.notify.log.log_keys import Key
 
 FIRST: Final = "first notification"
 MORE_FIRING: Final = "new alerts added"

@@ -12,13 +12,13 @@ from typing import Protocol
 from amfast.dispatch.flush import Flush
 from amfast.events import Recording
 from amfast.model.labels import Labels
-from amfast.notify.cold_start import ColdStart
-from amfast.notify.failure_log import end_outage_by_entry
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.outbox import Outbox
-from amfast.notify.restored_alerts import NOTHING_RESTORED, RestoredAlerts
-from amfast.notify.unconfirmed import RunOut
+from amfast.notify.health.failure_log import end_outage_by_entry
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.sending.outbox import Outbox
+from amfast.notify.view.cold_start import ColdStart
+from amfast.notify.view.restored_alerts import NOTHING_RESTORED, RestoredAlerts
+from amfast.notify.view.unconfirmed import RunOut
 from amfast.runtime.clock import Clock
 from amfast.runtime.settling import SettlingCluster
 from amfast.runtime.tracing import CurrentTracer

@@ -16,11 +16,11 @@ from typing import Final
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
-from amfast.notify.entries import resolved_in
-from amfast.notify.log_keys import Key, key_of_lost, key_of_owed
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.entries import resolved_in
+from amfast.notify.log.log_keys import Key, key_of_lost, key_of_owed
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.notify.pending_resolved import PendingResolved, to_be_reminded_of
-from amfast.notify.receiver_data import texts_in, with_texts
 
 _KEPT_NS: Final = 3600 * 10**9
 _DIGITS_MAX: Final = 20

@@ -16,9 +16,9 @@ from amfast.model.news import only
 from amfast.model.notification import Integration, Need
 from amfast.notify.acknowledged import reminders
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.entries import firing_in
-from amfast.notify.log_keys import Key, log_key
-from amfast.notify.receiver_data import (
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.log_keys import Key, log_key
+from amfast.notify.log.receiver_data import (
     all_listed_ns,
     surely_firing_in,
 )
@@ -37,9 +37,9 @@ LastWord = Literal["firing", "resolved", "fired", "muted"]
 
 
 class IntegrationLedger:
-    """One integration's view of the notification log. :class:`amfast.notify.delivery.Delivery` adds the sending.
+    """One integration's view of the notification log. :class:`amfast.notify.sending.delivery.Delivery` sends.
 
-    :class:`amfast.notify.delivery.DeliveryTarget` explains the settings.
+    :class:`amfast.notify.sending.delivery.DeliveryTarget` explains the settings.
     """
 
     def __init__(

@@ -31,12 +31,12 @@ from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.entries import firing_in
-from amfast.notify.log_keys import ALL_GROUPS, IntegrationName, Key, key_of_lost
-from amfast.notify.nflog import LOGGED_INTERVALS, NotificationLog
-from amfast.notify.outbox import DAY_US
-from amfast.notify.receiver_data import WARNING_CHARS_MAX, texts_in, with_texts
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.log_keys import ALL_GROUPS, IntegrationName, Key, key_of_lost
+from amfast.notify.log.nflog import LOGGED_INTERVALS, NotificationLog
+from amfast.notify.log.receiver_data import WARNING_CHARS_MAX, texts_in, with_texts
 from amfast.notify.relapses import ends_among_sent, recovered_ns
+from amfast.notify.sending.outbox import DAY_US
 
 NEVER_ARRIVED: Final = "never arrived, and the alerts have resolved meanwhile"
 NEVER_CONFIRMED: Final = "never arrived as far as the node knows, and the alerts have resolved meanwhile"

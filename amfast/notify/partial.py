@@ -16,9 +16,9 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.acknowledged import reminders
-from amfast.notify.log_keys import Key, key_of_partial
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.log.log_keys import Key, key_of_partial
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import texts_in, with_texts
 
 _RECIPIENTS: Final = "recipients"
 _FOLLOWS: Final = "follows"

@@ -9,8 +9,8 @@ from amfast._ext.codec.pb import EntryFields
 from amfast._ext.containers.large import LargeDict
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.entries import firing_in
-from amfast.notify.log_keys import Key, log_key
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.log_keys import Key, log_key
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import batches

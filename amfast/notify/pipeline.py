@@ -13,16 +13,16 @@ from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import Destination
-from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.entries import firing_in
-from amfast.notify.failing import failing
-from amfast.notify.fallback import Fallback, FallbackSettings
 from amfast.notify.hand_over import take_handed_over
+from amfast.notify.health.failing import failing
 from amfast.notify.ledger import LastWord
-from amfast.notify.log_keys import IntegrationName
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.missed import note_ended
-from amfast.notify.stages import Stage
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.fallback import Fallback, FallbackSettings
+from amfast.notify.view.stages import Stage
 
 Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
 
@@ -148,7 +148,7 @@ class Pipeline:
         return frozenset[int]().union(*[delivery.notified(flush) for delivery in self._all_deliveries])
 
     def destinations(self, receiver: str) -> Iterator[tuple[IntegrationName, tuple[Destination, bool]]]:
-        """See :meth:`amfast.notify.outbox.Outbox.on_reload`."""
+        """See :meth:`amfast.notify.sending.outbox.Outbox.on_reload`."""
         for delivery in self._all_deliveries:
             if isinstance(delivery.destination, Destination):
                 integration = delivery.integration

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.notify.log_keys import Key, with_receiver
+from amfast.notify.log.log_keys import Key, with_receiver
 from amfast.runtime.slices import batches
 
 KEPT_NS: Final = 1500 * 10**9

@@ -26,12 +26,12 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
-from amfast.notify.ages import KEPT_NS, READINGS_MAX, Reading, read_readings, write_readings
 from amfast.notify.dedup import Due
-from amfast.notify.entries import firing_in
-from amfast.notify.log_keys import Key, key_of_corrections, key_of_recoveries
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.log_keys import Key, key_of_corrections, key_of_recoveries
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.partial import last_partial
+from amfast.notify.view.ages import KEPT_NS, READINGS_MAX, Reading, read_readings, write_readings
 
 _READING_STEP_NS: Final = 1_000_000
 

@@ -12,11 +12,11 @@ from typing import Final
 
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.ages import Reading, read_readings, write_readings
-from amfast.notify.entries import resolved_in
-from amfast.notify.log_keys import RECOVERED, IntegrationName, Key, key_of_recoveries
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.entries import resolved_in
+from amfast.notify.log.log_keys import RECOVERED, IntegrationName, Key, key_of_recoveries
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pending_resolved import to_be_reminded_of
+from amfast.notify.view.ages import Reading, read_readings, write_readings
 from amfast.runtime.clock import Clock
 
 _HEARD_KEPT_S: Final = 60.0

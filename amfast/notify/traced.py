@@ -11,12 +11,12 @@ from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.notify.dedup import Due
-from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.log_keys import Key
-from amfast.notify.outgoing import Outgoing, Refresh
+from amfast.notify.log.log_keys import Key
 from amfast.notify.pipeline import Pipeline, Step
-from amfast.notify.stages import Stage
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.outgoing import Outgoing, Refresh
+from amfast.notify.view.stages import Stage
 from amfast.runtime.tracing import Attribute, CurrentTracer
 
 

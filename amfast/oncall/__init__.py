@@ -10,7 +10,7 @@ and no node leads. There are four subjects:
 
 **An incident is an alert's firing, through gaps of less than five minutes** (``model/incident.py``). People work on an
 outage, and an alert may resolve and fire many times in one. The table follows the incident of each alert with every
-report (``alerts/incidents.py``). Escalation counts from its beginning (``notify/min_age.py``).
+report (``alerts/incidents.py``). Escalation counts from its beginning (``notify/view/min_age.py``).
 
 **An acknowledgement holds for one incident of each alert that it names.** It lists their fingerprints, and mutes no
 other alert. Its matchers are for Go members and karma, which cannot read that list (``coverage.py``). It stops repeats

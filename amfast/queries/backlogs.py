@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from amfast.model.news import only
-from amfast.notify.log_keys import IntegrationName
-from amfast.notify.outbox import Outbox, Sending
+from amfast.notify.log.log_keys import IntegrationName
+from amfast.notify.sending.outbox import Outbox, Sending
 from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 

@@ -12,11 +12,11 @@ from amfast.explain.forecast import Forecast
 from amfast.explain.oldest_alerts import OldestAlerts
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
-from amfast.notify.attempts import UNANSWERED_US
-from amfast.notify.delivery import Delivery
-from amfast.notify.failure_log import outage_changes
-from amfast.notify.log_keys import Key, key_of_readings
+from amfast.notify.health.attempts import UNANSWERED_US
+from amfast.notify.health.failure_log import outage_changes
+from amfast.notify.log.log_keys import Key, key_of_readings
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.delivery import Delivery
 from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 

@@ -18,12 +18,12 @@ from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
-from amfast.notify.delivery import Delivery
-from amfast.notify.failing import failing
-from amfast.notify.failure_log import error_before_end, logged_outage
-from amfast.notify.log_keys import key_of_integration
+from amfast.notify.health.failing import failing
+from amfast.notify.health.failure_log import error_before_end, logged_outage
+from amfast.notify.log.log_keys import key_of_integration
+from amfast.notify.log.writer import writer_of
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.writer import writer_of
+from amfast.notify.sending.delivery import Delivery
 from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered, why_late
 from amfast.queries.incident_rows import IncidentRow
 from amfast.runtime.clock import Clock

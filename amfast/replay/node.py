@@ -29,7 +29,7 @@ from amfast.model.labels import Labels
 from amfast.model.notification import Integration, Notification
 from amfast.model.pace import DestinationOf
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.notify.delivery import DeliveryTarget
+from amfast.notify.sending.delivery import DeliveryTarget
 from amfast.oncall.windows import was_expired
 from amfast.receivers.only_changes import OnlyChanges
 from amfast.replay.past import AlertChange, Past, with_repeats

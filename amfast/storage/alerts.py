@@ -46,7 +46,7 @@ JOINED_BYTES: Final = 256 << 10
 """Frames go to a thread once there are so many or they are so large, as waking it costs as much as making one."""
 
 _StoredKey: TypeAlias = tuple[bytes, str, str, int]
-"""A key that ``notify/log_keys.py`` has built. This file only writes it as JSON and reads it back."""
+"""A key that ``notify/log/log_keys.py`` has built. This file only writes it as JSON and reads it back."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from amfast.notify import failing
+from amfast.notify.health import failing
 from tests.blackbox.health_truth import check
 
 

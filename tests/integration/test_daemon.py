@@ -193,7 +193,7 @@ def test_a_notification_says_what_templates_make_of_it(tmp_path: Path) -> None:
 WITH_UNKNOWN_STAGE = """
 import sys
 from amfast.__main__ import main
-from amfast.notify import stages
+from amfast.notify.view import stages
 
 class OnlyFirst(stages.Stage):
     span_name, reason = "notify.OnlyFirst.Exec", "not_first"

@@ -13,7 +13,7 @@ from amfast.daemon.app import App
 from amfast.daemon.environment import Environment
 from amfast.model.silence import MatcherSpec, Silence, SilenceRefused
 from amfast.model.timestamp import NS
-from amfast.notify.log_keys import LogKey
+from amfast.notify.log.log_keys import LogKey
 from amfast.storage.atomic_files import lock_folder
 from tests.integration.upkeep import CONFIG, Threads, run
 from tests.support.alert_restarts import at_once

@@ -15,12 +15,12 @@ from amfast.config.load import loads
 from amfast.config.types import Config
 from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.mute.silences import Silences
-from amfast.notify.cold_start import REPEATED_S, ColdStart
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
-from amfast.notify.stages import AwaitInhibitors, Inhibit
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.view.cold_start import REPEATED_S, ColdStart
+from amfast.notify.view.restored_alerts import MissedNews, RestoredAlerts
+from amfast.notify.view.stages import AwaitInhibitors, Inhibit
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient

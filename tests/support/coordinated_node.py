@@ -14,9 +14,9 @@ from amfast.config.types import Config
 from amfast.daemon.coordinator import Coordinator, LastingParts
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.stages import Inhibit
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.view.stages import Inhibit
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.pool import SmtpPool

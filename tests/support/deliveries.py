@@ -17,13 +17,13 @@ from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import ESCALATION_LABEL, Notification, NotifyError
 from amfast.model.timestamp import NS
-from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.fallback import FallbackSettings
-from amfast.notify.log_keys import Key, log_key
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.log_keys import Key, log_key
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.fallback import FallbackSettings
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert
 from tests.support.flushes import HOUR_NS, flush_at

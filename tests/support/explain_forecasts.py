@@ -18,7 +18,7 @@ from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.group_name import GroupName
-from amfast.notify.log_keys import LogKey
+from amfast.notify.log.log_keys import LogKey
 from amfast.sim.contract.config import LEAD
 from amfast.sim.contract.draw import add_operators, add_senders, draw_promises
 from amfast.sim.contract.faults import NAMES, ON_CALL, plan

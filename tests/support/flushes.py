@@ -9,7 +9,7 @@ from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
-from amfast.notify.stages import Muters
+from amfast.notify.view.stages import Muters
 from amfast.runtime.clock import Clock
 
 HOUR_NS = 3600 * 10**9

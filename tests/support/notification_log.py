@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from amfast.notify.log_keys import LogKey
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.log_keys import LogKey
+from amfast.notify.log.nflog import NotificationLog
 from tests.support.virtual import VirtualClock
 
 HOUR_NS = 3600 * 10**9

@@ -16,14 +16,14 @@ from amfast.model.alert import Alert
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import UNPACED, Destination, Pace, Rate, TemplatedAddress
-from amfast.notify.delivery import Delivery, DeliveryTarget
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.failed_addresses import FailedAddresses
-from amfast.notify.log_keys import Key
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.outgoing import Outgoing
-from amfast.notify.restored_alerts import NOTHING_RESTORED, RestoredAlerts
+from amfast.notify.health.failed_addresses import FailedAddresses
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.outgoing import Outgoing
+from amfast.notify.view.restored_alerts import NOTHING_RESTORED, RestoredAlerts
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
 from tests.support.flushes import HOUR_NS, flush_at

@@ -17,12 +17,12 @@ from amfast.model.pace import UNPACED
 from amfast.model.span import Span
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.destination_queue import FREE, UNDER_WAY_MAX
-from amfast.notify.line import Ticket
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.stages import Muters, build_stages
+from amfast.notify.queue.destination_queue import FREE, UNDER_WAY_MAX
+from amfast.notify.queue.line import Ticket
+from amfast.notify.view.stages import Muters, build_stages
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.virtual import VirtualClock
 

@@ -18,10 +18,10 @@ from amfast.events import Kept
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.min_age import MinAge
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.stages import Inhibit, MuteIntervals
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.view.min_age import MinAge
+from amfast.notify.view.stages import Inhibit, MuteIntervals
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes
 from amfast.receivers.mail.client import MailClient

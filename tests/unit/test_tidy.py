@@ -289,7 +289,7 @@ def test_tls_contexts_are_made_in_one_place():
         ("amfast.alerts.store", "amfast.model.alert.Alert", False),
         ("amfast.alerts.store", "amfast.alerts.gc", False),
         ("amfast.alerts.store", "amfast.dispatch.group.Group", True),
-        ("amfast.cluster.peer", "amfast.notify.nflog", True),
+        ("amfast.cluster.peer", "amfast.notify.log.nflog", True),
         ("amfast.model.alert", "amfast._ext.alerts.fingerprint.alert_hash", False),
         ("amfast.model.alert", "amfast._ext.gossip.swim.Core", True),
         ("amfast.model.alert", "amfast.modelling", True),

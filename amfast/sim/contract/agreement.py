@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from amfast._ext.codec.pb import decode_entries, decode_silences
 from amfast.mute.silences import Silences
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.nflog import NotificationLog
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.world import ContractWorld

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
-from amfast.notify.nflog import COLLISION_NS
+from amfast.notify.log.nflog import COLLISION_NS
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.node import ContractNode

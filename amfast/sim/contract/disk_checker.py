@@ -9,7 +9,7 @@ from random import Random
 from amfast._ext.codec.pb import decode_entries, decode_silences
 from amfast.model.group_name import GroupName
 from amfast.mute.silences import Silences
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.nflog import NotificationLog
 from amfast.sim.checkers import Violations
 from amfast.sim.clock import MILLION
 from amfast.sim.contract.node import ContractNode

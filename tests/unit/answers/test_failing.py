@@ -9,8 +9,8 @@ from amfast.client.answers import Answer
 from amfast.config.integration_digests import service_digest, settings_digest
 from amfast.config.load import loads
 from amfast.model.pace import Destination
-from amfast.notify.attempts import Attempts
-from amfast.notify.failing import has_one_address
+from amfast.notify.health.attempts import Attempts
+from amfast.notify.health.failing import has_one_address
 from amfast.tool.history import describe
 from tests.support.alert_side import post
 from tests.support.alerts import alert

@@ -10,8 +10,8 @@ import pytest
 
 from amfast.daemon.clock_watch import ClockWatch
 from amfast.model.timestamp import NS
-from amfast.notify.log_keys import LogKey
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.log_keys import LogKey
+from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.slices import exhaust
 from tests.support.alert_restarts import Life, People
 from tests.support.alert_side import AlertSide, body_of, make_store, post

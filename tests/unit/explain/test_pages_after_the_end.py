@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from amfast.notify import delivery
+from amfast.notify.sending import delivery
 from tests.support.nodes import Nodes
 from tests.unit.explain.questions import HOST_A
 

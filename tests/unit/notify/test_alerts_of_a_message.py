@@ -5,8 +5,8 @@ import pytest
 from amfast.dispatch.flush import MARGIN_US
 from amfast.model.notification import ESCALATION_LABEL, Need, Notification
 from amfast.notify.alert_choice import choose_alerts
-from amfast.notify.receiver_data import LEFT_OUT, NO_RESOLUTIONS, listed_in, texts_in
-from amfast.notify.restored_alerts import RestoredAlerts
+from amfast.notify.log.receiver_data import LEFT_OUT, NO_RESOLUTIONS, listed_in, texts_in
+from amfast.notify.view.restored_alerts import RestoredAlerts
 from tests.support.alerts import alert, at
 from tests.support.flush_alerts import OneGroup
 from tests.support.flushes import flush_at

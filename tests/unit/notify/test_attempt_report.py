@@ -5,7 +5,7 @@ import logging
 import pytest
 
 from amfast.model.pace import TemplatedAddress
-from amfast.notify.failure_log import logged_outage, outage_since_ns
+from amfast.notify.health.failure_log import logged_outage, outage_since_ns
 from tests.support.alerts import at
 from tests.support.one_integration import (
     DOWN,

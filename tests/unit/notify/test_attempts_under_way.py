@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from amfast.notify.attempts import Attempt, Attempts
+from amfast.notify.health.attempts import Attempt, Attempts
 from tests.support.alerts import alert
 from tests.support.flush_alerts import flushed_alerts
 from tests.support.virtual import VirtualClock

@@ -8,8 +8,8 @@ import pytest
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED
-from amfast.notify.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX, DestinationQueue, Traffic
-from amfast.notify.line import Ticket
+from amfast.notify.queue.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX, DestinationQueue, Traffic
+from amfast.notify.queue.line import Ticket
 from amfast.runtime.gate import MANY
 from tests.support.virtual import VirtualClock, run_virtual
 

@@ -9,11 +9,11 @@ from amfast.dispatch.flush import DetachedGroup, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import NotifyError
 from amfast.mute.intervals import IntervalsByName
-from amfast.notify.delivery import DeliveryTarget
-from amfast.notify.fallback import FallbackSettings
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.stages import Muters, build_stages
+from amfast.notify.sending.delivery import DeliveryTarget
+from amfast.notify.sending.fallback import FallbackSettings
 from amfast.notify.traced import TracedPipeline
+from amfast.notify.view.stages import Muters, build_stages
 from amfast.tracing.tracer import OtelTracer
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at

@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from amfast.daemon.app import App
-from amfast.notify import ages
-from amfast.notify.log_keys import key_of_readings
+from amfast.notify.log.log_keys import key_of_readings
+from amfast.notify.view import ages
 from tests.support.escalation import OUTAGE, A, B, forecast_s, got
 from tests.support.nodes import Nodes
 

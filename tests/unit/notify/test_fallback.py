@@ -16,7 +16,7 @@ from amfast.dispatch.flush import Flush
 from amfast.events import Delivered
 from amfast.model.errors import ConfigError
 from amfast.model.notification import NotifyError
-from amfast.notify.outgoing import Outgoing
+from amfast.notify.sending.outgoing import Outgoing
 from amfast.receivers.mail.client import Mail
 from amfast.receivers.mail.errors import refusal
 from tests.support.every_kind import entry

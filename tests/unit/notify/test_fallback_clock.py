@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import with_texts
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import with_texts
 from tests.support.fallbacks import (
     CONFIG,
     DOWN,

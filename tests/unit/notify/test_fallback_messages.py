@@ -2,7 +2,7 @@
 
 import pytest
 
-from amfast.notify.fallback import notified_and_owner
+from amfast.notify.sending.fallback import notified_and_owner
 from tests.support.alert_side import post
 from tests.support.alerts import alert
 from tests.support.fallbacks import CONFIG, DOWN, OTHER, REFUSED, A, B, Site, choosy_pager, fail_once, regroup

@@ -5,12 +5,12 @@ import pytest
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.extra import Expectation
 from amfast.notify.hand_over import hand_over, take_handed_over
-from amfast.notify.heartbeat_log import HeartbeatEntry
-from amfast.notify.hidden_firing import revealed
-from amfast.notify.log_keys import key_of_owed
-from amfast.notify.receiver_data import listed_in, listed_text, with_texts
+from amfast.notify.log.heartbeat_log import HeartbeatEntry
+from amfast.notify.log.hidden_firing import revealed
+from amfast.notify.log.log_keys import key_of_owed
+from amfast.notify.log.receiver_data import listed_in, listed_text, with_texts
+from amfast.notify.log.writer import is_later, signature
 from amfast.notify.relapses import recovered_ns
-from amfast.notify.writer import is_later, signature
 from tests.support.deliveries import KEY, Team, hashes, team_with
 from tests.support.flushes import HOUR_NS
 

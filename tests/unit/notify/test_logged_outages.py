@@ -7,19 +7,19 @@ import pytest
 from amfast.config.load import loads
 from amfast.model.pace import Destination
 from amfast.model.timestamp import NS
-from amfast.notify import failure_log
-from amfast.notify.attempts import Attempt, carried_over, note_changes
-from amfast.notify.failing import (
+from amfast.notify.health import failure_log
+from amfast.notify.health.attempts import Attempt, carried_over, note_changes
+from amfast.notify.health.failing import (
     failing,
     note_abandoned,
     note_overdue,
     outage_of,
     untried_outage,
 )
-from amfast.notify.failure_log import end_outage, logged_outage, outage_since_ns
-from amfast.notify.log_keys import key_of_addresses, log_key
-from amfast.notify.outage import Outage
-from amfast.notify.outage_changes import excuse_unreached, follow_configuration, follow_moves
+from amfast.notify.health.failure_log import end_outage, logged_outage, outage_since_ns
+from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
+from amfast.notify.log.log_keys import key_of_addresses, log_key
+from amfast.notify.queue.outage import Outage
 from amfast.runtime.slices import exhaust
 from tests.support.alerts import at
 from tests.support.notification_log import HOUR_NS, build

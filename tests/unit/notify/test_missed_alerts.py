@@ -4,7 +4,7 @@ import pytest
 
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.pace import Pace, Rate
-from amfast.notify.log_keys import key_of_lost
+from amfast.notify.log.log_keys import key_of_lost
 from amfast.notify.missed import (
     NEVER_ARRIVED,
     NEVER_CONFIRMED,

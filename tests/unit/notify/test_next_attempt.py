@@ -6,7 +6,7 @@ import pytest
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination, Pace
-from amfast.notify import rate_log
+from amfast.notify.queue import rate_log
 from tests.support.alerts import alert, at
 from tests.support.one_integration import (
     DOWN,

@@ -7,10 +7,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
-from amfast.notify import nflog
-from amfast.notify.hidden_firing import revealed
-from amfast.notify.nflog import NotificationLog, without_known
-from amfast.notify.receiver_data import LISTED, texts_in, with_texts
+from amfast.notify.log import nflog
+from amfast.notify.log.hidden_firing import revealed
+from amfast.notify.log.nflog import NotificationLog, without_known
+from amfast.notify.log.receiver_data import LISTED, texts_in, with_texts
 from amfast.runtime.slices import exhaust
 from tests.support.notification_log import HOUR_NS, KEY, build
 from tests.support.virtual import VirtualClock, run_virtual

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import product
 
-from amfast.notify.metrics import NotifyCounts
+from amfast.notify.health.metrics import NotifyCounts
 
 KINDS = [
     "discord", "email", "incidentio", "jira", "mattermost", "msteams", "msteamsv2", "opsgenie", "pagerduty",

@@ -6,7 +6,7 @@ import pytest
 
 from amfast.config.load import loads
 from amfast.model.timestamp import NS, Time, format_ms
-from amfast.notify import stages
+from amfast.notify.view import stages
 from amfast.replay.node import replay
 from amfast.replay.past import AlertChange, Past
 from amfast.virtual.loop import START_NS, VirtualLoop, WallClock

@@ -8,11 +8,11 @@ import random
 import pytest
 
 from amfast.model.pace import UNPACED, Destination, Pace, Rate
-from amfast.notify import rate_log
-from amfast.notify.failure_log import LoggedOutage, end_outage, write_outage
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.outbox import Outbox, TurnWithoutOutage
-from amfast.notify.receiver_data import with_texts
+from amfast.notify.health.failure_log import LoggedOutage, end_outage, write_outage
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import with_texts
+from amfast.notify.queue import rate_log
+from amfast.notify.sending.outbox import Outbox, TurnWithoutOutage
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual

@@ -12,7 +12,7 @@ from aiosmtplib import SMTPResponseException
 from amfast.config.receivers.email import EmailConfig
 from amfast.daemon import app
 from amfast.model.notification import NotifyError
-from amfast.notify.log_keys import LogKey
+from amfast.notify.log.log_keys import LogKey
 from amfast.notify.partial import last_partial
 from amfast.receivers.mail.client import Format, Mail
 from amfast.receivers.mail.errors import UnconfirmedError, refusal

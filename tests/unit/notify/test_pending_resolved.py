@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from amfast.events import AlertResolved, Event, Recording
-from amfast.notify.log_keys import LogKey
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.log_keys import LogKey
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pending_resolved import KEPT_US, PendingResolved
 from tests.support.alert_restarts import CONFIG as CONFIG_OF_LIVES
 from tests.support.alert_restarts import Life, People

@@ -7,7 +7,7 @@ import pytest
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Pace
 from amfast.notify.dedup import REPEAT, SOME_RESOLVED, Due
-from amfast.notify.urgency import News, news_of, order_in_line, ranking
+from amfast.notify.queue.urgency import News, news_of, order_in_line, ranking
 from amfast.runtime.slices import completed
 from tests.support.alerts import alert
 from tests.support.flush_alerts import flushed_alerts

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from amfast._ext.codec import pb
 from amfast.model.notification import Notification, NotifyError
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.log.receiver_data import texts_in, with_texts
 from tests.support.alerts import alert
 from tests.support.official_records import OFFICIAL, texts
 from tests.support.pipelines import FakeIntegration, Node

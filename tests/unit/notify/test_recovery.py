@@ -10,7 +10,7 @@ from aiosmtplib import SMTPResponseException
 from amfast.config.addresses import HostPort
 from amfast.model.notification import ANSWER_S, NotifyError
 from amfast.model.pace import UNPACED
-from amfast.notify.line import URGENT_RUN_MAX, Line, Ticket
+from amfast.notify.queue.line import URGENT_RUN_MAX, Line, Ticket
 from amfast.receivers.mail.errors import recipient_refusal, refusal
 from tests.support.every_kind import entry
 from tests.support.services.base import Rate, as_text

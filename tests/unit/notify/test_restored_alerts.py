@@ -4,8 +4,8 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import Alert
-from amfast.notify.log_keys import key_of_failure
-from amfast.notify.restored_alerts import MissedNews, RestoredAlerts
+from amfast.notify.log.log_keys import key_of_failure
+from amfast.notify.view.restored_alerts import MissedNews, RestoredAlerts
 from tests.support.alerts import alert, at
 from tests.support.deliveries import KEY, hashes, team_with
 from tests.support.flush_alerts import OneGroup

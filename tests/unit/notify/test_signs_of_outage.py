@@ -6,8 +6,8 @@ import pytest
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED
-from amfast.notify.line import Ticket
-from amfast.notify.outage import Outage
+from amfast.notify.queue.line import Ticket
+from amfast.notify.queue.outage import Outage
 from tests.support.virtual import VirtualClock
 from tests.unit.notify.turns import DOWN, too_many
 

@@ -11,8 +11,8 @@ from amfast.model.shift import Rota, Shift
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
-from amfast.notify.shifts import Stops
-from amfast.notify.stages import ActiveIntervals, MuteIntervals, Muters, SilenceStage
+from amfast.notify.view.shifts import Stops
+from amfast.notify.view.stages import ActiveIntervals, MuteIntervals, Muters, SilenceStage
 from tests.support.alerts import alert, at
 from tests.support.flush_alerts import OneGroup, flushed_alerts
 from tests.support.flushes import HOUR_NS, flush_at, silencer

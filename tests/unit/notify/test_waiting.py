@@ -11,9 +11,9 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.events import Delivered
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
-from amfast.notify import rate_log
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import with_texts
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import with_texts
+from amfast.notify.queue import rate_log
 from tests.support.nodes import Nodes
 from tests.support.services.base import Rate, as_text
 from tests.support.services.on_call import PagerdutyService

@@ -7,9 +7,9 @@ import asyncio
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
 from amfast.notify.dedup import FIRST, Due
-from amfast.notify.destination_queue import DestinationQueue, Traffic
-from amfast.notify.line import Ticket
-from amfast.notify.log_keys import LogKey
+from amfast.notify.log.log_keys import LogKey
+from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
+from amfast.notify.queue.line import Ticket
 from tests.support.alerts import alert
 from tests.support.flush_alerts import flushed_alerts
 from tests.support.virtual import VirtualClock

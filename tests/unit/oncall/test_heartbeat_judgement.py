@@ -7,8 +7,8 @@ import pytest
 
 from amfast.config.load import loads
 from amfast.model.timestamp import NS
-from amfast.notify.heartbeat_log import HeartbeatEntry
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.heartbeat_log import HeartbeatEntry
+from amfast.notify.log.nflog import NotificationLog
 from amfast.oncall.heartbeats import HeartbeatAnswers, Heartbeats, HeartbeatSighting
 from tests.support.alert_side import make_store
 from tests.support.virtual import run_virtual

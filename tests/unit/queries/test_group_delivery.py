@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.notify.min_age import MinAge
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.view.min_age import MinAge
 from amfast.virtual.loop import START_NS
 from tests.support.nodes import Nodes
 

@@ -30,10 +30,10 @@ from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.metrics import NotifyCounts
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.health.metrics import NotifyCounts
+from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.stages import build_stages
+from amfast.notify.view.stages import build_stages
 from amfast.recorder.event_format import V2, data_of
 from tests.support.alert_side import make_store, post, route_to
 from tests.support.alerts import alert, at

@@ -14,9 +14,9 @@ import pytest
 from amfast.cluster.peer import Peer
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError
-from amfast.notify import delivery
-from amfast.notify.fallback_clock import FallbackClock
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.sending import delivery
+from amfast.notify.sending.fallback_clock import FallbackClock
 from amfast.sharing.policy import Policy
 from amfast.sim import __main__ as command
 from amfast.sim.checkers import Violations
@@ -162,7 +162,7 @@ def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
 
 def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
     monkeypatch.setattr("amfast.mute.silences.Silences.marshal", lambda _silences: b"")
-    monkeypatch.setattr("amfast.notify.stages.SilenceStage.__call__", pass_everything)
+    monkeypatch.setattr("amfast.notify.view.stages.SilenceStage.__call__", pass_everything)
     assert "is not silenced, and has known better" in found("calm", 101)
 
 

@@ -8,10 +8,10 @@ import pytest
 
 from amfast.dispatch.flush import Background
 from amfast.dispatch.group import Group
-from amfast.notify import delivery
-from amfast.notify.ages import Reading
 from amfast.notify.alert_choice import choose_alerts
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.sending import delivery
+from amfast.notify.view.ages import Reading
 from amfast.oncall import incident_ends, series
 from amfast.sim.contract.promises import Promises
 from amfast.sim.contract.run import run

@@ -15,7 +15,7 @@ import pytest
 
 from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
-from amfast.notify.log_keys import LogKey
+from amfast.notify.log.log_keys import LogKey
 from amfast.storage.alerts import HEADER, AlertsFile
 from amfast.storage.disk import WAIT_MAX_S
 from amfast.storage.frames import frame

@@ -21,8 +21,8 @@ from amfast.model.errors import AmfastError
 from amfast.model.metric import Summary
 from amfast.model.silence import MatcherSpec, Silence
 from amfast.mute.silences import Silences
-from amfast.notify.log_keys import LogKey
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.log_keys import LogKey
+from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.persistence import NoPersistence
 from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import NewFile, remove_leftovers, set_aside, take_folder, write_atomically

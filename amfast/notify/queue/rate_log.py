@@ -13,9 +13,9 @@ from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Destination, Rate
-from amfast.notify.log_keys import log_key
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.log.log_keys import log_key
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.runtime.clock import Clock
 
 RECEIVER: Final = "(rate)"

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from amfast.model.notification import NotifyError
-from amfast.notify.line import Ticket
+from amfast.notify.queue.line import Ticket
 
 NOTICED_US: Final = 2_000_000
 """A destination that is down shows that within this time. What has waited longer before has waited for its turn."""

@@ -15,10 +15,8 @@ from amfast.dispatch.flush import AwaitedFallback, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
-from amfast.notify.delivery import FALLBACK_KEPT_NS, Delivery, DeliveryTarget, Renew
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.entries import firing_in
-from amfast.notify.failure_log import (
+from amfast.notify.health.failure_log import (
     failed_alerts,
     failing_since_ns,
     forget_failure,
@@ -26,10 +24,12 @@ from amfast.notify.failure_log import (
     outage_since_ns,
     undelivered_alerts,
 )
-from amfast.notify.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
-from amfast.notify.fallback_debts import FallbackDebts
+from amfast.notify.log.entries import firing_in
 from amfast.notify.missed import still_waiting
 from amfast.notify.relapses import ends_among_sent, recovered_ns
+from amfast.notify.sending.delivery import FALLBACK_KEPT_NS, Delivery, DeliveryTarget, Renew
+from amfast.notify.sending.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
+from amfast.notify.sending.fallback_debts import FallbackDebts
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""

@@ -9,19 +9,19 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from amfast.dispatch.flush import Flush
-from amfast.notify.delivery import Delivery
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.entries import firing_in
-from amfast.notify.failure_log import (
+from amfast.notify.health.failure_log import (
     clock_since_ns,
     failing_since_ns,
     outage_since_ns,
 )
-from amfast.notify.fallback_clock import FallbackClock
-from amfast.notify.log_keys import Key
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.log_keys import Key
 from amfast.notify.missed import Missed
-from amfast.notify.outbox import TurnWithoutOutage, Waiting
 from amfast.notify.relapses import recovered_ns
+from amfast.notify.sending.delivery import Delivery
+from amfast.notify.sending.fallback_clock import FallbackClock
+from amfast.notify.sending.outbox import TurnWithoutOutage, Waiting
 
 
 class FallbackDebts:

@@ -18,7 +18,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.shift import NO_ROTA, Rota, Shift
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
-from amfast.notify.stage import TimeIntervals
+from amfast.notify.view.stage import TimeIntervals
 
 _OVERLAP_NS: Final = 3600 * NS
 """A slower lead who stays this long after the change is a later step. One who leaves sooner hands over."""

@@ -11,8 +11,8 @@ from __future__ import annotations
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.notify.receiver_data import texts_in, with_texts
-from amfast.notify.writer import writer_of
+from amfast.notify.log.receiver_data import texts_in, with_texts
+from amfast.notify.log.writer import writer_of
 
 _NAME: Final = "amfast.firing"
 _MARK: Final = _NAME.encode()

@@ -19,17 +19,17 @@ from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
 from amfast.model.timestamp import NS
-from amfast.notify.delivery import Delivery
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.entries import firing_in
-from amfast.notify.failure_log import (
+from amfast.notify.health.failure_log import (
     clock_since_ns,
     failing_since_ns,
     record_failure,
 )
-from amfast.notify.nflog import COLLISION_NS
-from amfast.notify.outbox import DeferredError
-from amfast.notify.outgoing import ANSWER_MIN_S, DeliveryFailure, Outgoing
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.nflog import COLLISION_NS
+from amfast.notify.sending.delivery import Delivery
+from amfast.notify.sending.outbox import DeferredError
+from amfast.notify.sending.outgoing import ANSWER_MIN_S, DeliveryFailure, Outgoing
 
 UNANSWERED_S: Final = 5.0
 """A notification counts as undelivered once it has waited or had no answer for this long.

@@ -33,13 +33,13 @@ from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.timestamp import NS
-from amfast.notify.cold_start import REPEATED_S
 from amfast.notify.dedup import REPEAT
-from amfast.notify.entries import firing_in
-from amfast.notify.failure_log import is_failure
-from amfast.notify.log_keys import Key
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import surely_firing_in
+from amfast.notify.health.failure_log import is_failure
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import surely_firing_in
+from amfast.notify.view.cold_start import REPEATED_S
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import batches
 

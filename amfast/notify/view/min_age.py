@@ -21,12 +21,12 @@ from amfast.model.news import only
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
-from amfast.notify import ages
-from amfast.notify.ages import Reading
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.log_keys import key_of_readings
-from amfast.notify.shifts import Stops
-from amfast.notify.stage import Stage
+from amfast.notify.log.log_keys import key_of_readings
+from amfast.notify.view import ages
+from amfast.notify.view.ages import Reading
+from amfast.notify.view.shifts import Stops
+from amfast.notify.view.stage import Stage
 from amfast.runtime.slices import STEP_ITEMS, batches
 
 _SILENCES_KNOWN_NS: Final = 1800 * NS

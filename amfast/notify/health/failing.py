@@ -2,7 +2,7 @@
 
 A notification is overdue when an attempt has failed, or has had no answer for ten seconds. The health, the summary,
 ``/api/v2/receivers``, the metrics and the fallback all go by this. The fallback has one exception, which
-:attr:`amfast.notify.failure_log.LoggedOutage.down_ns` explains.
+:attr:`amfast.notify.health.failure_log.LoggedOutage.down_ns` explains.
 
 An example. The pager answers 401 at 03:00, and the alert resolves at 03:02. Nothing is left to send, but the pager is
 still failing at noon, on every node and after a restart, because its outage is an entry of the notification log
@@ -21,16 +21,16 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.config.integration_digests import address_digest, address_templates, settings_digest
 from amfast.config.types import IntegrationConfig
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.attempts import Attempt, Attempts, TrackedIntegration
-from amfast.notify.failure_log import (
+from amfast.notify.health.attempts import Attempt, Attempts, TrackedIntegration
+from amfast.notify.health.failure_log import (
     LoggedOutage,
     SetAside,
     has_ended_since,
     logged_outage,
     write_outage,
 )
-from amfast.notify.log_keys import IntegrationName, Key, key_of_integration, log_key
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.log_keys import IntegrationName, Key, key_of_integration, log_key
+from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.clock import Clock
 
 

@@ -12,9 +12,9 @@ from typing import Final
 from amfast.config.extra import Expectation
 from amfast.matching.matcher import format_matchers
 from amfast.model.timestamp import NS
-from amfast.notify.log_keys import key_of_heartbeat
-from amfast.notify.nflog import LOGGED_INTERVALS, NotificationLog
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.log.log_keys import key_of_heartbeat
+from amfast.notify.log.nflog import LOGGED_INTERVALS, NotificationLog
+from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.runtime.clock import Clock
 
 _KEPT_NS: Final = 7 * 86_400 * NS

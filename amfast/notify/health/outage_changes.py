@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Generator, Mapping, Sequence
 
 from amfast.config.integration_digests import address_digest, settings_digest
-from amfast.notify.attempts import TrackedIntegration
-from amfast.notify.failing import named_integrations
-from amfast.notify.failure_log import (
+from amfast.notify.health.attempts import TrackedIntegration
+from amfast.notify.health.failing import named_integrations
+from amfast.notify.health.failure_log import (
     LoggedOutage,
     SetAside,
     end_outage,
@@ -20,8 +20,8 @@ from amfast.notify.failure_log import (
     set_outage_aside,
     write_outage,
 )
-from amfast.notify.log_keys import IntegrationName, Key, key_of_integration
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.log.log_keys import IntegrationName, Key, key_of_integration
+from amfast.notify.log.nflog import NotificationLog
 from amfast.runtime.slices import batches
 
 

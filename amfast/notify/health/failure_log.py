@@ -16,7 +16,7 @@ from enum import StrEnum
 from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.notify.log_keys import (
+from amfast.notify.log.log_keys import (
     ALL_GROUPS,
     FAILING,
     OUTAGE,
@@ -25,9 +25,9 @@ from amfast.notify.log_keys import (
     key_of_integration,
     key_of_outage,
 )
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import WARNING, texts_in, with_texts
-from amfast.notify.writer import writer_of
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import WARNING, texts_in, with_texts
+from amfast.notify.log.writer import writer_of
 
 NOTHING_WRITTEN: Final = "the service has nothing to resolve, so nothing was written"
 """A notification with this warning ends no outage, as it does not show that the service takes pages again."""

@@ -9,10 +9,7 @@ from amfast.model.notification import Need, Notification
 from amfast.notify.alert_choice import old_recoveries
 from amfast.notify.dedup import FIRST, Due
 from amfast.notify.ledger import IntegrationLedger
-from amfast.notify.missed import (
-    MISSED_LABEL,
-)
-from amfast.notify.receiver_data import (
+from amfast.notify.log.receiver_data import (
     ACKNOWLEDGED_AT,
     ALL_LISTED_AT,
     ENDED,
@@ -27,6 +24,9 @@ from amfast.notify.receiver_data import (
     all_listed_ns,
     listed_text,
     texts_in,
+)
+from amfast.notify.missed import (
+    MISSED_LABEL,
 )
 
 

@@ -19,9 +19,9 @@ from typing import Final, NamedTuple
 from amfast.model.incident import QUIET_S
 from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
-from amfast.notify.log_keys import Key
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import texts_in, with_texts
 
 READINGS_MAX: Final = 20_000
 """The entry has to stay small enough for gossip. Further alerts of a group count their muted time too."""

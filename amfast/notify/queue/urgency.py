@@ -8,7 +8,7 @@ from typing import Final
 
 from amfast.model.severity import URGENCIES, urgency_of
 from amfast.notify.dedup import REPEAT, Due
-from amfast.notify.entries import firing_in
+from amfast.notify.log.entries import firing_in
 from amfast.runtime.slices import STEP_ITEMS
 
 NEW_AND_CRITICAL: Final = 0

@@ -15,8 +15,8 @@ from typing import Final, NamedTuple
 
 from amfast.config.types import IntegrationConfig
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.failure_log import LoggedOutage
-from amfast.notify.outage import Outage
+from amfast.notify.health.failure_log import LoggedOutage
+from amfast.notify.queue.outage import Outage
 
 FAILING_MAX: Final = 16
 """An integration remembers the failures of this many groups, those that failed last."""

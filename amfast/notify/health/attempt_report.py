@@ -8,15 +8,15 @@ from typing import Final
 from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
 from amfast.events import NotNotified
 from amfast.model.notification import WITH_ONE_INCIDENT, FailureReason, Integration, Notification, NotifyError
-from amfast.notify.attempts import UNANSWERED_US, Attempt, Attempts, Doubt
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.destination_queue import PAUSE_MAX_S
-from amfast.notify.failed_addresses import FailedAddresses
-from amfast.notify.failing import note_overdue, outage_of, was_sent
-from amfast.notify.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
-from amfast.notify.log_keys import log_key
-from amfast.notify.outage import Outage
+from amfast.notify.health.attempts import UNANSWERED_US, Attempt, Attempts, Doubt
+from amfast.notify.health.failed_addresses import FailedAddresses
+from amfast.notify.health.failing import note_overdue, outage_of, was_sent
+from amfast.notify.health.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
+from amfast.notify.log.log_keys import log_key
+from amfast.notify.queue.destination_queue import PAUSE_MAX_S
+from amfast.notify.queue.outage import Outage
 
 BACKLOG_US: Final = 60_000_000
 """A notification that waits this long for its turn is something that people should know of."""

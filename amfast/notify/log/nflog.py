@@ -14,13 +14,13 @@ from amfast._ext.codec.pb import EntryFields, decode_entries, record_batches
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
 from amfast.model.metric import Family, Histogram, single
-from amfast.notify.entries import firing_in
-from amfast.notify.hidden_firing import hidden, revealed
-from amfast.notify.log_keys import Key, with_receiver
+from amfast.notify.log.entries import firing_in
+from amfast.notify.log.hidden_firing import hidden, revealed
+from amfast.notify.log.log_keys import Key, with_receiver
+from amfast.notify.log.receiver_data import announced_in, texts_in
+from amfast.notify.log.writer import is_later, signature, writer_of
 from amfast.notify.pending_resolved import PendingResolved
-from amfast.notify.receiver_data import announced_in, texts_in
 from amfast.notify.recoveries import Recoveries
-from amfast.notify.writer import is_later, signature, writer_of
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence

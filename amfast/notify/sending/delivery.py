@@ -24,14 +24,20 @@ from amfast.notify.alert_choice import (
     without_hashes,
     without_resent,
 )
-from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import Due, reason_to_notify
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.failed_addresses import FailedAddresses
-from amfast.notify.failing import note_abandoned
+from amfast.notify.health.attempts import Attempts
+from amfast.notify.health.failed_addresses import FailedAddresses
+from amfast.notify.health.failing import note_abandoned
 from amfast.notify.ledger import IntegrationLedger
-from amfast.notify.log_keys import Key
-from amfast.notify.message import build_notification, carried_receiver_data, texts_to_log
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.nflog import COLLISION_NS
+from amfast.notify.log.receiver_data import (
+    WARNING_CHARS_MAX,
+    acknowledged_ns,
+    all_listed_ns,
+    with_texts,
+)
 from amfast.notify.missed import (
     AS_FALLBACK,
     CUT,
@@ -42,21 +48,15 @@ from amfast.notify.missed import (
     sort_out,
     still_owed,
 )
-from amfast.notify.nflog import COLLISION_NS
-from amfast.notify.outgoing import IntegrationState, Outgoing, Refresh
 from amfast.notify.partial import forget_partial
-from amfast.notify.receiver_data import (
-    WARNING_CHARS_MAX,
-    acknowledged_ns,
-    all_listed_ns,
-    with_texts,
-)
 from amfast.notify.relapses import (
     note_corrections,
     note_recoveries,
     note_unsent_ends,
     overlooked,
 )
+from amfast.notify.sending.message import build_notification, carried_receiver_data, texts_to_log
+from amfast.notify.sending.outgoing import IntegrationState, Outgoing, Refresh
 
 _NOTHING: frozenset[int] = frozenset()
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
@@ -338,7 +338,7 @@ class Delivery(IntegrationLedger):
     async def _refresh(
         self, renew: Renew, flush: Flush, before: Due
     ) -> tuple[Flush, Due, Notification] | None:
-        """See :data:`amfast.notify.outgoing.Refresh`."""
+        """See :data:`amfast.notify.sending.outgoing.Refresh`."""
         is_superseded = self.context.nflog.peek(before.key) is not before.entry
         if is_superseded and self._deduplicate(before.key, flush, before.alerts, are_stale=True) is None:
             return None  # A peer has delivered it. What has changed since is left to the next flush.

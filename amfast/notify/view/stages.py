@@ -18,10 +18,10 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.news import only
 from amfast.model.shift import Shift
 from amfast.model.span import Span
-from amfast.notify.cold_start import ColdStart
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.min_age import MinAge
-from amfast.notify.stage import Muter, Muters, Stage
+from amfast.notify.view.cold_start import ColdStart
+from amfast.notify.view.min_age import MinAge
+from amfast.notify.view.stage import Muter, Muters, Stage
 
 __all__ = ["STAGES", "Muters", "Stage", "build_stages"]
 

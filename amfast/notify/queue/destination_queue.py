@@ -15,10 +15,10 @@ from typing import Final
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
-from amfast.notify.line import Line, Ticket
-from amfast.notify.outage import NOTICED_US, Outage
-from amfast.notify.rate_window import Process, RateWindow
-from amfast.notify.urgency import RESERVES_OF_OLD_NEWS
+from amfast.notify.queue.line import Line, Ticket
+from amfast.notify.queue.outage import NOTICED_US, Outage
+from amfast.notify.queue.rate_window import Process, RateWindow
+from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.gate import MANY
 
@@ -143,7 +143,7 @@ class DestinationQueue:
         return self._line.has_urgent or self._extras.has_urgent
 
     def is_down_for(self, ticket: Ticket) -> bool:
-        """See :meth:`amfast.notify.outage.Outage.has_held_up`."""
+        """See :meth:`amfast.notify.queue.outage.Outage.has_held_up`."""
         has_rate = bool(self.rates(ticket.pace))
         return self.outage.has_held_up(ticket, self._clock.monotonic_us(), has_rate=has_rate)
 

@@ -19,9 +19,9 @@ from amfast.model.members import NONSENSE
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import TemplatedAddress
 from amfast.model.timestamp import NS
-from amfast.notify.log_keys import key_of_addresses
-from amfast.notify.nflog import NotificationLog
-from amfast.notify.receiver_data import texts_in, with_texts
+from amfast.notify.log.log_keys import key_of_addresses
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.runtime.clock import Clock
 
 ADDRESSES_MAX: Final = 16

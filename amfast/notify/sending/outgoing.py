@@ -9,18 +9,18 @@ from typing import Final, Literal, NamedTuple
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
 from amfast.model.notification import ANSWER_S, WITH_ONE_INCIDENT, Integration, Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.attempt_report import BACKLOG_US, AttemptReport
-from amfast.notify.attempts import Attempts
 from amfast.notify.dedup import Due
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue
-from amfast.notify.failed_addresses import FailedAddresses
-from amfast.notify.line import Ticket
+from amfast.notify.health.attempt_report import BACKLOG_US, AttemptReport
+from amfast.notify.health.attempts import Attempts
+from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.missed import note_too_large
-from amfast.notify.outbox import DeferredError, Retrying, Waiting
 from amfast.notify.partial import last_partial, record_partial
+from amfast.notify.queue.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue
+from amfast.notify.queue.line import Ticket
+from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, order_in_line, ranking
 from amfast.notify.relapses import note_unconfirmed_ends
-from amfast.notify.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, order_in_line, ranking
+from amfast.notify.sending.outbox import DeferredError, Retrying, Waiting
 from amfast.runtime.slices import in_steps
 
 FIRST_BACKOFF_S: Final = 0.5
@@ -109,9 +109,9 @@ class Outgoing:
         self._attempts_in_outage = 0
         """So many attempts were made before the destination worked again. The back-off begins anew after them."""
         self._is_extra = False
-        """See :attr:`amfast.notify.line.Ticket.is_extra`."""
+        """See :attr:`amfast.notify.queue.line.Ticket.is_extra`."""
         self._may_probe = False
-        """See :attr:`amfast.notify.line.Ticket.may_probe`."""
+        """See :attr:`amfast.notify.queue.line.Ticket.may_probe`."""
         self._served: frozenset[str] | None = frozenset() if self._integration.kind == "email" else None
         """The recipients who have had this flush's mail, and get no retry while another is refused (``partial.py``).
 
@@ -411,7 +411,7 @@ class Outgoing:
         return error is not None and error.reason == "other" and not error.may_have_arrived
 
     def _outage(self, *, is_down: bool) -> NotifyError | None:
-        """See :attr:`amfast.notify.outbox.Waiting.outage`."""
+        """See :attr:`amfast.notify.sending.outbox.Waiting.outage`."""
         if not (is_down or (self._error is not None and self._error.is_partial)):
             return None
         return self._error or NotifyError(self.queue.outage.error or "the service was down", retry=True)

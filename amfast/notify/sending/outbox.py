@@ -16,16 +16,16 @@ from amfast.dispatch.flush import STAGGER, Flush, FlushedGroup
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
-from amfast.notify import rate_log
-from amfast.notify.attempts import Attempt
 from amfast.notify.dedup import Due
-from amfast.notify.destination_queue import DestinationQueue, Traffic
-from amfast.notify.failure_log import outage_since_ns
-from amfast.notify.log_keys import IntegrationName, Key
-from amfast.notify.metrics import INTEGRATIONS
-from amfast.notify.nflog import NotificationLog
+from amfast.notify.health.attempts import Attempt
+from amfast.notify.health.failure_log import outage_since_ns
+from amfast.notify.health.metrics import INTEGRATIONS
+from amfast.notify.log.log_keys import IntegrationName, Key
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.writer import writer_of
+from amfast.notify.queue import rate_log
+from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
 from amfast.notify.renamed_groups import RenamedGroups
-from amfast.notify.writer import writer_of
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.rounds import Signal
 
@@ -72,7 +72,7 @@ class Waiting:
     without_outage: TurnWithoutOutage | None = None
     """This is set if an older outage has brought ``first_turn_us`` forward."""
     spent_us: int = 0
-    """See :attr:`amfast.notify.line.Ticket.spent_us`. It counts in ``queue``."""
+    """See :attr:`amfast.notify.queue.line.Ticket.spent_us`. It counts in ``queue``."""
     queued_us: int = 0
     """When it first came to the queue of its destination, which is after the peer wait."""
     news_us: int = 0
@@ -100,7 +100,7 @@ class DeferredError(NotifyError):
 
 
 class Sending(Protocol):
-    """What the outbox needs of :class:`amfast.notify.outgoing.Outgoing`."""
+    """What the outbox needs of :class:`amfast.notify.sending.outgoing.Outgoing`."""
 
     flush: Flush
     due: Due

@@ -1,0 +1,1 @@
+"""Carries out what the rules have found due. Begin with ``delivery.py``."""
