@@ -13,9 +13,9 @@ from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
 from amfast.model.incident import QUIET_S
+from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED, NEVER_CONFIRMED
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, parse_rfc3339
-from amfast.notify.missed import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED, NEVER_CONFIRMED
 
 _QUIET_NS: Final = QUIET_S * NS
 _INCIDENTS_MAX: Final = 20

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from typing import Final
 
 from amfast.explain.explanation import LastNotification
+from amfast.model.outcome_words import WAITED_FOR_TURN
 from amfast.model.timestamp import NS, Time, format_nano
-from amfast.notify.missed import WAITED_FOR_TURN
 
 _MERE_WAITS = (
     WAITED_FOR_TURN,
