@@ -12,14 +12,15 @@ import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
+from tests.support import tiers
+from tests.support.attempts import option as attempts_option
 from tests.support.loop_errors import no_loop_hides_an_error
 from tests.support.seclusion import pytest_configure, pytest_report_header, pytest_runtest_teardown
 from tests.support.skips import pytest_make_collect_report, pytest_runtest_makereport
-from tests.support.tiers import pytest_addoption, pytest_sessionstart
+from tests.support.tiers import pytest_sessionstart
 
 __all__ = [
     "no_loop_hides_an_error",
-    "pytest_addoption",
     "pytest_configure",
     "pytest_make_collect_report",
     "pytest_report_header",
@@ -36,6 +37,11 @@ settings.load_profile("patient")
 # Hypothesis also draws constants of the modules that are imported by then, which depends on the tests that ran before.
 # It has no setting for that.
 providers._get_local_constants = lambda: providers._local_constants
+
+
+def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
+    tiers.pytest_addoption(parser)
+    pluginmanager.register(attempts_option)
 
 
 @pytest.hookimpl(wrapper=True)

@@ -5,9 +5,11 @@ from __future__ import annotations
 import argparse
 import sys
 from collections import Counter
+from pathlib import Path
 
 from tests.blackbox.report import SCENARIOS, report, run
 from tests.blackbox.rules import RULES, violations
+from tests.support.attempts.recorder import recorded
 
 
 def main() -> int:
@@ -28,13 +30,17 @@ def main() -> int:
     parser.add_argument("scenario", nargs="?", default="all", choices=["all", *SCENARIOS], metavar="SCENARIO")
     parser.add_argument("--first", type=int, default=1, metavar="N", help="the first seed (default 1)")
     parser.add_argument("--seeds", type=int, default=1, metavar="K", help="runs of each scenario (default 1)")
+    parser.add_argument("--record-attempts", type=Path, metavar="FOLDER", help="record what the nodes send")
     arguments = parser.parse_args()
     has_failed = False
     for scenario in SCENARIOS if arguments.scenario == "all" else [arguments.scenario]:
         failures, by_rule = 0, Counter[str]()
         for seed in range(arguments.first, arguments.first + arguments.seeds):
-            record = run(scenario, seed)
-            if broken := violations(record):
+            with recorded(f"blackbox {scenario} {seed}", arguments.record_attempts) as test:
+                record = run(scenario, seed)
+                broken = violations(record)
+                test.has_failed = bool(broken)
+            if broken:
                 print(report(scenario, seed, record, broken), flush=True)
                 failures += 1
                 by_rule.update({violation.rule for violation in broken})
