@@ -20,11 +20,15 @@ class Incidents:
     def __init__(self, table: Table, clock: Clock) -> None:
         self._table = table
         self._clock = clock
+        self._resolved_elsewhere: set[int] = set()
+        """The fingerprints of restored alerts whose leases prolong no incident, as a member has their resolutions."""
         table.quiet_us = QUIET_S * 1_000_000
 
     def of(self, fingerprint: int) -> Incident | None:
         """The last incident of an alert, which may have ended; None if the node knows of none."""
-        fields = incidents.find(self._table, fingerprint)
+        fields = incidents.find(
+            self._table, fingerprint, with_lease=fingerprint not in self._resolved_elsewhere
+        )
         if fields is None:
             return None
         began_us, fired_until_us, was_resolved = fields
@@ -57,6 +61,17 @@ class Incidents:
         Returns the number of alerts whose incidents began earlier than was known.
         """
         return incidents.merge(self._table, records, self._clock.now_ns() // 1000, shift_ns // 1000)
+
+    def dump_resolved(self, start: int) -> tuple[int, bytes]:
+        """Write one slice of the incidents whose alerts a sender has resolved, as :meth:`dump` does."""
+        return incidents.dump_resolved(self._table, start, ROWS_PER_FRAME)
+
+    def merge_resolved(self, records: bytes, shift_ns: int) -> None:
+        """Have a member's resolutions outrank the ends that earlier reports have promised. Raises ValueError.
+
+        The alerts stay as they are, because another sender may still report them to this node.
+        """
+        self._resolved_elsewhere.update(incidents.merge_resolved(self._table, records, shift_ns // 1000))
 
     def assume_starts(self) -> None:
         """Go by the senders' start times for the present alerts, as nothing says when they arrived."""

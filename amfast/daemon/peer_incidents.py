@@ -3,6 +3,9 @@
 Members get the same reports and so come to the same incidents, unless one was down, is new, or has missed some. So
 each fetches those of the others when they meet, and now and then. Only fingerprints and times are sent, as in the
 notification log, so this works whether or not alerts are shared.
+
+A member that has missed a resolution takes the alert for firing until it runs out. That would bridge the quiet time
+before the next incident, so a node tells a member of its resolutions before it fetches from it.
 """
 
 from __future__ import annotations
@@ -14,7 +17,7 @@ from typing import Final, NamedTuple
 
 from amfast.alerts.incidents import Incidents
 from amfast.cluster.peer import Peer
-from amfast.cluster.questions import Form, Question, Topic, Unanswered
+from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
 from amfast.cluster.requests import RequestError, understands_requests
 from amfast.oncall.incident_ends import PeersView
 from amfast.runtime.clock import Clock
@@ -58,11 +61,15 @@ def _numbers(layout: struct.Struct) -> Form[Sequence[int]]:
     )
 
 
+_SLICE: Final[Form[_IncidentSlice]] = Form(
+    lambda part: _HEAD.pack(part.next_start, part.written_ns) + part.records, _slice_in
+)
+_RESOLVED: Final = Question("incidents.resolved", TIMEOUT_S, _SLICE, NOTHING, Topic.INCIDENTS)
 _ALL: Final[Question[int, _IncidentSlice]] = Question(
     "incidents",
     TIMEOUT_S,
     Form(_START.pack, lambda data: _START.unpack(data)[0]),
-    Form(lambda part: _HEAD.pack(part.next_start, part.written_ns) + part.records, _slice_in),
+    _SLICE,
     Topic.INCIDENTS,
 )
 _QUIET: Final = Question(
@@ -90,6 +97,7 @@ class PeerIncidents:
         """Begin, once the saved incidents are read. ``on_earlier`` is awaited if some began earlier than was known."""
         self._peer.questions.serve(_ALL, self._answer_all)
         self._peer.questions.serve(_QUIET, self._answer_quiet)
+        self._peer.questions.serve(_RESOLVED, self._take_resolved)
         self._peer.roster.watch(self._schedule)
 
         async def fetch_when_due() -> None:
@@ -128,11 +136,32 @@ class PeerIncidents:
             member = self._peer.roster.get(name)
             try:
                 if member and understands_requests(member):
+                    await self._tell_resolved(name)
                     earlier += await self._fetch(name)
             except (RequestError, ValueError):
                 if attempts > 1:
                     self._unasked.setdefault(name, attempts - 1)
         return earlier
+
+    async def _tell_resolved(self, name: str) -> None:
+        start = -1
+        while start:
+            start, records = self._incidents.dump_resolved(max(start, 0))
+            if records:
+                part = _IncidentSlice(start, self._clock.now_ns(), records)
+                answer = await self._peer.questions.ask(_RESOLVED, name, part)
+                if isinstance(answer, Unanswered):
+                    if answer.is_silent:
+                        raise RequestError(answer.reason)
+                    return  # A member of 0.4.0 refuses this, and its incidents are still needed.
+            if start:
+                await self._clock.pause()
+
+    async def _take_resolved(self, part: _IncidentSlice) -> None:
+        try:
+            self._incidents.merge_resolved(part.records, _skew_ns(self._clock.now_ns() - part.written_ns))
+        except ValueError as error:
+            raise RequestError(str(error)) from None
 
     async def _fetch(self, name: str) -> int:
         earlier = 0

@@ -116,9 +116,12 @@ class IncidentEnds:
         ended = {}
         for silence_id, fingerprints in by_silence.items():
             silence = silences.get(silence_id)
-            if silence is not None and silence.named_alerts is not None:
+            if silence is not None and ACKNOWLEDGED in silence.annotations:
                 watched = self._watched.setdefault(silence_id, {})
-                if over := self._ended_of(fingerprints, watched, silence):
+                over = self._ended_of(fingerprints, watched, silence)
+                if over and silence.named_alerts is None:
+                    over = await self._ended_in(silence, watched)  # It can only end as a whole.
+                if over:
                     ended[silence_id] = over
             await self._clock.pause()
         if ended:
@@ -167,27 +170,36 @@ class IncidentEnds:
             silence = silences.get(silence_id)
             if silence is None or ACKNOWLEDGED not in silence.annotations:
                 continue
-            fingerprints = await self._alerts_of(silence, watched)
-            if not fingerprints and silence.named_alerts is None:
+            if over := await self._ended_in(silence, watched):
+                ended[silence_id] = over
+            if not watched and silence.named_alerts is None:
                 now_us = self._clock.monotonic_us()
                 unmatched_since_us[silence_id] = self._unmatched_since_us.get(silence_id, now_us)
-            over = self._ended_of(fingerprints, watched, silence)
-            # One that names no alerts cannot release some of them.
-            if over and (silence.named_alerts is not None or len(over) == len(fingerprints)):
-                ended[silence_id] = over
             await self._clock.pause()
         self._unmatched_since_us = unmatched_since_us
         return ended
 
-    async def _alerts_of(self, silence: Silence, watched: dict[int, Incident]) -> Collection[int]:
+    async def _ended_in(self, silence: Silence, watched: dict[int, Incident]) -> dict[int, Incident]:
+        """The incidents of an acknowledgement that have ended, and can be released."""
         if (named := silence.named_alerts) is not None:
-            return named
-        # An earlier version has made it, and it covers whatever fulfils its matchers.
-        for matchers in compile_sets(silence):
-            for fingerprint in map(label_fingerprint, await self._matching(matchers)):
-                if (incident := self._incident_of(fingerprint)) is not None:
-                    watched[fingerprint] = incident
-        return list(watched)
+            return self._ended_of(named, watched, silence)
+        # An earlier version has made it. It covers whatever fulfils its matchers while one of its incidents goes on.
+        fingerprints = set(watched)
+        matching = [
+            label_fingerprint(labels)
+            for matchers in compile_sets(silence)
+            for labels in await self._matching(matchers)
+        ]
+        if silence.id in self._unmatched_since_us:
+            # This process has seen none of its incidents, so the first alerts may be those of the next outage.
+            fingerprints.update(matching)
+        over = self._ended_of(fingerprints, watched, silence)
+        if over and len(over) == len(fingerprints):
+            return over
+        for fingerprint in matching:
+            if (incident := self._incident_of(fingerprint)) is not None:
+                watched[fingerprint] = incident
+        return {}
 
     def _ended_of(
         self, fingerprints: Iterable[int], watched: dict[int, Incident], silence: Silence
@@ -215,9 +227,9 @@ class IncidentEnds:
         return seen is not None and self._is_quiet(seen.fired_until_ns)
 
     def _began_after(self, fingerprint: int, incident: Incident, silence: Silence) -> bool:
-        """Whether both this node and the alert's sender say that it began after an acknowledgement had named it."""
+        """Whether both this node and the alert's sender say that it began after an acknowledgement was made."""
         alert = self._alert(fingerprint)
-        if alert is None or silence.named_alerts is None:
+        if alert is None:
             return False
         return min(incident.began_ns, alert.starts_at_ns) > silence.acknowledged_at_ns
 

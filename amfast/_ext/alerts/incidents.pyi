@@ -1,7 +1,10 @@
 from amfast._ext.alerts.table import StoredAlert, Table
 
-def find(table: Table, fingerprint: int) -> tuple[int, int, bool] | None:
-    """The last incident of an alert that the table knows, as :attr:`Table.set_aside` has it."""
+def find(table: Table, fingerprint: int, *, with_lease: bool) -> tuple[int, int, bool] | None:
+    """The last incident of an alert that the table knows, as :attr:`Table.set_aside` has it.
+
+    ``with_lease`` counts a restored alert as firing until its end.
+    """
 
 def stored_alert(table: Table, fingerprint: int) -> StoredAlert | None:
     """The stored alert with a fingerprint, whether it fires or not."""
@@ -16,6 +19,15 @@ def merge(table: Table, records: bytes, now_us: int, shift_us: int) -> int:
     """Take over what :func:`dump` wrote by a clock that is ``shift_us`` behind. Raises ValueError.
 
     Returns the number of stored alerts whose incidents began earlier than was known.
+    """
+
+def dump_resolved(table: Table, start: int, count: int) -> tuple[int, bytes]:
+    """Do as :func:`dump` does for the incidents whose last known report is a resolution."""
+
+def merge_resolved(table: Table, records: bytes, shift_us: int) -> list[int]:
+    """Cut incidents back to what :func:`dump_resolved` wrote, unless their alerts were reported since.
+
+    Returns the fingerprints of the restored alerts among them. Raises ValueError.
     """
 
 def assume_starts(table: Table) -> None:

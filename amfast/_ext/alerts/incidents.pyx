@@ -8,11 +8,12 @@ microseconds.
 from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 
 from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, Incident, end_micros, micros
-from amfast._ext.alerts.table cimport STORED, Row, Table
+from amfast._ext.alerts.table cimport RESTORED, STORED, Row, Table
 from amfast._ext.containers.slots cimport NOTHING
 
 cdef enum:
     RECORD_BYTES = 24
+    SAME_REPORT_US = 5000000  # The times that nodes give to one report differ by less than this.
 
 cdef int64_t LATEST_US = 1 << 62
 
@@ -36,6 +37,13 @@ cdef inline uint64_t _read(const uint8_t* at) noexcept:
     return number
 
 
+cdef Incident _incident_in(const uint8_t* record) except *:
+    cdef Incident incident = Incident(<int64_t>_read(record + 8), <int64_t>_read(record + 16))
+    if not (0 < incident.began_us <= LATEST_US and 0 < incident.until_us <= LATEST_US):
+        raise ValueError("an incident has a time that is out of range")
+    return incident
+
+
 cdef uint32_t _row_of(Table table, uint64_t fingerprint) except? 0xFFFFFFFF:
     """Return the stored row with a fingerprint, or NOTHING."""
     cdef size_t behind
@@ -50,11 +58,14 @@ cdef uint32_t _row_of(Table table, uint64_t fingerprint) except? 0xFFFFFFFF:
     return NOTHING
 
 
-def find(Table table not None, uint64_t fingerprint):
+def find(Table table not None, uint64_t fingerprint, *, bint with_lease):
     cdef uint32_t id = _row_of(table, fingerprint)
     if id == NOTHING:
         return table.set_aside.get(fingerprint)
-    return table.incident_of(id) if table.rows[id].incident.began_us else None
+    began_us, until_us, was_resolved = table.incident_of(id)
+    if not began_us:
+        return None
+    return began_us, until_us if with_lease else table.rows[id].incident.until_us, was_resolved
 
 
 def stored_alert(Table table not None, uint64_t fingerprint):
@@ -88,15 +99,14 @@ def merge(Table table not None, bytes records not None, int64_t now_us, int64_t 
         raise ValueError("an incident is cut off")
     for at in range(0, len(records), RECORD_BYTES):
         fingerprint = _read(data + at)
-        incoming = Incident(<int64_t>_read(data + at + 8), <int64_t>_read(data + at + 16))
-        if not (0 < incoming.began_us <= LATEST_US and 0 < incoming.until_us <= LATEST_US):
-            raise ValueError("an incident has a time that is out of range")
+        incoming = _incident_in(data + at)
         incoming = Incident(min(incoming.began_us + shift_us, now_us), incoming.until_us + shift_us)
         id = _row_of(table, fingerprint)
         if id != NOTHING:
             earlier += _unite(&table.rows[id].incident, incoming, now_us, table.quiet_us)
         elif fingerprint in table.set_aside or len(table.set_aside) < SET_ASIDE_MAX:
             local.began_us, local.until_us, was_resolved = table.set_aside.get(fingerprint, (0, 0, False))
+            was_resolved = was_resolved and incoming.until_us <= local.until_us + SAME_REPORT_US
             _unite(&local, incoming, now_us, table.quiet_us)
             table.set_aside[fingerprint] = local.began_us, local.until_us, was_resolved
     return earlier
@@ -113,6 +123,51 @@ cdef bint _unite(Incident* local, Incident incoming, int64_t now_us, int64_t qui
     elif local.began_us < incoming.until_us + quiet_us:
         local[0] = Incident(min(local.began_us, incoming.began_us), max(local.until_us, min(incoming.until_us, now_us)))
     return local.began_us < began_us
+
+
+def dump_resolved(Table table not None, uint32_t start, uint32_t count):
+    cdef uint32_t id, end = min(table.rows_size, start + count)
+    cdef bytearray out = bytearray()
+    cdef Row* row
+    for id in range(start, end):
+        row = &table.rows[id]
+        if table.states[id] & STORED and row.incident.began_us:
+            # An incident that goes on after the resolution has had a relapse, which a member has reported.
+            if max(end_micros(&row.ends), row.incident.until_us - SAME_REPORT_US) <= micros(&row.updated):
+                _write(out, row.fingerprint, row.incident)
+    if end < table.rows_size:
+        return end, bytes(out)
+    for fingerprint, (began_us, until_us, was_resolved) in table.set_aside.items():
+        if was_resolved:
+            _write(out, fingerprint, Incident(began_us, until_us))
+    return 0, bytes(out)
+
+
+def merge_resolved(Table table not None, bytes records not None, int64_t shift_us):
+    cdef const uint8_t* data = records
+    cdef Py_ssize_t at
+    cdef uint64_t fingerprint
+    cdef int64_t resolved_us
+    cdef uint32_t id
+    cdef Row* row
+    cdef list restored = []
+    if len(records) % RECORD_BYTES:
+        raise ValueError("an incident is cut off")
+    for at in range(0, len(records), RECORD_BYTES):
+        fingerprint = _read(data + at)
+        resolved_us = _incident_in(data + at).until_us + shift_us
+        id = _row_of(table, fingerprint)
+        if id != NOTHING:
+            row = &table.rows[id]
+            if max(row.incident.began_us, micros(&row.updated)) <= resolved_us:
+                row.incident.until_us = min(row.incident.until_us, resolved_us)
+                if table.states[id] & RESTORED:
+                    restored.append(fingerprint)
+        elif fingerprint in table.set_aside:
+            began_us, until_us, was_resolved = table.set_aside[fingerprint]
+            if not was_resolved and began_us <= resolved_us < until_us:
+                table.set_aside[fingerprint] = began_us, resolved_us, False
+    return restored
 
 
 def assume_starts(Table table not None):
