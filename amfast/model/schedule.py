@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Final, NamedTuple
 
+from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels
 from amfast.model.silence import REPEAT, UNTIL
 from amfast.model.timestamp import NS
@@ -44,6 +45,10 @@ _EXAMPLE: Final = "write it like 'tue 02:00-04:00 Europe/Berlin'"
 
 class ScheduleError(ValueError):
     """A repetition that cannot be read. The text is meant for the person who wrote it."""
+
+    def __init__(self, text: str, code: ErrorCode = ErrorCode.BAD_REPETITION) -> None:
+        super().__init__(text)
+        self.code = code
 
 
 class Window(NamedTuple):
@@ -114,7 +119,10 @@ def parse_schedule(repeat: str, until: str) -> Schedule:
         raise ScheduleError(f"{repeat!r} is no repetition: {_EXAMPLE}")
     days, start_hour, start_minute, end_day, end_hour, end_minute, zone = form.groups()
     if zone is None:
-        raise ScheduleError(f"{repeat!r} has no time zone, and nodes may stand in different ones: {_EXAMPLE}")
+        raise ScheduleError(
+            f"{repeat!r} has no time zone, and nodes may stand in different ones: {_EXAMPLE}",
+            ErrorCode.BAD_TIME_ZONE,
+        )
     start, end = _time(start_hour, start_minute), _time(end_hour, end_minute)
     if start == _DAY:
         raise ScheduleError("a window cannot begin at 24:00: write 00:00 and the next day")
@@ -196,16 +204,22 @@ def _zone(name: str) -> dt.tzinfo:
             return zoneinfo.ZoneInfo(spelling)
         except (LookupError, ValueError, OSError):
             continue
-    raise ScheduleError(f"unknown time zone {name!r}: write it like Europe/Berlin or UTC")
+    raise ScheduleError(
+        f"unknown time zone {name!r}: write it like Europe/Berlin or UTC", ErrorCode.BAD_TIME_ZONE
+    )
 
 
 def _last_day(text: str) -> dt.date:
     if not text:
-        raise ScheduleError("a series needs a last day, such as 2027-06-30")
+        raise ScheduleError("a series needs a last day, such as 2027-06-30", ErrorCode.BAD_LAST_DAY)
     try:
         day = dt.date.fromisoformat(text.strip())
     except ValueError:
-        raise ScheduleError(f"{text!r} is no last day: write it like 2027-06-30") from None
+        raise ScheduleError(
+            f"{text!r} is no last day: write it like 2027-06-30", ErrorCode.BAD_LAST_DAY
+        ) from None
     if day.year not in _YEARS:
-        raise ScheduleError(f"the last day must lie in the years {_YEARS[0]} to {_YEARS[-1]}")
+        raise ScheduleError(
+            f"the last day must lie in the years {_YEARS[0]} to {_YEARS[-1]}", ErrorCode.BAD_LAST_DAY
+        )
     return day

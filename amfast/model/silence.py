@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from typing import Final, Literal, NamedTuple
 
+from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time, format_ms, parse_rfc3339
 
@@ -194,3 +195,7 @@ class SilenceNotFound(Exception):  # noqa: N818 - it is an answer more than an e
 
 class SilenceRefused(Exception):  # noqa: N818
     """A silence cannot be stored. The text of the error is meant for the client that sent it."""
+
+    def __init__(self, text: str, code: ErrorCode | None = None) -> None:
+        super().__init__(text)
+        self.code = code

@@ -8,6 +8,7 @@ from amfast._ext.codec.pb import encode_silence
 from amfast._ext.codec.silence_records import (
     SilenceRecord,
 )
+from amfast.model.error_code import ErrorCode
 from amfast.model.silence import Silence, SilenceRefused
 from amfast.model.silence_limits import CREATED_BYTES_MAX, MATCHERS_MAX
 from amfast.mute.stored_silences import decoded
@@ -21,7 +22,7 @@ def check_size(record: SilenceRecord, limit: int) -> None:
     """Raise SilenceRefused for too many matchers or bytes. A ``limit`` of 0 or less leaves only the fixed bounds."""
     silence = decoded(record)
     if sum(len(matchers) for matchers in silence.matcher_sets) > MATCHERS_MAX:
-        raise SilenceRefused(f"a silence can have at most {MATCHERS_MAX} matchers")
+        raise SilenceRefused(f"a silence can have at most {MATCHERS_MAX} matchers", ErrorCode.BAD_MATCHERS)
     if limit > 0 and (size := _stored_bytes(silence, record.expires_at_ns)) > limit:
         raise SilenceRefused(f"silence exceeded maximum size: {size} bytes (limit: {limit} bytes)")
     if len(record.data) > CREATED_BYTES_MAX:

@@ -13,6 +13,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Final, NamedTuple
 
+from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels, make_labels
 from amfast.model.permission import Grants, OutOfScopeError
 from amfast.model.schedule import schedule_of
@@ -233,7 +234,10 @@ class SeriesEdits:
         starts_at_ns, ends_at_ns = latest.starts_at_ns, latest.ends_at_ns
         if latest.state(now_ns) == "pending" and posted.annotations[REPEAT] != latest.annotations[REPEAT]:
             if (first := series.first_free(latest, posted, now_ns)) is None:
-                raise SilenceRefused(f"invalid silence: no window is left until {posted.annotations[UNTIL]}")
+                raise SilenceRefused(
+                    f"invalid silence: no window is left until {posted.annotations[UNTIL]}",
+                    ErrorCode.BAD_LAST_DAY,
+                )
             _, starts_at_ns, ends_at_ns = first
         timed = replace(posted, starts_at_ns=starts_at_ns, ends_at_ns=ends_at_ns)
         return self._edit(series, latest, _as_edit_of(latest, timed), user)

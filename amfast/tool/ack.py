@@ -11,6 +11,7 @@ from urllib.parse import urlencode
 from amfast.cli.declare import flag, words
 from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import format_duration
+from amfast.model.error_code import ErrorCode
 from amfast.model.errors import AmfastError
 from amfast.model.silence import UNDO_NS
 from amfast.model.timestamp import NS
@@ -92,10 +93,9 @@ def explained(matchers: Sequence[str], receiver: str, call: Call) -> Iterator[No
         if error.status == _NOT_CONFIRMED:
             raise AmfastError(str(error).replace("confirm=true", "--confirm")) from None
         # A node answers 404 for muted alerts, for no alerts, and, if it is older or Alertmanager, for the path itself.
-        # Only the text of its answer tells these apart.
-        if error.status != _NOT_FOUND or "is active" in str(error):
+        if error.status != _NOT_FOUND or error.code == ErrorCode.ONLY_MUTED:
             raise
-        if "was not found" in str(error):
+        if error.code == ErrorCode.UNKNOWN_PATH:
             raise AmfastError(
                 f"this node has no acknowledgements: ask a newer amfast node, or use {call.program} silence add"
             ) from None

@@ -18,6 +18,7 @@ from urllib.parse import SplitResult, unquote, urlencode, urljoin, urlsplit
 
 from amfast import __version__
 from amfast.client.errors import why
+from amfast.model.error_code import ERROR_HEADER, ErrorCode
 from amfast.model.errors import AmfastError
 from amfast.runtime.host_names import ascii_if_international
 from amfast.runtime.tls import client_context, trust
@@ -35,14 +36,22 @@ _CHUNK_BYTES: Final = 1 << 20
 _ERROR_STATUS: Final = 400
 _GET_AFTER: Final = (301, 302, 303)
 _SAME_AFTER: Final = (307, 308)
+_CODES_OF_OLD_404: Final = {
+    "path ": ErrorCode.UNKNOWN_PATH,
+    "no series ": ErrorCode.UNKNOWN_SERIES,
+    "no such alert is active ": ErrorCode.ONLY_MUTED,
+}
+"""Alertmanager and amfast up to 0.4.0 give no codes. Their errors begin with these words."""
 
 
 class ApiError(AmfastError):
     """The node has answered with an error status."""
 
-    def __init__(self, status: int, text: str) -> None:
+    def __init__(self, status: int, text: str, code: str = "") -> None:
         super().__init__(text)
         self.status = status
+        self.code = code
+        """An :class:`ErrorCode`, or one of a later version; empty if the error has none."""
 
 
 class Transport(Protocol):
@@ -121,6 +130,7 @@ class _Answer:
     status: int
     reason: str
     location: str
+    error_code: str
     content: bytes
     """This is empty if it has gone to a stream."""
     size: int
@@ -227,7 +237,7 @@ class Api:
             message = message or f"{method} {path.partition('?')[0]}: {answer.status} {answer.reason}"
             if answer.status == HTTPStatus.UNAUTHORIZED:
                 message += "; give a valid name and password in the URL, or with --http.config.file, or a --token-file"
-            raise ApiError(answer.status, printable(message))
+            raise ApiError(answer.status, printable(message), _code_of(answer, message))
         return answer
 
     def _decoded(self, answer: _Answer) -> Any:  # noqa: ANN401 - JSON
@@ -309,7 +319,8 @@ class Api:
         if answer.length and not is_cut:
             raise HTTPException("the answer breaks off")
         location = answer.headers.get("Location", "")
-        return _Answer(answer.status, answer.reason, location, b"".join(parts), size, is_cut)
+        error_code = answer.headers.get(ERROR_HEADER, "")
+        return _Answer(answer.status, answer.reason, location, error_code, b"".join(parts), size, is_cut)
 
     def _left_s(self) -> float:
         left_s = self._end_s - time.monotonic()
@@ -359,6 +370,12 @@ def _why(error: Exception) -> str:
     if isinstance(error, OSError) and (error.errno or type(error) is not OSError):
         return why(error)
     return str(error) or type(error).__name__
+
+
+def _code_of(answer: _Answer, message: str) -> str:
+    if answer.error_code or answer.status != HTTPStatus.NOT_FOUND:
+        return answer.error_code
+    return next((code for words, code in _CODES_OF_OLD_404.items() if message.startswith(words)), "")
 
 
 def _readable(content: bytes) -> str:

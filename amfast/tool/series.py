@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
 
+from amfast.model.error_code import ErrorCode
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ORIGIN, REPEAT, SERIES, UNTIL
 from amfast.model.timestamp import NS, Time
@@ -176,8 +177,8 @@ def _change(action: str, done: str, any_id: str, call: Call) -> str:
     try:
         answer = call.api.post(f"/series/{action}", {"id": any_id})
     except ApiError as error:
-        # Alertmanager and older nodes answer 404 for the path. Only the text tells that from an unknown series.
-        if error.status == _NOT_FOUND and "no series" not in str(error):
+        # Alertmanager and older nodes answer 404 for the path.
+        if error.status == _NOT_FOUND and error.code != ErrorCode.UNKNOWN_SERIES:
             raise AmfastError(
                 f"this node cannot {action} a window: ask an amfast node of this version"
             ) from None

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from amfast.model.error_code import ERROR_HEADER, ErrorCode
 from amfast.model.goquote import quote
 from amfast.model.json_text import encode_for_html
 from amfast.web.bounds import SHORT_BODY_BYTES_MAX
 from amfast.web.json_out import JSON_HEADERS
-from amfast.web.message import Response, WebRequest
+from amfast.web.message import Headers, Response, WebRequest
 
 _UNPROCESSABLE: Final = 422
 _REQUIRED: Final = 602
@@ -22,27 +23,28 @@ _TOO_FEW_ITEMS: Final = 612
 class RequestRefused(Exception):  # noqa: N818 - it stands for a response
     """A request that the framework refuses before any operation sees it."""
 
-    def __init__(self, status: int, code: int, message: str, allow: str = "") -> None:
+    def __init__(self, status: int, code: int, message: str, headers: Headers = ()) -> None:
         super().__init__(message)
         self.status = status
         self.code = code
         self.message = message
-        self.allow = allow
+        self.headers = headers
 
     def response(self) -> Response:
         """Return the response, whose body has no final newline."""
         body = encode_for_html({"code": self.code, "message": self.message}).encode("utf-8", "replace")
-        headers = (("Allow", self.allow), *JSON_HEADERS) if self.allow else JSON_HEADERS
-        return Response(self.status, body, headers)
+        return Response(self.status, body, (*self.headers, *JSON_HEADERS))
 
 
 def path_unknown(path: str) -> RequestRefused:
-    return RequestRefused(404, 404, f"path {path} was not found")
+    return RequestRefused(
+        404, 404, f"path {path} was not found", ((ERROR_HEADER, ErrorCode.UNKNOWN_PATH.value),)
+    )
 
 
 def method_unknown(method: str, allowed: list[str]) -> RequestRefused:
     allow = ",".join(allowed)
-    return RequestRefused(405, 405, f"method {method} is not allowed, but [{allow}] are", allow)
+    return RequestRefused(405, 405, f"method {method} is not allowed, but [{allow}] are", (("Allow", allow),))
 
 
 def media_type_unsupported(media_type: str) -> RequestRefused:

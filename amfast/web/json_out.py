@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import Any, Final
 
+from amfast.model.error_code import ERROR_HEADER, ErrorCode
 from amfast.model.json_text import encode
 from amfast.web.message import Headers, Part, Response
 
@@ -15,6 +16,14 @@ JSON_HEADERS: Final[Headers] = (("Content-Type", "application/json"),)
 def json_response(status: int, value: Any) -> Response:  # noqa: ANN401 - any JSON value
     """Return a response with the value as JSON."""
     return raw_json_response(status, encode(value))
+
+
+def error_response(status: int, text: str, code: ErrorCode | None) -> Response:
+    """Return an error whose body is a JSON string."""
+    response = json_response(status, text)
+    if code is not None:
+        response.headers = (*response.headers, (ERROR_HEADER, code.value))
+    return response
 
 
 def raw_json_response(status: int, text: str) -> Response:

@@ -244,7 +244,10 @@ paths:
           description: The silences that stand for the acknowledgement.
           content:
             application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Acknowledgement'}}}
-        '404': {description: No such alert is active., content: *reason}
+        '404':
+          description: No such alert is active.
+          headers: &coded {Amfast-Error: {$ref: '#/components/headers/ErrorCode'}}
+          content: *reason
         '409': {description: All the alerts are heartbeats and `confirm` is not set., content: *reason}
         <<: *writing
     delete:
@@ -259,7 +262,7 @@ paths:
         '200':
           description: The silences that were expired.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/BriefSilence'}}}}
-        '404': {description: No such alert fires and is acknowledged., content: *reason}
+        '404': {description: No such alert fires and is acknowledged., headers: *coded, content: *reason}
         <<: *writing
 
   /api/v2/series:
@@ -301,6 +304,7 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/WindowChange'}}}
         '404':
           description: No series has this ID.
+          headers: *coded
           content: {application/json: {schema: {type: string}}}
         '422': *malformed
         <<: *writing
@@ -635,10 +639,19 @@ components:
         ones elsewhere. Only amfast has this.
       schema: {type: boolean}
 
+  headers:
+    ErrorCode:
+      description: >-
+        Tells apart some errors that have the same status. With 404 it is `unknownPath`, `unknownSeries`, `noAlert` or
+        `onlyMuted`. With 400 it is `badMatchers`, `badRepetition`, `badTimeZone` or `badLastDay`. Later versions may
+        add codes. Only amfast has this.
+      schema: {type: string}
+
   responses:
     Unchanged: {description: The answer has the `ETag` that `If-None-Match` names.}
     Invalid:
       description: A parameter or the body is invalid. A body that cannot be parsed gets an object, the rest a string.
+      headers: *coded
       content: {application/json: {schema: {oneOf: [{type: string}, {$ref: '#/components/schemas/Error'}]}}}
     Malformed:
       description: The body is not JSON, lacks a required field, or a value has the wrong format.

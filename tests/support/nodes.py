@@ -234,8 +234,13 @@ class Nodes:
 
     def request(self, method: str, path: str, value: object = None, node: int = 0) -> tuple[int, Any]:
         """The status and the JSON with which the API of a node answers."""
+        response, content = self.exchange(method, path, value, node)
+        return response.status, content
 
-        async def ask() -> tuple[int, Any]:
+    def exchange(self, method: str, path: str, value: object = None, node: int = 0) -> tuple[Response, Any]:
+        """The whole response of a node's API, and its JSON."""
+
+        async def ask() -> tuple[Response, Any]:
             body = b"" if value is None else json.dumps(value).encode()
             headers = [(b"content-type", b"application/json")]
             request = WebRequest(method, parse_target(f"/api/v2{path}".encode()), headers, body)
@@ -245,7 +250,7 @@ class Nodes:
             parts += [one if isinstance(one, bytes) else await one() or b"" for one in response.parts or ()]
             if response.on_sent is not None:
                 response.on_sent()
-            return response.status, json.loads(b"".join(parts) or b"null")
+            return response, json.loads(b"".join(parts) or b"null")
 
         return self._within(node, ask(), 0.001)
 

@@ -92,7 +92,7 @@ function acknowledgeShown({ id, commonLabels: { alertname } = {} }, selection, a
     if (!(error instanceof api.Failed && error.status === NOT_CONFIRMED)) {
       throw error;
     }
-    if (alertname && !error.message.startsWith(`${alertname} `)) {
+    if (alertname) {
       const matchers = [...(selection.matchers ?? []), ...matchersFor({ alertname })];
       return acknowledgeShown({ id }, { ...selection, matchers }, author);
     }

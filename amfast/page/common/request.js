@@ -11,10 +11,12 @@ export class Failed extends Error {
   /**
    * @param {string} message
    * @param {number} [status] of the answer, if there was one
+   * @param {string} [code] tells apart errors of one status (docs/api.md, Error codes)
    */
-  constructor(message, status = 0) {
+  constructor(message, status = 0, code = "") {
     super(message);
     this.status = status;
+    this.code = code;
   }
 }
 
@@ -234,7 +236,8 @@ function contentOf(answer, text, method) {
     throw new Unreached(`${cause} (status ${status}).`);
   }
   if (!answer.ok) {
-    throw new Failed(reason || `The request was refused with status ${status}.`, status);
+    const code = answer.headers.get("Amfast-Error") ?? "";
+    throw new Failed(reason || `The request was refused with status ${status}.`, status, code);
   }
   try {
     const hasNoBody = method === "DELETE" && text === "";

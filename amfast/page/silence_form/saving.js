@@ -38,7 +38,7 @@ export async function save(fields, { times, repeats }, original) {
   if (old && repeats && !isOtherKind) {
     // A day in the past is a slip, such as the wrong year, and must not end the series.
     if (Date.parse(repeats.amfast_until) < nowMs() - TWO_DAYS_MS) {
-      throw new Error(`no window is left until ${repeats.amfast_until}`);
+      throw new api.Failed(`no window is left until ${repeats.amfast_until}`, 0, "badLastDay");
     }
     // Without times, the node takes the next window of the repetition.
     const unchangedFields = repeats.amfast_repeat === annotations.amfast_repeat ? old : { id: old.id };

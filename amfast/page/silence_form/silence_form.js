@@ -243,10 +243,11 @@ export async function open(container, address) {
       }
     } catch (error) {
       const text = error instanceof Error ? error.message : "That did not work.";
-      if (text.includes("matcher")) {
+      const code = error instanceof api.Failed ? error.code : "";
+      if (code === "badMatchers") {
         message.refuse(text); // only the node can judge a regular expression
-      } else if (times.repeats && /amfast_repeat|no window is left/.test(text)) {
-        timeFields.refuse(text);
+      } else if (times.repeats && ["badRepetition", "badTimeZone", "badLastDay"].includes(code)) {
+        timeFields.refuse(text, code);
       } else {
         problem.hidden = false;
         problem.textContent = text;

@@ -62,7 +62,15 @@ export function silenceTimes(old, isPlanned) {
     follow();
   });
   choose(kind);
-  return { element, take, follow, showTimes, refuse: (/** @type {string} */ text) => repeating?.refuse(text) };
+  return { element, take, follow, showTimes, refuse };
+
+  /**
+   * @param {string} reason for which the node has refused the repetition
+   * @param {string} code of that error
+   */
+  function refuse(reason, code) {
+    repeating?.refuse(reason, code);
+  }
 
   /** From when a duration counts. */
   function startsAt() {

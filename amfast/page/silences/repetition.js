@@ -96,12 +96,15 @@ export function repetition({ amfast_repeat: repeat = "", amfast_until: lastDay =
     return { amfast_repeat: isSame ? repeat : typed, amfast_until: until.value };
   }
 
-  /** @param {string} reason for which the node has refused the repetition */
-  function refuse(reason) {
+  /**
+   * @param {string} reason for which the node has refused the repetition
+   * @param {string} code of that error
+   */
+  function refuse(reason, code) {
     let field = days;
-    if (/time zone/.test(reason)) {
+    if (code === "badTimeZone") {
       field = zone;
-    } else if (/last day|is left/.test(reason)) {
+    } else if (code === "badLastDay") {
       field = until;
     }
     message.refuse(reason.replace(/^invalid silence: (amfast_repeat and amfast_until: )?/, ""), field);

@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import MatchType, written
 from amfast.model.duration import DurationError, parse_duration
+from amfast.model.error_code import ErrorCode
 from amfast.model.silence import NO_COMMENT, Silence, SilenceRefused
 from amfast.model.timestamp import NS, Time, format_ms
 from amfast.oncall.acknowledgements import AT_MOST_NS, NewAcknowledgement, NotConfirmed, OnlyMuted, TakenBack
@@ -18,7 +19,7 @@ from amfast.web.api import json_in
 from amfast.web.api.filters import BadParameter
 from amfast.web.api.large_queries import Answer, LargeQueries
 from amfast.web.errors import RequestRefused, body_unreadable, required, short_body
-from amfast.web.json_out import json_response, unless_empty
+from amfast.web.json_out import error_response, json_response, unless_empty
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import AlertFilter, Decisions, SilenceStore
@@ -70,7 +71,9 @@ class OnCallApi:
                 where = ""
                 if selection.takes_receivers is not None:
                     where = " in a route to that receiver"
-                return json_response(404, f"no such alert fires{where}, so there is nothing to acknowledge")
+                return error_response(
+                    404, f"no such alert fires{where}, so there is nothing to acknowledge", ErrorCode.NO_ALERT
+                )
             return json_response(200, list(map(_acknowledged, acknowledgements)))
 
         return self._change(request, acknowledge)
@@ -79,7 +82,7 @@ class OnCallApi:
         async def unacknowledge(selection: AlertFilter) -> Response:
             ended = await self._decisions.unacknowledge(selection, _who_takes_back(request), request.grants)
             if not ended:
-                return json_response(404, "no such alert fires and is acknowledged")
+                return error_response(404, "no such alert fires and is acknowledged", ErrorCode.NO_ALERT)
             return json_response(200, list(map(_taken_back, ended)))
 
         return self._change(request, unacknowledge)
@@ -89,11 +92,11 @@ class OnCallApi:
             try:
                 response = await change(selection)
             except OnlyMuted as error:
-                return json_response(404, str(error))
+                return error_response(404, str(error), ErrorCode.ONLY_MUTED)
             except NotConfirmed as error:
                 return json_response(409, f"{error} (confirm=true acknowledges it all the same)")
             except SilenceRefused as error:
-                return json_response(400, str(error))
+                return error_response(400, str(error), error.code)
             await self._silences.wait_written()
             return response
 

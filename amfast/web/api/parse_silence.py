@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Final, TypeAlias
 
 from amfast.matching.regex import CompileBudget, Pattern, PatternError
+from amfast.model.error_code import ErrorCode
 from amfast.model.goquote import quote
 from amfast.model.labels import Labels, make_labels
 from amfast.model.schedule import ScheduleError, schedule_of
@@ -96,10 +97,12 @@ def _plan(posted: _Posted, annotations: Labels, now_ns: int) -> None:
     try:
         window = next(schedule_of(annotations).windows(now_ns), None)
     except ScheduleError as error:
-        raise SilenceRefused(f"invalid silence: {REPEAT} and {UNTIL}: {error}") from None
+        raise SilenceRefused(f"invalid silence: {REPEAT} and {UNTIL}: {error}", error.code) from None
     if posted.starts_at is None and posted.ends_at is None:
         if window is None:
-            raise SilenceRefused(f"invalid silence: no window is left until {annotations[UNTIL]}")
+            raise SilenceRefused(
+                f"invalid silence: no window is left until {annotations[UNTIL]}", ErrorCode.BAD_LAST_DAY
+            )
         posted.starts_at, posted.ends_at = Time(window.starts_at_ns), Time(window.ends_at_ns)
 
 
@@ -139,7 +142,8 @@ def _check_matchers(specs: tuple[MatcherSpec, ...], is_name: NameCheck) -> None:
         all_match_empty = all_match_empty and matches_empty
     if all_match_empty:
         raise SilenceRefused(
-            "invalid silence: matcher set 0: at least one matcher must not match the empty string"
+            "invalid silence: matcher set 0: at least one matcher must not match the empty string",
+            ErrorCode.BAD_MATCHERS,
         )
 
 
@@ -161,7 +165,9 @@ def _compile(text: str) -> Pattern:
 
 
 def _invalid(index: int, detail: str) -> SilenceRefused:
-    return SilenceRefused(f"invalid silence: invalid label matcher {index} in set 0: {detail}")
+    return SilenceRefused(
+        f"invalid silence: invalid label matcher {index} in set 0: {detail}", ErrorCode.BAD_MATCHERS
+    )
 
 
 def _read(body: bytes) -> _Posted:
@@ -220,7 +226,7 @@ def _read_matchers(value: Any) -> list[_Matcher] | None:  # noqa: ANN401 - any J
         return None
     elements = json_in.array(value, "matchers")
     if len(elements) > MATCHERS_MAX:
-        raise SilenceRefused(f"a silence can have at most {MATCHERS_MAX} matchers")
+        raise SilenceRefused(f"a silence can have at most {MATCHERS_MAX} matchers", ErrorCode.BAD_MATCHERS)
     return [_read_matcher(element, f"matcher {index}") for index, element in enumerate(elements)]
 
 

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 from typing import Final
 
+from amfast.model.error_code import ErrorCode
 from amfast.model.json_text import encode_for_html
 from amfast.model.silence import REPEAT, UNTIL, SilenceNotFound, SilenceRefused
 from amfast.model.timestamp import Time, format_ms
@@ -18,7 +19,7 @@ from amfast.web.api.filters import read_limit
 from amfast.web.api.large_queries import Answer, LargeQueries
 from amfast.web.api.on_call import brief
 from amfast.web.errors import body_unreadable, required, short_body
-from amfast.web.json_out import json_in_portions, json_response
+from amfast.web.json_out import error_response, json_in_portions, json_response
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import Decisions, SilenceStore
@@ -71,9 +72,9 @@ class SeriesApi:
             self._decisions.series_edits.check_scope(series_id or any_id, request.grants)
             change = act(series_id or any_id, request.user or "")
         except SilenceNotFound:
-            return json_response(404, "no series has this ID")
+            return error_response(404, "no series has this ID", ErrorCode.UNKNOWN_SERIES)
         except SilenceRefused as error:
-            return json_response(400, str(error))
+            return error_response(400, str(error), error.code)
         await self._store.wait_written()
         answer: dict[str, object] = {"seriesID": change.series_id}
         for name, window in ("window", change.window), ("next", change.next_window):

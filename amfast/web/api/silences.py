@@ -28,7 +28,7 @@ from amfast.web.api.filters import BadParameter, parse_filter
 from amfast.web.api.parse_silence import parse_silence, patterns_in
 from amfast.web.api.uri import is_uuid
 from amfast.web.errors import wrong_format
-from amfast.web.json_out import JSON_HEADERS, json_in_portions, json_response
+from amfast.web.json_out import JSON_HEADERS, error_response, json_in_portions, json_response
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
 from amfast.web.ports import Decisions, SilenceStore
@@ -112,7 +112,7 @@ class SilencesApi:
                 return patterns_in(body), self._read(body, user)
             except SilenceRefused as error:
                 # An error that leaves the thread is part of a cycle, which would keep the body in memory.
-                return json_response(400, str(error))
+                return error_response(400, str(error), error.code)
 
         if isinstance(outcome := await self._thread.run(read), Response):
             return outcome
@@ -135,7 +135,7 @@ class SilencesApi:
                 Response(200, b'{"silenceID":%b}\n' % json_text(silence_id), JSON_HEADERS)
             )
         except SilenceRefused as error:
-            return json_response(400, str(error))
+            return error_response(400, str(error), error.code)
         except SilenceNotFound:
             return json_response(404, "silence not found")
 

@@ -399,3 +399,29 @@ def test_a_call_loads_no_more_than_it_needs() -> None:
         command = [sys.executable, "-c", LOADED, *at(place), heavy]
         done = subprocess.run(command, capture_output=True, text=True, check=True)
     assert done.stdout.splitlines()[-1] == "set()"
+
+
+@pytest.mark.parametrize(
+    ("command", "code", "text", "said"),
+    [
+        ("ack Down", "unknownPath", "other words", "this node has no acknowledgements"),
+        ("ack Down", "onlyMuted", "an active alert was not found", "an active alert was not found"),
+        ("silence skip x", "unknownSeries", "other words", "cannot skip x: other words"),
+        ("ack Down", "", "path /api/v2/acknowledgements was not found", "this node has no acknowledgements"),
+        ("silence skip x", "", "path /api/v2/series/skip was not found", "this node cannot skip"),
+        ("silence skip x", "", "no series has this ID", "cannot skip x: no series"),
+    ],
+)
+def test_the_wording_of_an_error_counts_only_if_the_node_gives_no_code(
+    run: Run, command: str, code: str, text: str, said: str
+) -> None:
+    refusal = 404, {"Amfast-Error": code} if code else {}, json.dumps(text).encode()
+
+    def say(request: BaseHTTPRequestHandler) -> Answer:
+        request.rfile.read(int(request.headers.get("Content-Length", 0)))
+        return refusal if request.command == "POST" else ok([])
+
+    with serving(say) as host:
+        status, _, errors = run(f"--alertmanager.url=http://{host}", "--no-version-check", *command.split())
+    assert status == 1
+    assert said in errors

@@ -1,0 +1,20 @@
+"""The codes by which a client tells apart errors of the API that have the same status (docs/api.md, Error codes)."""
+
+from enum import StrEnum
+from typing import Final
+
+ERROR_HEADER: Final = "Amfast-Error"
+"""The code travels in a header, because the bodies of errors have to stay as Alertmanager's are."""
+
+
+class ErrorCode(StrEnum):
+    """The values never change, while the wording of an error may."""
+
+    UNKNOWN_PATH = "unknownPath"
+    UNKNOWN_SERIES = "unknownSeries"
+    NO_ALERT = "noAlert"
+    ONLY_MUTED = "onlyMuted"
+    BAD_MATCHERS = "badMatchers"
+    BAD_REPETITION = "badRepetition"
+    BAD_TIME_ZONE = "badTimeZone"
+    BAD_LAST_DAY = "badLastDay"
