@@ -15,7 +15,8 @@ from contextvars import ContextVar
 from itertools import count
 from pathlib import Path
 from random import Random
-from typing import Any, Final
+from types import SimpleNamespace
+from typing import Any, Final, NamedTuple
 from unittest.mock import patch
 
 from amfast.model.notification import Integration, Notification, NotifyError
@@ -25,11 +26,17 @@ from amfast.sim.contract.receiver import SimReceiver
 from amfast.sim.network import SimNetwork
 from amfast.virtual.loop import _PROCESS, VirtualLoop, VirtualProcess, WallClock
 from tests.blackbox.wire import Outside
-from tests.support import nodes
+from tests.support import nodes, small_cluster
 from tests.support.attempts.files import ACCEPTED, RecordedAttempt, RecordedTest
 
 _NAME_MAX: Final = 100
 _ATTEMPT_SEED: Final[ContextVar[str]] = ContextVar("attempt_seed", default="")
+
+
+class _Place(NamedTuple):
+    cluster: int
+    node: int
+    now_s: Callable[[], float]
 
 
 class _TimerInOrder(asyncio.TimerHandle):
@@ -85,9 +92,9 @@ def _steady_services(outside: Outside) -> None:
 class _Recorder:
     def __init__(self, attempts: list[RecordedAttempt]) -> None:
         self._attempts = attempts
-        self._clusters: dict[VirtualLoop, int] = {}
-        self._places: dict[VirtualProcess, tuple[int, int]] = {}
-        """The cluster and the node of each process."""
+        self._clusters: dict[VirtualLoop | small_cluster.Cluster, int] = {}
+        self._places: dict[VirtualProcess | Integration, _Place] = {}
+        """Whole nodes are known by their process, and members of a small cluster by their integrations."""
         self._names: dict[int, str] = {}
         self._failures: Counter[tuple[int, str]] = Counter()
         self._last_ended_seed = ""
@@ -96,12 +103,15 @@ class _Recorder:
         usual_app = contract_node.App
 
         def app(options: Any, clock: Any, rng: Random, *others: Any) -> Any:
-            # Nodes draw fractions only for a back-off, and do that right after the attempt.
-            rng.random = lambda: Random(f"back-off {self._last_ended_seed}").random()
-            return usual_app(options, clock, rng, *others)
+            return usual_app(options, clock, self._steadied(rng), *others)
 
         return [
             *(patch.object(kind, "notify", self._watched(kind.notify)) for kind in _INTEGRATIONS.values()),
+            patch.dict(_INTEGRATIONS, {name: self._placing(kind) for name, kind in _INTEGRATIONS.items()}),
+            patch.object(
+                small_cluster, "random", SimpleNamespace(Random=lambda seed: self._steadied(Random(seed)))
+            ),
+            _after(small_cluster.Cluster, "__init__", self._number_of),
             patch.object(contract_node, "App", app),
             patch.object(asyncio.events, "TimerHandle", _TimerInOrder),
             patch.object(nodes, "_Ticking", _SteadyTicking),
@@ -111,18 +121,44 @@ class _Recorder:
             _after(Outside, "__init__", _steady_services),
         ]
 
+    def _steadied(self, rng: Random) -> Random:
+        """Nodes draw fractions only for a back-off, and do that right after the attempt."""
+        rng.random = lambda: Random(f"back-off {self._last_ended_seed}").random()
+        return rng
+
+    def _number_of(self, cluster: VirtualLoop | small_cluster.Cluster) -> int:
+        return self._clusters.setdefault(cluster, len(self._clusters))
+
+    def _placing(self, kind: Callable[..., Integration]) -> Callable[..., Integration]:
+        def build(config: object, index: int, client: Any, *others: Any) -> Integration:
+            integration = kind(config, index, client, *others)
+            if isinstance(client, small_cluster.Member):
+                cluster, node = client._cluster, client.position
+            else:
+                # The members share their mail client, which leaves the node unknown.
+                owners = (one for one in reversed(self._clusters) if vars(one).get("mail", one) is client)
+                cluster, node = next(owners, None), -1
+            if cluster is not None:
+                self._places[integration] = _Place(
+                    self._number_of(cluster), node, lambda: cluster.clock.elapsed_s
+                )
+            return integration
+
+        return build
+
     def _on_start(self, node: contract_node.ContractNode) -> None:
-        cluster = self._clusters.setdefault(node._context.loop, len(self._clusters))
-        self._places[node.process] = cluster, node.index
+        loop = node._context.loop
+        self._places[node.process] = _Place(self._number_of(loop), node.index, lambda: loop.now_us / 1e6)
         node.disk._random.random = lambda: 0.5
 
     def _watched(self, usual: Callable[..., Any]) -> Callable[..., Any]:
         async def notify(integration: Integration, notification: Notification) -> None:
             process = _PROCESS.get(None)
-            if process not in self._places or not process.alive:
+            place = self._places.get(process or integration)
+            if place is None or (process and not process.alive):
                 await usual(integration, notification)
                 return
-            attempt = self._attempt(process, integration, notification)
+            attempt = self._attempt(place, integration, notification)
             self._attempts.append(attempt)
             whose = f"{attempt.node} {attempt.integration} {attempt.group}"
             # The count begins anew after a success, so that one more attempt does not change later outages.
@@ -143,7 +179,7 @@ class _Recorder:
         return notify
 
     def _attempt(
-        self, process: VirtualProcess, integration: Integration, notification: Notification
+        self, place: _Place, integration: Integration, notification: Notification
     ) -> RecordedAttempt:
         alerts, names = notification.alerts, self._names
         for position, alert_hash in enumerate(alerts.hashes):
@@ -156,11 +192,10 @@ class _Recorder:
         ]
         if notification.must_be_noticed:
             details.append("must_be_noticed")
-        cluster, node = self._places[process]
         return RecordedAttempt(
-            cluster,
-            process._loop.now_us / 1e6,
-            node,
+            place.cluster,
+            place.now_s(),
+            place.node,
             f"{notification.receiver}/{integration.kind}[{integration.index}]",
             notification.group_key,
             str(notification.reason),
