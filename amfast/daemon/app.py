@@ -22,6 +22,7 @@ from typing import Final
 
 from amfast import __branch__, __date__, __revision__
 from amfast.alerts.store import AlertStore
+from amfast.answers.fate import Fates
 from amfast.answers.health import Health
 from amfast.answers.status import StatusQueries
 from amfast.cli.flags import Options
@@ -615,6 +616,7 @@ class App:
             history=self._answers.history,
             members=self._answers.for_cluster(self.explain, status, self._explain_thread),
             retest=Retests(coordinator, self._recording, self._clock, url).retest,
+            fate=Fates(self._answers.history, self._store.incidents.alert, self._clock),
         )
         measured: list[Measured] = [
             self,

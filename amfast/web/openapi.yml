@@ -406,6 +406,26 @@ paths:
         '422': {description: The search would take too long., content: *reason}
         <<: *reading
 
+  /api/v2/alerts/groups/fate:
+    get:
+      operationId: getGroupFate
+      summary: Say what has become of the alerts of a group, also if it is gone.
+      tags: [amfast]
+      parameters:
+      - *filter
+      - *receiver
+      - {name: id, in: query, description: The `id` that the group had in the summary., schema: {type: string}}
+      - name: also
+        in: query
+        description: Fingerprints of further alerts that the group had.
+        schema: &fingerprints {type: array, items: {type: string, pattern: '^[0-9a-f]{16}$'}, maxItems: 100}
+      - {name: only, in: query, description: Follow only the alerts with these fingerprints., schema: *fingerprints}
+      responses:
+        '200':
+          description: The alerts of its last outage.
+          content: {application/json: {schema: {$ref: '#/components/schemas/GroupFate'}}}
+        <<: *reading
+
   /api/v2/explain:
     get:
       operationId: getExplanations
@@ -952,11 +972,30 @@ components:
         node: *string
         asked: *texts
         unasked: &unasked {type: array, items: {$ref: '#/components/schemas/Unasked'}}
+    GroupFate:
+      type: object
+      required: [alerts, isCut, isInGap, end, unread]
+      properties:
+        alerts:
+          type: array
+          items:
+            type: object
+            required: [fingerprint, labels, state]
+            properties: {fingerprint: *fingerprint, labels: *labels, state: {type: string, enum: [firing, gap, gone]}}
+        isCut: {type: boolean, description: The group may have had more alerts.}
+        isInGap: {type: boolean, description: An alert has ended so recently that its incident goes on.}
+        end:
+          type: [object, 'null']
+          description: When the last alert ended. It is null unless the history has the ends of all.
+          required: [at, by]
+          properties: {at: *time, by: {type: string, enum: [sender, expiry, unknown]}}
+        unread: {type: [string, 'null'], description: Why the history could not be asked.}
+
     HistoryEvent:
       type: string
       enum:
         [fired, ended, notified, failed, silenced, inhibited, muted, silence, started, stopped, reloaded, lost, joined,
-         damaged]
+         damaged, unannounced]
     History:
       type: object
       required: [entries, next]
@@ -1054,6 +1093,11 @@ components:
         waitedSeconds: {type: integer, description: "How long the notification has waited in line, from ten seconds on."}
         onlyChanges: {type: boolean, description: The message has listed only those of these alerts that had changed.}
         over: {type: boolean, description: 'The muted alerts were over, so at most their resolution was held back.'}
+        cause:
+          type: string
+          description: Why the alerts of an `unannounced` entry were not notified. Only `event=unannounced` lists these.
+          enum: [group_wait, group_interval, held_back, min_age, not_escalated, no_news]
+        setting: {type: string, description: The duration of the setting that the cause is about.}
         partly: {type: boolean, description: Some recipients have got the message.}
         mayHaveArrived: {type: boolean, description: The attempt has left the node and got no answer.}
         triesAgain: {type: boolean, description: It is false if the node gave up until the next flush.}

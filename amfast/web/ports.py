@@ -388,6 +388,16 @@ class HistoryReader(Protocol):
         ...
 
 
+class Fate(Protocol):
+    """Says what has become of the alerts of a group."""
+
+    async def __call__(
+        self, group: HistoryQuery, named: Collection[str], *, only_named: bool
+    ) -> dict[str, object]:
+        """Return the JSON for the alerts of its last outage, and for those whose fingerprints are named."""
+        ...
+
+
 class ClusterReader(Protocol):
     """Answers with what all members know."""
 
@@ -417,6 +427,7 @@ class Ports:
     members: ClusterReader | None = None
     """This is None if clustering is off."""
     retest: Retest | None = None
+    fate: Fate | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,6 +19,7 @@ from amfast.web.api.alerts import AlertsApi
 from amfast.web.api.cluster import ClusterApi
 from amfast.web.api.events import EventsApi
 from amfast.web.api.explain import ExplainApi
+from amfast.web.api.fate import get_fate
 from amfast.web.api.history import HistoryApi
 from amfast.web.api.large_queries import LargeQueries
 from amfast.web.api.on_call import OnCallApi
@@ -124,6 +125,9 @@ class RouteTable:
         yield WebRoute("GET", "/api/v2/explain", explain.get, READ, slots=Slots.CLUSTER)
         yield WebRoute("GET", "/api/v2/history", history.get, READ, slots=Slots.CLUSTER)
         yield WebRoute("GET", "/api/v2/history/counts", history.get_counts, READ, slots=Slots.CLUSTER)
+        if ports.fate is not None:
+            fate = partial(get_fate, ports.fate, options.mode)
+            yield WebRoute("GET", "/api/v2/alerts/groups/fate", fate, READ, slots=Slots.CLUSTER)
 
     def _outside_the_api(self) -> Iterator[WebRoute]:
         yield WebRoute("GET", "/", page.index, READ)

@@ -188,7 +188,7 @@ async def _(node: RunningNode, most: int) -> None:
 
 ON_ALERTS = (
     *(f"GET /api/v2/alerts{path}" for path in ("", "/groups", "/groups/summary", "/labels", "/silenced")),
-    *(f"GET /api/v2/{path}" for path in ("explain", "history", "history/counts")),
+    *(f"GET /api/v2/{path}" for path in ("explain", "history", "history/counts", "alerts/groups/fate")),
     *(f"{method} /api/v2/acknowledgements" for method in ("POST", "DELETE")),
 )
 

@@ -141,6 +141,7 @@ def test_answers_about_alerts_in_every_state_fit_the_document(client: Client) ->
     assert len(client.ask("GET", "alerts/groups/summary", query={"alerts": 5})["groups"]) >= len(NAMES)
     for name in (*NAMES, "Absent"):
         assert client.ask("GET", "explain", query={"filter": [f"alertname={name}"]})["alerts"]
+    assert client.ask("GET", "alerts/groups/fate")["alerts"]
     assert client.ask("GET", "history/counts")["noisiest"]
     assert len(client.ask("GET", "cluster")["members"]) == 2
     assert len(client.ask("GET", "status")["cluster"]["peers"]) == 2

@@ -453,6 +453,34 @@ export function history(extraParameters, selection = {}) {
   return ask(`history?${query(selection, extraParameters)}`);
 }
 
+/** @typedef {{ fingerprint: string, labels: Texts, state: "firing" | "gap" | "gone" }} FormerAlert */
+/**
+ * @typedef {object} GroupFate
+ * @property {FormerAlert[]} alerts
+ * @property {boolean} isCut whether the group may have had more alerts
+ * @property {boolean} isInGap whether an alert has fired so recently that its incident goes on
+ * @property {{ at: string, by: "sender" | "expiry" | "unknown" } | null} end of the last alert, if all have ended
+ * @property {string | null} unread why the history could not be asked
+ */
+
+/**
+ * What has become of the alerts of a group. Nothing is known of them if the node is of an earlier version.
+ *
+ * @param {AlertSelection} selection
+ * @param {{ id: string, also?: string[], only?: string[] }} named the group, and fingerprints of its alerts
+ * @returns {Promise<GroupFate>}
+ */
+export async function fate(selection, named) {
+  try {
+    return await ask(`alerts/groups/fate?${query(selection, named)}`);
+  } catch (error) {
+    if (error instanceof Failed && error.status === 404) {
+      return { alerts: [], isCut: false, isInGap: false, end: null, unread: "this node is of an earlier version" };
+    }
+    throw error;
+  }
+}
+
 /** @typedef {{ alertname: string, fired: number, alerts: number, notifications: number }} Noise */
 /**
  * @typedef {Record<"fired" | "notified" | "failed" | "muted", number[]>

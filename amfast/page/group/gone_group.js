@@ -1,7 +1,5 @@
 /**
- * Finds out what has become of a group that the node does not have. Its alerts may be in other groups, as after a
- * reload. They count as resolved only if the history has their end. Alerts are followed by their fingerprints, because
- * those of another team may have all labels of the group.
+ * Shows what the node says has become of a group that is gone, or of the alert of a link, with the buttons for it.
  */
 
 import { nowMs } from "../common/clock.js";
@@ -14,18 +12,16 @@ import { besides, labelList, LOCATION_LABELS, shared } from "../common/labels.js
 import { literal } from "../common/matchers.js";
 import * as user from "../common/user.js";
 import { commentOf, namedBy } from "./acknowledgement.js";
-import { fingerprintIn, receiverOfLink } from "./finding_group.js";
+import { fingerprintIn, LOADED, receiverOfLink } from "./finding_group.js";
 import { coveringAll, naming, silencesOf } from "./gap_silences.js";
 import { differences } from "./group_alerts.js";
 import { matchersOf } from "./incident_record.js";
 import { formatTime, short, utc } from "../common/times.js";
 
-/** @typedef {import("../common/api.js").Entry} Entry */
 /** @typedef {import("../common/api.js").Group} Group */
 /** @typedef {import("../common/api.js").Texts} Texts */
 /** @typedef {import("../common/matchers.js").Matcher} Matcher */
-/** @typedef {{ at: string, by: "sender" | "expiry" | "unknown" }} End when the last alert ended, and how they did */
-/** @typedef {Entry["alerts"][number]} FormerAlert an alert that the group had */
+/** @typedef {api.FormerAlert} FormerAlert */
 /**
  * @typedef {object} Fate
  * @property {string} id
@@ -36,24 +32,16 @@ import { formatTime, short, utc } from "../common/times.js";
  * @property {Matcher[]} matchers that select the alerts of the rows
  * @property {Group[]} moved the groups that have the alerts now
  * @property {Group[]} alike groups with the labels of the link, if nothing is known of its own alerts
- * @property {End} [end]
+ * @property {api.GroupFate["end"]} end
  * @property {boolean} isInGap whether the alerts have fired so recently that their incident goes on
  * @property {api.Silence[]} acknowledgements of that incident
  * @property {api.Silence} [silence] that covers all its alerts
  * @property {boolean} isAllowed whether the user may act on any of the alerts
  * @property {string} silenceAddress empty if no label is known
- * @property {string} [unread] why the history could not be asked
+ * @property {string | null} [unread] why the history could not be asked
  */
 
-const ASKED = { limit: 20, alerts: 100 };
-/** The alert of a link may be anywhere in the record of a large notification. */
-const SEARCHED = { limit: 20, alerts: 1000 };
-/** An incident ends when its alert has not fired for this long, as in model/incident.py. */
-const QUIET_MS = 300_000;
-/** Alerts that were last notified so long before the group's last notification belong to an earlier outage. */
-const OUTAGE_MS = 3_600_000;
-/** So many alerts are looked for in other groups. Their labels have to fit into an address. */
-const FOLLOWED = 30;
+/** The labels of the alerts have to fit into an address. */
 const EXPRESSION_CHARS = 3_000;
 const ENDS = {
   sender: { title: "Resolved at ", why: "its source resolved it" },
@@ -64,7 +52,7 @@ const ENDS = {
   unknown: { title: "Ended at ", why: "its source resolved it, or stopped sending it" },
 };
 /**
- * The labels of a fingerprint never change, so a refresh need not look for them again.
+ * The labels of a fingerprint never change, and with them a refresh spares the node a search.
  *
  * @type {FormerAlert | undefined}
  */
@@ -83,57 +71,38 @@ export async function fateOf(id, address, selection, lastShown) {
   if (!address.id) {
     link = { matchers: address.matchers, receiver: receiverOfLink(address.receiver) };
   }
-  const { notifications, changes, unread } = await recordOf(id, id ? { matchers: selection.matchers } : link);
+  const seen = (lastShown?.worst ?? []).slice(0, LOADED).map(({ fingerprint }) => fingerprint);
   // The buttons also take the alerts that had left the group before it was last shown. The history cannot search words.
-  const isSearchByWords = lastShown && selection.words.length > 0;
-  const entries = notifications.length > 0 ? notifications : changes;
-  const earlier = isSearchByWords ? [] : alertsOfLastOutage(entries);
-  const recorded = eachOnce([...(lastShown?.worst ?? []), ...earlier]);
-  const formerAlerts = recorded.length > 0 ? recorded : await namedInLink(address);
-  const labels = shared([
-    ...formerAlerts.map((formerAlert) => formerAlert.labels),
-    ...(lastShown ? [lastShown.commonLabels] : []),
-  ]);
-  const firing = await stillFiring(formerAlerts, changes);
-  const end = firing.length > 0 ? undefined : endIn(changes);
-  const isKnown = formerAlerts.length > 0;
-  const alertsToCover = firing.length > 0 ? firing : formerAlerts;
-  const matchers = isKnown ? covering(alertsToCover) : link.matchers;
+  const named = selection.words.length > 0 ? { id, only: seen } : { id, also: seen };
+  const ofGroup = await api.fate(id ? { matchers: selection.matchers } : link, named);
+  // Without a history, nothing is known of the group but the alert of the link.
   const linked = fingerprintIn(address);
-  // Without a history, only the node knows whether the alert of the link is in a gap. If it is not, the node refuses.
-  const unrecorded = linked && unread && !isKnown ? [linked] : [];
-  const hasFiredRecently = end ? nowMs() - Date.parse(end.at) < QUIET_MS : Boolean(lastShown);
-  const isInGap = unrecorded.length > 0 || Boolean(id && hasFiredRecently);
+  const only = linked && ofGroup.alerts.length === 0 ? [linked] : undefined;
+  const answer = only ? await api.fate(link, { id, only }) : ofGroup;
+  const { alerts, isCut, end, unread } = answer;
+  const isKnown = alerts.length > 0;
+  const isInGap = answer.isInGap && Boolean(id || only);
+  const labels = shared([...alerts.map((alert) => alert.labels), ...(lastShown ? [lastShown.commonLabels] : [])]);
+  const [firing, inGap] = ["firing", "gap"].map((state) => alerts.filter((alert) => alert.state === state));
+  const matchers = isKnown ? covering(firing.length > 0 ? firing : alerts) : link.matchers;
   const [moved, alike, silences] = await Promise.all([
     firing.length > 0 ? groupsWith({ matchers }, id) : [],
     !isKnown && matchers.length > 0 ? groupsWith({ matchers }, id) : [],
     isInGap ? silencesOf(labels) : [],
     user.firstAnswer,
   ]);
-  const isAllowed = isKnown ? formerAlerts.some(isOwn) : user.scopesFor(matchers).length > 0;
+  const fingerprints = alerts.map(({ fingerprint }) => fingerprint);
   // Only some alerts of a large group are known, and a silence that names them would miss the others.
-  const isCut = formerAlerts.length >= ASKED.alerts;
   const silenced = isCut ? matchersOf(labels) : matchers;
-  const origin = isKnown ? { from: id } : link;
-  const silenceAddress = silenced.length > 0 ? newSilenceAddress(silenced, origin) : "";
-  const isOfOthers =
-    Boolean(linked) && isKnown && !isCut && !formerAlerts.some(({ fingerprint }) => fingerprint === linked);
   return {
-    id,
-    isOfOthers,
-    selection: unrecorded.length > 0 ? { matchers, words: unrecorded } : selection,
-    formerAlerts: end && isInGap ? ongoing(formerAlerts, changes) : formerAlerts,
-    labels,
-    matchers,
-    moved,
-    alike,
-    end,
-    isInGap,
-    acknowledgements: naming(silences, [...unrecorded, ...formerAlerts.map(({ fingerprint }) => fingerprint)]),
-    silence: coveringAll(silences, formerAlerts),
-    isAllowed,
-    silenceAddress,
-    unread,
+    ...{ id, labels, matchers, moved, alike, end, isInGap, unread },
+    isOfOthers: isKnown && !isCut && Boolean(linked && !fingerprints.includes(linked)),
+    selection: only && isInGap ? { matchers, words: only } : selection,
+    formerAlerts: end && inGap.length > 0 ? inGap : alerts,
+    acknowledgements: naming(silences, fingerprints),
+    silence: coveringAll(silences, alerts),
+    isAllowed: isKnown ? alerts.some(isOwn) : user.scopesFor(matchers).length > 0,
+    silenceAddress: silenced.length > 0 ? newSilenceAddress(silenced, isKnown ? { from: id } : link) : "",
   };
 }
 
@@ -142,27 +111,23 @@ export async function fateOf(id, address, selection, lastShown) {
  *
  * @param {string} fingerprint
  * @param {api.OpenGroup} group
- * @param {api.OpenGroup} [lastShown] the group as it was last shown with that alert
  * @returns {Promise<Fate>}
  */
-export async function fateOfAlert(fingerprint, { id, worst }, lastShown) {
-  const isLinked = (/** @type {FormerAlert} */ alert) => alert.fingerprint === fingerprint;
-  const seen = lastShown?.worst.find(isLinked);
-  const formerAlert = seen ?? (await recordedAlert(id, fingerprint));
-  const formerAlerts = formerAlert ? [formerAlert] : [];
+export async function fateOfAlert(fingerprint, { id, worst }) {
+  const known = lastRecorded?.fingerprint === fingerprint ? matchersOf(lastRecorded.labels) : [];
+  const { alerts: formerAlerts, end, isInGap } = await api.fate({ matchers: known }, { id, only: [fingerprint] });
+  const formerAlert = formerAlerts.at(0);
+  lastRecorded = formerAlert;
   const labels = formerAlert?.labels ?? {};
   // Another alert may have all labels of this one, and more.
   const wider = worst.filter((alert) => Object.keys(besides(labels, alert.labels)).length === 0);
   const absent = Object.fromEntries(wider.flatMap((alert) => Object.keys(alert.labels).map((name) => [name, ""])));
   const matchers = formerAlert ? matchersOf({ ...absent, ...labels }) : [];
-  const [changes, moved] = await Promise.all([
-    formerAlert && api.history({ event: ["fired", "ended"], limit: 1, alerts: 1 }, { matchers }).catch(() => undefined),
-    groupsWith({ matchers, words: [fingerprint] }, id),
+  const [moved, silences] = await Promise.all([
+    formerAlert?.state === "firing" ? groupsWith({ matchers, words: [fingerprint] }, id) : [],
+    isInGap ? silencesOf(labels) : [],
     user.firstAnswer,
   ]);
-  const end = endIn(changes?.entries ?? []);
-  const isInGap = end ? nowMs() - Date.parse(end.at) < QUIET_MS : Boolean(seen);
-  const silences = isInGap ? await silencesOf(labels) : [];
   return {
     ...{ id, selection: { matchers }, formerAlerts, labels, matchers, moved, alike: [], end, isInGap },
     acknowledgements: naming(silences, [fingerprint]),
@@ -188,10 +153,7 @@ export async function goesOnElsewhere({ formerAlerts, labels, end }, { id }) {
     return false;
   }
   // The group is asked for again, because the search for a link lists only that link's receiver with each alert.
-  const [group, explained] = await Promise.all([
-    api.group(id, ASKED.alerts),
-    api.explain(labels).catch(() => undefined),
-  ]);
+  const [group, explained] = await Promise.all([api.group(id, LOADED), api.explain(labels).catch(() => undefined)]);
   const siblings = (group?.worst ?? []).filter((alert) => Date.parse(alert.startsAt) <= endedMs && isSibling(alert));
   // Teams may be routed by their hosts, and then only the receivers tell them apart.
   const receivers = namesOf((explained?.groups ?? []).map(({ receiver }) => receiver));
@@ -206,92 +168,6 @@ function namesOf(receivers) {
 /** @param {string} name of a label */
 function isOfInstance(name) {
   return name === "uid" || (name !== "service" && LOCATION_LABELS.includes(name));
-}
-
-/**
- * @param {string} id of a group that had the alert
- * @param {string} fingerprint
- */
-async function recordedAlert(id, fingerprint) {
-  if (lastRecorded?.fingerprint !== fingerprint) {
-    const { notifications, changes } = await recordOf(id, {}, SEARCHED);
-    lastRecorded = [...notifications, ...changes]
-      .flatMap(({ alerts }) => alerts)
-      .find((alert) => alert.fingerprint === fingerprint);
-  }
-  return lastRecorded;
-}
-
-/**
- * @param {string} id empty if it is not known
- * @param {api.AlertSelection} selection
- */
-async function recordOf(id, selection, page = ASKED) {
-  const entriesOf = async (/** @type {string[]} */ event) =>
-    (await api.history({ event, ...page, ...(id && { group: id }) }, selection)).entries;
-  try {
-    const [notifications, changes] = await Promise.all([entriesOf(["notified"]), entriesOf(["fired", "ended"])]);
-    return { notifications, changes };
-  } catch (error) {
-    return { notifications: [], changes: [], unread: /** @type {Error} */ (error).message };
-  }
-}
-
-/**
- * The alert whose fingerprint a link has, if it fires. Without a history, nothing else is known of the group.
- *
- * @param {import("../common/address.js").Address} address
- */
-async function namedInLink({ id, matchers, words }) {
-  if (id || words.length === 0) {
-    return [];
-  }
-  const alerts = await api.alerts({ matchers, words });
-  return alerts.filter(({ fingerprint }) => words.includes(fingerprint));
-}
-
-/**
- * The alerts of the last outage, each once.
- *
- * @param {Entry[]} entries the newest first
- */
-function alertsOfLastOutage(entries) {
-  const recent = entries.filter(({ at }) => Date.parse(entries[0].at) - Date.parse(at) < OUTAGE_MS);
-  return eachOnce(recent.flatMap(({ alerts }) => alerts));
-}
-
-/** @param {FormerAlert[]} formerAlerts */
-function eachOnce(formerAlerts) {
-  return [...new Map(formerAlerts.map((formerAlert) => [formerAlert.fingerprint, formerAlert])).values()];
-}
-
-/**
- * @param {FormerAlert[]} formerAlerts
- * @param {Entry[]} changes the newest first
- */
-async function stillFiring(formerAlerts, changes) {
-  const lastEvents = new Map(
-    [...changes].reverse().flatMap(({ event, alerts }) => alerts.map(({ fingerprint }) => [fingerprint, event])),
-  );
-  const followed = formerAlerts.filter(({ fingerprint }) => lastEvents.get(fingerprint) !== "ended").slice(0, FOLLOWED);
-  const candidates = followed.length > 0 ? await api.alerts({ matchers: covering(followed) }) : [];
-  return followed.filter((formerAlert) =>
-    candidates.some(({ fingerprint }) => fingerprint === formerAlert.fingerprint),
-  );
-}
-
-/**
- * The alerts whose incidents go on, or all if only some alerts of a large group are known and none of those does.
- *
- * @param {FormerAlert[]} formerAlerts
- * @param {Entry[]} changes
- */
-function ongoing(formerAlerts, changes) {
-  const recent = changes.filter(({ at }) => nowMs() - Date.parse(at) < QUIET_MS);
-  const fingerprints = new Set(recent.flatMap(({ alerts }) => alerts).map(({ fingerprint }) => fingerprint));
-  const recentAlerts = formerAlerts.filter(({ fingerprint }) => fingerprints.has(fingerprint));
-  const areRecentKnown = recentAlerts.length > 0 && recent.length < ASKED.limit;
-  return areRecentKnown ? recentAlerts : formerAlerts;
 }
 
 /**
@@ -326,46 +202,6 @@ function covering(formerAlerts) {
 async function groupsWith(selection, id) {
   const { groups } = await api.summary({ ...selection, shown: { heartbeats: true } });
   return groups.filter((group) => group.id !== id && !group.receivers.some((receiver) => receiver.groups.includes(id)));
-}
-
-/**
- * When the last alert ended, if every alert that fired has ended since. Where an entry lists only some of its alerts,
- * the numbers decide. If the last end of any alert is an expiry, the whole group counts as expired.
- *
- * @param {Entry[]} entries the newest first
- * @returns {End | undefined}
- */
-function endIn(entries) {
-  const ended = new Set();
-  const causes = new Set();
-  let count = 0;
-  let isCut = false;
-  for (const { event, alerts, total, endedBy } of entries) {
-    isCut ||= alerts.length < total;
-    if (event === "ended") {
-      count += total;
-      if (alerts.length < total || alerts.some(({ fingerprint }) => !ended.has(fingerprint))) {
-        causes.add(endedBy);
-      }
-      for (const { fingerprint } of alerts) {
-        ended.add(fingerprint);
-      }
-    } else {
-      count -= total;
-      const lacksEnd = isCut ? count < 0 : !alerts.every(({ fingerprint }) => ended.has(fingerprint));
-      if (lacksEnd) {
-        return undefined;
-      }
-    }
-  }
-  const at = entries.find(({ event }) => event === "ended")?.at;
-  if (!at) {
-    return undefined;
-  }
-  if (causes.has("expiry")) {
-    return { at, by: "expiry" };
-  }
-  return { at, by: causes.has(undefined) ? "unknown" : "sender" };
 }
 
 /**
@@ -420,7 +256,7 @@ function isOwn(formerAlert) {
 
 /** @param {Fate} fate */
 function subjectOf(fate) {
-  if (fate.formerAlerts.length === 0) {
+  if (!fate.id) {
     return "the alert of your link";
   }
   if (!fate.formerAlerts.every(isOwn)) {

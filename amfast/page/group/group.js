@@ -161,7 +161,7 @@ export async function open(container, address) {
       return { part: group, scope: whole };
     }
     goneModule ??= await import("./gone_group.js");
-    const linked = await goneModule.fateOfAlert(missing, group, lastShown);
+    const linked = await goneModule.fateOfAlert(missing, group);
     return { part: group, scope: { ...whole, isOfOthers: !(await goneModule.goesOnElsewhere(linked, group)), linked } };
   }
 

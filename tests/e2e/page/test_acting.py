@@ -227,12 +227,24 @@ def test_a_shared_group_is_not_taken_for_an_alert_that_no_history_knows(
     expect(page.locator("button:focus")).to_have_count(0)
 
 
+def without_history(page: Page) -> None:
+    """Have the node answer as one that knows only the alerts which the page names."""
+
+    def fate(route: Route) -> None:
+        answer = route.fetch().json() | {"end": None, "unread": "the history is off"}
+        is_named = re.search("only=|also=", route.request.url)
+        route.fulfill(json=answer if is_named else answer | {"alerts": [], "isInGap": False})
+
+    page.route("**/history?*", lambda route: route.fulfill(status=404, json="the history is off"))
+    page.route("**/fate?*", fate)
+
+
 def test_a_relapse_without_a_history_is_no_change_of_the_routes(
     installation: Installation, page: Page
 ) -> None:
     linked, query = shared_by_teams(installation, "relapse")
     installation.post_alerts([ended(linked), ended(alert("relapse", team="b"))])
-    page.route("**/history?*", lambda route: route.fulfill(json={"entries": [], "next": None}))
+    without_history(page)
     follow_link(page, installation, "relapse", query)
     expect(page.get_by_role("heading", name="Not known to be resolved")).to_be_visible()
     installation.post_alerts([alert("relapse", team="a")])
@@ -327,7 +339,7 @@ def test_without_a_history_the_alert_of_a_link_is_still_acknowledged_in_its_gap(
     page = visitor.open()
     linked, query = shared_by_teams(installation, "unrecorded")
     installation.post_alerts([ended(linked), ended(alert("unrecorded", team="b"))])
-    page.route("**/history?*", lambda route: route.fulfill(status=404, json="the history is off"))
+    without_history(page)
     follow_link(page, installation, "unrecorded", query)
     page.get_by_role("button", name="Acknowledge the alert of your link").click()
     expect(page.locator(".notes")).to_contain_text("Acknowledged by ada")

@@ -1,0 +1,68 @@
+"""The node says what has become of the alerts of a group that is gone."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.support.nodes import Nodes
+from tests.unit.explain.questions import CONFIG, OTHER, PAGE, fire
+
+FATE = "alerts/groups/fate"
+
+
+@pytest.fixture
+def nodes(tmp_path: Path) -> Iterator[Nodes]:
+    with Nodes(CONFIG, 1, "chat pager lead").with_histories(tmp_path) as nodes:
+        yield nodes
+
+
+def states(fate: Any) -> list[str]:
+    return sorted(alert["state"] for alert in fate["alerts"])
+
+
+def test_a_resolved_group_is_in_a_gap_for_five_minutes(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 60)
+    for wait_s, state in ((10, "gap"), (300, "gone")):
+        nodes.pass_s(wait_s)
+        fate = nodes.get(f"{FATE}?receiver=pager")
+        assert (states(fate), fate["isInGap"], fate["end"]["by"]) == ([state], state == "gap", "sender")
+
+
+def test_one_expiry_makes_the_whole_group_count_as_expired(nodes: Nodes) -> None:
+    nodes.post(OTHER, ends_in_s=40)
+    fire(nodes, PAGE, 60)
+    nodes.pass_s(10)
+    assert nodes.get(FATE)["end"]["by"] == "expiry"
+
+
+def test_an_alert_that_a_reload_has_moved_to_another_group_has_no_end(nodes: Nodes) -> None:
+    nodes.post(OTHER)
+    fire(nodes, PAGE, 60)
+    (group,) = nodes.get("alerts/groups/summary")["groups"]
+    nodes.config = CONFIG.replace("group_by: [alertname]", "group_by: [instance]")
+    nodes.reload()
+    fate = nodes.get(f"{FATE}?id={group['id']}")
+    assert (states(fate), fate["end"]) == (["firing", "gap"], None)
+
+
+def test_a_forgotten_alert_is_not_confused_with_one_that_has_its_labels_and_more(nodes: Nodes) -> None:
+    nodes.post(PAGE, ends_in_s=60)
+    (alert,) = nodes.get("alerts")
+    nodes.post(PAGE | {"team": "b"})
+    nodes.pass_s(4000)
+    fate = nodes.get(f"{FATE}?only={alert['fingerprint']}")
+    assert (states(fate), fate["end"]["by"]) == (["gone"], "expiry")
+
+
+def test_without_a_history_a_named_alert_is_followed_but_not_called_resolved() -> None:
+    with Nodes(CONFIG, 1, "chat pager lead") as nodes:
+        nodes.post(PAGE, ends_in_s=60)
+        (alert,) = nodes.get("alerts")
+        nodes.pass_s(70)
+        fate = nodes.get(f"{FATE}?also={alert['fingerprint']}")
+        assert (states(fate), fate["end"], fate["unread"]) == (["gap"], None, "the history is switched off")
+        assert nodes.request("GET", f"/{FATE}?only=db1")[0] == 400
