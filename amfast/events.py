@@ -16,6 +16,7 @@ from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode
 from amfast.model.labels import Labels
 from amfast.model.silence import Silence
+from amfast.model.unannounced import WhyUnannounced
 
 
 @dataclass(frozen=True, slots=True)
@@ -224,6 +225,14 @@ class Inhibited(NamedTuple):
     """Whether the inhibited alerts are resolved."""
 
 
+class Unannounced(NamedTuple):
+    """Alerts have ended before their group told anybody that they fired. Only the history records this."""
+
+    group: GroupInfo
+    why: WhyUnannounced
+    hashes: Sequence[int]
+
+
 Event = (
     Started
     | Stopped
@@ -237,7 +246,7 @@ Event = (
     | InhibitionMuted
 )
 
-RareEvent = NotNotified | GroupMuted | SilenceChanged | Silenced | Inhibited | NodeChanged
+RareEvent = NotNotified | GroupMuted | SilenceChanged | Silenced | Inhibited | Unannounced | NodeChanged
 """The events of the history that seldom happen."""
 
 Kept = Delivered | RareEvent

@@ -11,6 +11,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.shift import Rota, Shift
+from amfast.model.unannounced import GroupWaits
 
 STAGGER: Final = 0.1
 """The part of its peer wait by which a node waits longer when a notification is due.
@@ -106,6 +107,10 @@ class FlushedGroup(Protocol):
         """Note the time intervals that mute the group now, which the API shows."""
         ...
 
+    def waits(self) -> GroupWaits | None:
+        """The waits that have led up to the latest flush."""
+        ...
+
     def flush_by(self, time_us: int, /) -> None:
         """Flush again at a monotonic time, unless the next flush comes sooner. That one then has to ask anew."""
         ...
@@ -136,6 +141,9 @@ class DetachedGroup:
 
     def mark_muted(self, intervals: tuple[str, ...], _alerts: Alerts, /) -> None:
         self.muted_by = intervals
+
+    def waits(self) -> None:
+        """No timer has led to this flush."""
 
     def flush_by(self, time_us: int) -> None:
         if self.flush_by_us is None:

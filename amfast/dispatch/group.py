@@ -45,6 +45,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.labels import Labels, labels_order
 from amfast.model.notification import NotifyError
+from amfast.model.unannounced import GroupWaits
 from amfast.runtime.arrivals import Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, in_steps
@@ -102,6 +103,7 @@ class Group(GroupSchedule):
         "__weakref__",
         "_cut_off_began_us",
         "_first_starts_ns",
+        "_flushed_before_us",
         "_flushes",
         "_id",
         "_info",
@@ -129,6 +131,8 @@ class Group(GroupSchedule):
         self._cut_off_began_us = 0
         """When a flush began that a reload has cut off. The next one counts its peer wait from there."""
         self._flushes = 0
+        self._flushed_before_us: int | None = None
+        """When the flush before the latest one began."""
         self._pending = NO_HASHES
         """The hashes of resolved alerts that stay in the group because their resolution is pending."""
         self._undelivered = NO_HASHES
@@ -344,6 +348,7 @@ class Group(GroupSchedule):
         self.timer.ask_for_second_phase(due_us)
         if not keeps_awaiting:
             self._await(Awaited.NONE)
+        self._flushed_before_us = self.flushed_us
         now_us = self.flushed_us = context.clock.monotonic_us()
         self.rows.has_flushed = True
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
@@ -435,6 +440,15 @@ class Group(GroupSchedule):
                 to_history(GroupMuted(self.info, intervals, alerts.hashes, starts_ns, alerts.resolved))
             else:
                 to_history(GroupMuted(self.info, intervals, (), ()))
+
+    def waits(self) -> GroupWaits:
+        """See :class:`amfast.dispatch.flush.FlushedGroup`."""
+        clock, options = self._shared.context.clock, self.route.options
+        flushed_ns = None
+        if self._flushed_before_us is not None:
+            flushed_ns = clock.now_ns() - (clock.monotonic_us() - self._flushed_before_us) * 1000
+        timers_ns = self.pager.group_wait_ns, options.group_interval_ns, options.repeat_interval_ns
+        return GroupWaits(flushed_ns, *timers_ns, self._shared.pipeline.min_age_ns)
 
     def flush_at(
         self,

@@ -12,9 +12,7 @@ from collections.abc import Awaitable, Callable, Generator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from amfast.config.types import InhibitRule
 from amfast.explain.explanation import LastFiring
-from amfast.explain.inhibition_times import AskHistory, SourceCourses
 from amfast.explain.past import Mention, past_of
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
@@ -27,10 +25,11 @@ from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, Time, format_nano, parse_rfc3339
 from amfast.runtime.slices import in_steps
 
+AskHistory = Callable[[HistoryQuery], Awaitable[bytes]]
 FindSilence = Callable[[str], Silence | None]
 
 _INTERRUPTIONS: Final = ("started", "stopped", "lost")
-_KINDS: Final = ("fired", "ended", "notified", "failed", "reloaded", *OF_FLUSHES, *_INTERRUPTIONS)
+_KINDS: Final = ("fired", "ended", "notified", "failed", "unannounced", *OF_FLUSHES, *_INTERRUPTIONS)
 _SHARED_SIZE: Final = 100
 """The page that all alerts of a request share has so many entries, each with so many alerts."""
 _OWN_SIZE: Final = 1000
@@ -105,7 +104,6 @@ class Inquiry:
         lack: str,
         matchers: Sequence[Matcher],
         find_silence: FindSilence,
-        rules: Sequence[InhibitRule],
         pause: Callable[[], Awaitable[None]],
     ) -> None:
         self._pause = pause
@@ -115,7 +113,6 @@ class Inquiry:
         self._matchers = matchers
         self._shared: Evidence | None = None
         self._own_pages = 0
-        self._sources = None if ask is None else SourceCourses(ask, rules)
 
     async def of_all(self) -> Evidence:
         """The page of the alerts that fulfil the matchers."""
@@ -141,14 +138,12 @@ class Inquiry:
         return await self._read((), _SHARED_SIZE)
 
     async def _read(self, matchers: Sequence[Matcher], size: int) -> Evidence:
-        if self._ask is None or self._sources is None:
+        if self._ask is None:
             return Evidence(lack=self._lack)
         try:
             query = HistoryQuery(matchers, kinds=_KINDS, limit=size, alerts=size)
             page = json.loads(await self._ask(query))
-            if matchers:
-                await self._sources.look_up(page["entries"])
-            return await in_steps(_evidence_in(page, self._find_silence, self._sources), self._pause)
+            return await in_steps(_evidence_in(page, self._find_silence), self._pause)
         except NoHistory as error:
             why = str(error)
         except TooMuch:
@@ -161,12 +156,10 @@ class Inquiry:
 def _evidence_in(
     page: Any,  # noqa: ANN401 - JSON
     find_silence: FindSilence,
-    sources: SourceCourses,
 ) -> Generator[None, None, Evidence]:
     evidence = Evidence(coverage=Coverage.from_json(page["coverage"]))
     mentions: dict[str, list[Mention]] = defaultdict(list)
     at_ns = 0
-    reloads_ns = []
     for entry in page["entries"]:
         at_ns = parse_rfc3339(entry["at"]).ns
         if entry["event"] in _INTERRUPTIONS:
@@ -174,17 +167,12 @@ def _evidence_in(
             continue
         if entry.get("reason") == TEST_REASON and entry["firing"]:
             evidence.retests.append((at_ns, entry["group"]["receiver"]["name"]))
-        if entry["event"] == "reloaded" and entry["changed"]:
-            reloads_ns.append(at_ns)
         if entry.get("total", entry.get("firing", 0) + entry.get("resolved", 0)) > len(entry["alerts"]):
             evidence.unread_ns = max(evidence.unread_ns, at_ns)
         is_silenced = entry["event"] == "silenced"
-        is_inhibited = entry["event"] == "inhibited"
         silence = find_silence(entry["by"]["silence"]) if is_silenced else None
-        source = sources.course_of(entry["by"]["fingerprint"]) if is_inhibited else ()
-        is_rule_gone = is_inhibited and entry["by"]["fingerprint"] in sources.without_rule
         for alert in entry["alerts"]:
-            mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence, source, is_rule_gone))
+            mentions[alert["fingerprint"]].append(Mention(at_ns, entry, alert, silence))
         yield
     if page["next"]:
         evidence.unread_ns = max(evidence.unread_ns, at_ns or LAST_NS)
@@ -193,9 +181,6 @@ def _evidence_in(
         if past.lacks_start and past.since_ns is not None and evidence.unread_ns:
             # The incident reaches into the entries that were not read.
             past.since_ns = min(past.since_ns, evidence.unread_ns)
-        past.reloaded_ns = min(
-            (at_ns for at_ns in reloads_ns if past.arrived_ns < at_ns < (past.ends_at_ns or 0)), default=0
-        )
         evidence.alerts[fingerprint] = make_labels(of_alert[0].alert["labels"]), past
         yield
     return evidence

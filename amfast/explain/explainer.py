@@ -34,13 +34,12 @@ from amfast.explain.alert_facts import (
     was_only_attempted,
     would_be_recorded,
 )
-from amfast.explain.evidence import Evidence, Inquiry
+from amfast.explain.evidence import AskHistory, Evidence, Inquiry
 from amfast.explain.expired_silences import ExpiredSilences
 from amfast.explain.explanation_json import as_json
 from amfast.explain.fallback import failure_of, fallback_of
 from amfast.explain.forecast import Forecast, due_us
-from amfast.explain.inhibition_times import AskHistory
-from amfast.explain.intervals import muting_intervals, unmuted_ns
+from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
 from amfast.explain.other_time import as_of, first_notification_ns
 from amfast.explain.past import add_unrecorded_silences, may_have_fired_ns
@@ -132,9 +131,7 @@ async def explain(
         lack = "the history is switched off"
         if parts.has_history:
             lack = "this member has answered without the history"
-        inquiry = Inquiry(
-            parts.history, lack, matchers, parts.silences.get, parts.inhibitor().rules, parts.clock.pause
-        )
+        inquiry = Inquiry(parts.history, lack, matchers, parts.silences.get, parts.clock.pause)
         gone = []
         if not alerts:
             gone = [past_labels for past_labels, _ in (await inquiry.of_all()).alerts.values()]
@@ -282,10 +279,6 @@ class _Explainer:
         evidence = about.evidence
         if evidence is None:
             evidence = await self._inquiry.of_all() if alert is None else Evidence()
-        was_reloaded = (
-            about.firing_ns is not None
-            and max(about.firing_ns[0], about.since_ns or 0) < self._parts.loaded_ns
-        )
         stored_state: ex.State = "resolved" if has_ended else "firing"
         return ex.Explanation(
             now_ns=self._at_ns or now_ns,
@@ -297,7 +290,6 @@ class _Explainer:
             coverage=evidence.coverage,
             doubt=about.doubt,
             no_history=evidence.lack if evidence.has_failed or alert is None else "",
-            was_reloaded=was_reloaded,
             labels=labels,
             fingerprint=fingerprint,
             state="absent" if alert is None else stored_state,
@@ -427,18 +419,6 @@ class _Explainer:
                 acknowledged_ns,
             )
 
-    def _muted_then(self, route: Route, firing_ns: tuple[int, int] | None) -> tuple[str, ...]:
-        if firing_ns is None:
-            return ()
-        starts_ns, ends_ns = firing_ns
-        muting = muting_intervals(route, self._intervals, starts_ns)
-        return tuple(interval.name for interval in muting if ends_ns <= (interval.until_ns or NEVER_NS))
-
-    def _unmuted_ns(self, route: Route, about: AlertFacts) -> int | None:
-        if about.firing_ns is None:
-            return None
-        return unmuted_ns(route, self._intervals, last_arrival_ns(about), about.firing_ns[1])
-
     async def _would_notify_ns(
         self, about: AlertFacts, route: Route, pager: PagerTimers, pipeline: FlushPipeline
     ) -> int | None:
@@ -518,8 +498,6 @@ class _Explainer:
             is_flushing=group is not None and group.is_flushing,
             due_at_ns=None if group is None else self._wall_ns(due_us(group, self._parts.nflog)),
             intervals=tuple(muting_intervals(route, self._intervals, self._at_ns or about.now_ns)),
-            muted_then=self._muted_then(route, about.firing_ns),
-            unmuted_ns=self._unmuted_ns(route, about),
             would_notify_ns=await self._would_notify_ns(
                 about, route, dispatcher.pager_of(route, routes, self._at_ns), pipeline
             ),

@@ -14,6 +14,7 @@ from amfast.model.coverage import Coverage
 from amfast.model.labels import Labels
 from amfast.model.members import shown_name
 from amfast.model.span import Span
+from amfast.model.unannounced import WhyUnannounced
 
 State = Literal["firing", "resolved", "absent"]
 """``absent`` means that there is no such alert, or none any more."""
@@ -208,10 +209,6 @@ class ExplainedGroup:
     fallback: ExplainedFallback | None = None
     min_age_ns: int = 0
     """The ``min_age`` of the receiver; 0 if it has none."""
-    muted_then: tuple[str, ...] = ()
-    """The time intervals that mute the route for all the time that an alert fired that is over."""
-    unmuted_ns: int | None = None
-    """When the intervals that muted an alert from its arrival have let it go, if that was before its end."""
     would_notify_ns: int | None = None
     """The first notification of an alert that begins at another time; None if none was found."""
     foreseen_until_ns: int | None = None
@@ -220,8 +217,6 @@ class ExplainedGroup:
     """The member and the wall time of a :class:`amfast.model.unconfirmed.ReportGap` for which the alert is no news."""
     key: str = ""
     """Its key in the notification log, which the groups of twin routes share."""
-    twins: tuple[ExplainedGroup, ...] = ()
-    """All groups that this one stands for, if it has twins."""
 
 
 _NO_DELAY: Final = Span(0, 0)
@@ -233,11 +228,8 @@ class PastRoute(NamedTuple):
     group_id: str
     receiver: str
     group_wait_ns: int
-    group_interval_ns: int
     min_age_ns: int = 0
     has_integrations: bool = True
-    has_joined: bool = False
-    """Whether the group had had its first flush, so that ``group_wait`` did not apply."""
 
 
 class PastMute(NamedTuple):
@@ -249,8 +241,6 @@ class PastMute(NamedTuple):
     is_end_known: bool = False
     """If False, ``ends_ns`` is None or the end that a silence had at the flush, which may have changed since."""
     has_pauses: bool = False
-    is_rule_gone: bool = False
-    """Whether it is an inhibition by a rule that the present configuration lacks."""
 
     @property
     def known_end_ns(self) -> int:
@@ -277,8 +267,6 @@ class LastFiring:
     """The first resolution that each integration has got since the last firing began."""
     has_unread_incidents: bool = False
     """Whether the search for an earlier incident that was more than a blip has stopped before the oldest."""
-    reloaded_ns: int = 0
-    """When a reload has first changed the configuration during the last firing; 0 if none has."""
     first_starts_ns: int = 0
     """The start that the sender gave to the earliest firing of its incident."""
     lacks_start: bool = False
@@ -303,6 +291,10 @@ class LastFiring:
     """The integrations that an attempt may have reached, although it got no answer."""
     routes: tuple[PastRoute, ...] = ()
     """The routes that took it when it began. Earlier versions have not recorded them."""
+    unannounced: dict[str, WhyUnannounced] = field(default_factory=dict)
+    """By receiver, the cause that its group has recorded. Earlier versions have recorded none."""
+    no_news: set[str] = field(default_factory=set)
+    """The receivers whose integrations without ``send_resolved`` took it for notified."""
     muted_groups: dict[str, tuple[str, ...]] = field(default_factory=dict)
     """By the id of a group, the time intervals that a flush has found to mute it while the alert fired."""
     first_muted: dict[str, tuple[int, tuple[str, ...]]] = field(default_factory=dict)
@@ -321,18 +313,12 @@ class LastFiring:
     """All mutes of its incident by their words and their start, as one cause may mute it twice."""
     words_by_silence: dict[str, str] = field(default_factory=dict)
     """By the id of a silence, the words under which a flush first found it. It may have been edited since."""
-    was_muted_otherwise: bool = False
-    """Whether one of ``mutes_earlier`` may have lasted into this firing."""
     notified_earlier: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """As ``notified``, for the latest earlier firing of the same incident that each has got."""
     notified_first: dict[tuple[str, str], LastNotification] = field(default_factory=dict)
     """As ``notified``, for the whole incident."""
-    paged_before_ns: dict[tuple[str, str], int] = field(default_factory=dict)
-    """When each integration last got it as firing before the last firing, in whichever incident."""
     still_open: set[tuple[str, str]] = field(default_factory=set)
     """Those of these integrations that got no resolution before the last firing began."""
-    acknowledged_earlier: list[str] = field(default_factory=list)
-    """The words for the acknowledgements during the earlier firings of its incident."""
     previous: LastFiring | None = None
     """If nobody was notified of this incident, the latest earlier one that was notified, has failed or was muted."""
 
@@ -353,7 +339,6 @@ class LastFiring:
             notified_first=self.notified_first,
             every_mute=self.every_mute,
             mutes_earlier=self.mutes_earlier | self.mutes,
-            acknowledged_earlier=self.acknowledged_earlier,
         )
 
 
@@ -426,8 +411,6 @@ class Explanation:
     """Why the history could not be read, if it was needed."""
     doubt: str = ""
     """Why the history may lack a notification of an alert that is over; empty if it cannot."""
-    was_reloaded: bool = False
-    """Whether the configuration was read after an alert that is over began, so that another may have held then."""
     delay: Span = _NO_DELAY
     """The time of ``--dispatch.start-delay``."""
     is_other_time: bool = False

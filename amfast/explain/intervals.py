@@ -17,11 +17,3 @@ def muting_intervals(route: Route, intervals: IntervalsByName, now_ns: int) -> I
         yield from (Interval(name, is_active=True, until_ns=until_ns) for name in active)
     for name in intervals.holding(route.mute_time_intervals, now_ns):
         yield Interval(name, is_active=False, until_ns=intervals.next_change_ns((name,), now_ns))
-
-
-def unmuted_ns(route: Route, intervals: IntervalsByName, muted_ns: int, until_ns: int) -> int | None:
-    """When the intervals that mute a route at ``muted_ns`` let it go; None unless that is before ``until_ns``."""
-    at_ns = muted_ns
-    while at_ns < until_ns and (muting := list(muting_intervals(route, intervals, at_ns))):
-        at_ns = min(interval.until_ns or until_ns for interval in muting)
-    return at_ns if muted_ns < at_ns < until_ns else None

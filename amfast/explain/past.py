@@ -8,7 +8,6 @@ from itertools import chain
 from typing import Any, Final, NamedTuple
 
 from amfast.explain.explanation import LastFiring, LastNotification, PastMute, PastRoute
-from amfast.explain.inhibition_times import Inhibition, SourceChange, inhibition_from
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import parse_duration
 from amfast.model.entry_kinds import MUTED_GROUPS, MUTES, NOTIFICATIONS, OF_FLUSHES
@@ -16,6 +15,7 @@ from amfast.model.incident import QUIET_S
 from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE, NEVER_ARRIVED, NEVER_CONFIRMED
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.model.unannounced import Hindrance, WhyUnannounced
 
 _QUIET_NS: Final = QUIET_S * NS
 _INCIDENTS_MAX: Final = 20
@@ -36,11 +36,6 @@ class Mention(NamedTuple):
     alert: Any
     silence: Silence | None = None
     """The silence of the entry as it is now, unless the node has forgotten it. Its end may have changed since."""
-    source: Sequence[SourceChange] = ()
-    """See :meth:`amfast.explain.inhibition_times.SourceCourses.course_of`."""
-    is_rule_gone: bool = False
-    """Whether no present rule would inhibit as the entry says."""
-    inhibition: Inhibition = Inhibition()
     ended_ns: int | None = None
     """The end of the alert, if this is a page or an attempt that came after it."""
 
@@ -60,11 +55,10 @@ def may_have_fired_ns(starts_ns: int, arrived_ns: int) -> int:
 
 def past_of(mentions: Sequence[Mention]) -> LastFiring:
     """Read the mentions of one alert, which come the latest first. Raises the errors of ``NONSENSE``."""
-    corrected = _with_late_pages(_without_echoes(_with_own_ends(mentions)))
-    past, older = _last_incident(_with_times_of_inhibitions(corrected))
-    for page in filter(_is_page, mentions):
-        if page.at_ns < past.arrived_ns:
-            past.paged_before_ns.setdefault(_integration(page), page.at_ns)
+    course = [mention for mention in mentions if mention.kind != "unannounced"]
+    corrected = _with_late_pages(_without_echoes(_with_own_ends(course)))
+    past, older = _last_incident(corrected)
+    _note_causes(past, [mention for mention in mentions if mention.kind == "unannounced"])
     for _ in range(_INCIDENTS_MAX):
         if not older or past.was_notified:
             break
@@ -132,28 +126,6 @@ def _with_late_pages(mentions: Sequence[Mention]) -> list[Mention]:
         is_late = may_be_late and mention.alert["state"] == "firing"
         corrected.append(mention._replace(ended_ns=ended_ns) if is_late else mention)
     return corrected[::-1]
-
-
-def _with_times_of_inhibitions(mentions: Sequence[Mention]) -> list[Mention]:
-    """Give each inhibition the times of its source. A page may show that it was over before, as after a reload."""
-    routes = (
-        route for mention in mentions if mention.kind == "fired" for route in mention.alert.get("routes", ())
-    )
-    interval_ns = min((_route(route).group_interval_ns for route in routes), default=0)
-    corrected: list[Mention] = []
-    next_ns = paged_ns = NEVER_NS
-    for mention in mentions:
-        inhibition = inhibition_from(mention.source, mention.at_ns + _BATCH_NS, interval_ns, next_ns)
-        if (inhibition.ends_ns or 0) > paged_ns:
-            inhibition = Inhibition(inhibition.began_ns)
-        corrected.append(mention._replace(inhibition=inhibition))
-        if mention.kind == "inhibited":
-            next_ns = _ns(mention.entry["by"].get("startsAt", mention.entry["at"])) - NS
-        elif mention.kind == "ended":
-            next_ns = mention.at_ns
-        elif _is_page(mention):
-            next_ns = paged_ns = mention.at_ns
-    return corrected
 
 
 def _last_incident(mentions: Sequence[Mention]) -> tuple[LastFiring, Sequence[Mention]]:
@@ -340,7 +312,7 @@ def _note_mutes(past: LastFiring, mutes: Sequence[Mention]) -> None:
         # Earlier versions give an inhibition the start of its source, which may be older than the rule.
         has_held_throughout = "silence" in by and "startsAt" in by and _ns(by["startsAt"]) <= past.arrived_ns
         is_too_late = past.ends_at_ns is not None and began_ns >= past.ends_at_ns and not has_held_throughout
-        ends_ns = _ns(by["endsAt"]) if "endsAt" in by else mention.inhibition.ends_ns
+        ends_ns = _ns(by["endsAt"]) if "endsAt" in by else None
         if mention.silence is not None:
             ends_ns = mention.silence.ends_at_ns
         was_over = ends_ns is not None and ends_ns <= past.arrived_ns
@@ -350,28 +322,31 @@ def _note_mutes(past: LastFiring, mutes: Sequence[Mention]) -> None:
         start = by.get("acknowledgedAt") or by.get("startsAt")
         if "silence" in by:
             mute = past.words_by_silence.setdefault(by["silence"], mute)
-        is_end_known = mention.silence is not None or mention.inhibition.ends_ns is not None
-        start_ns = max(_ns(start), mention.inhibition.began_ns) if start else None
-        times = PastMute(
-            mention.at_ns,
-            start_ns,
-            ends_ns,
-            is_end_known,
-            mention.inhibition.has_pauses,
-            mention.is_rule_gone,
-        )
+        start_ns = _ns(start) if start else None
+        if start_ns and mention.kind == "inhibited":
+            # Before the incident, an alert of another name may have been the source.
+            start_ns = max(start_ns, past.since_ns)
+        times = PastMute(mention.at_ns, start_ns, ends_ns, mention.silence is not None)
         is_of_last_firing = mention.at_ns >= past.arrived_ns - _BATCH_NS
         if not (is_of_last_firing and was_over):
             key = mute, times.began_ns
             of_firing = past.mutes if is_of_last_firing else past.mutes_earlier
             past.every_mute[key] = _joined(past.every_mute.get(key, times), times)
             of_firing[mute] = _joined(of_firing.get(mute, times), times)
-        if is_of_last_firing:
+
+
+def _note_causes(past: LastFiring, departures: Sequence[Mention]) -> None:
+    """Add what the groups have recorded since the last end. The earliest record is noted last, and counts."""
+    for mention in departures:
+        # A member of a later version may know more causes.
+        if mention.at_ns < (past.ends_at_ns or NEVER_NS) or mention.entry["cause"] not in tuple(Hindrance):
             continue
-        if not was_over:
-            past.was_muted_otherwise = True
-            if "acknowledgedAt" in by:
-                past.acknowledged_earlier = [mute]
+        why = WhyUnannounced(Hindrance(mention.entry["cause"]), parse_duration(mention.entry["setting"]))
+        receiver = mention.entry["group"]["receiver"]["name"]
+        if why.cause is Hindrance.NO_NEWS:
+            past.no_news.add(receiver)
+        else:
+            past.unannounced[receiver] = why
 
 
 def add_unrecorded_silences(past: LastFiring, fingerprint: int, silences: Iterable[Silence]) -> None:
@@ -430,10 +405,8 @@ def _route(route: Any) -> PastRoute:  # noqa: ANN401 - JSON
         route["group"],
         route["receiver"],
         parse_duration(route["groupWait"]),
-        parse_duration(route["groupInterval"]),
         parse_duration(route.get("minAge", "0")),
         route.get("hasIntegrations", True),
-        route.get("joined", False),
     )
 
 

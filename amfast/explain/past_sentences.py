@@ -40,7 +40,7 @@ _EXPIRED: Final = (
 )
 _RESENT_NS: Final = 600 * NS
 """Prometheus repeats a resolution for longer than this, so a shorter gap hides none."""
-_NO_REASON: Final = "the reason is not recorded"
+_NO_REASON: Final = "the cause is not known"
 
 
 def past_sentences(about: Explanation) -> Iterator[str]:
@@ -414,7 +414,7 @@ def _former_receivers(about: Explanation, past: LastFiring) -> Iterator[str]:
             if is_unanswered and not doubt:
                 doubt = UNANSWERED
             yield _not_notified(
-                route.receiver, _Unrecorded(why_not_former_receiver(about, past, route), doubt)
+                route.receiver, _Unrecorded(why_not_former_receiver(about, past, route.receiver), doubt)
             )
 
 

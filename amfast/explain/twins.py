@@ -23,12 +23,9 @@ def _joined(twins: Sequence[ExplainedGroup]) -> ExplainedGroup:
         return twins[0]
     on_duty, *off_duty = sorted(twins, key=_order_of_duty)
     integrations = zip(on_duty.integrations, *[group.integrations for group in off_duty], strict=True)
-    were_all_muted = all(group.muted_then for group in twins)
     return replace(
         on_duty,
-        twins=tuple(twins),
         integrations=tuple(min(alike, key=_next_ns) for alike in integrations),
-        muted_then=on_duty.muted_then if were_all_muted else (),
         would_notify_ns=min(filter(None, (group.would_notify_ns for group in twins)), default=None),
     )
 

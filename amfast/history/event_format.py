@@ -16,10 +16,12 @@ from amfast.events import (
     RareEvent,
     SilenceChanged,
     Silenced,
+    Unannounced,
 )
 from amfast.history.batch import EventRow
 from amfast.history.rows import details_from
 from amfast.matching.matcher_grammar import RESERVED
+from amfast.model.duration import format_duration
 from amfast.model.entry_kinds import OVER
 from amfast.model.goquote import quote
 from amfast.model.group_name import GroupName, id_of
@@ -76,6 +78,9 @@ class EventFormatter:
             self._add_inhibited(at_ns, event)
         elif isinstance(event, GroupMuted):
             self._add_muted(at_ns, event)
+        elif isinstance(event, Unannounced):
+            why = {"cause": event.why.cause.value, "setting": format_duration(event.why.setting_ns)}
+            self._rows.append(EventRow(at_ns, "unannounced", event.group, details_from(why), event.hashes))
         elif isinstance(event, NodeChanged):
             details = details_from(dict(event.fields), write) if event.fields else ""
             self._rows.append(EventRow(at_ns, event.kind, None, details))

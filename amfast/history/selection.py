@@ -22,6 +22,7 @@ from amfast.model.entry_kinds import (
     CHANGES,
     MUTED_GROUPS,
     NOTIFICATIONS,
+    ON_REQUEST,
     TEST_REASON,
 )
 from amfast.model.labels import make_labels
@@ -121,7 +122,8 @@ class HistorySelection:
     def _is_asked(self, entry: HistoryEntry) -> bool:
         question, chosen = self._question, self._chosen
         is_in_time = self._since_ns <= entry.at_ns < question.until_ns and entry.at_ns <= self._before.at_ns
-        if not is_in_time or (question.kinds and entry.kind not in question.kinds):
+        is_of_kind = entry.kind in question.kinds if question.kinds else entry.kind not in ON_REQUEST
+        if not (is_in_time and is_of_kind):
             return False
         if chosen.all is None or entry.kind == "damaged":
             return True

@@ -74,6 +74,8 @@ def _sighting(
         about = fields["by"]["fingerprint"]
     elif kind == "muted":
         about = fields["group"]["id"]
+    elif kind == "unannounced":
+        about = f"{fields['group']['id']} {fields['cause']}"
     else:
         about = fields["member"]
     if kind not in BY_ALERT or not alerts:

@@ -4,6 +4,7 @@ A new kind takes a line in ``TRAITS`` and an event that makes it. Its sentence g
 ``page/history/notifications.js``, and its name into ``page/history/history.js``, ``web/openapi.yml``,
 docs/api.md and docs/history.md. For ``Subject.NODE`` the event is ``NodeChanged``. A kind with ``apart_ns``
 needs a field ``member``, or a branch in ``_sighting`` (``history/sightings.py``).
+The web UI does not show the kinds of ``ON_REQUEST``.
 """
 
 from __future__ import annotations
@@ -24,6 +25,8 @@ class Subject(Enum):
     MUTED_ALERTS = auto()
     MUTED_GROUP = auto()
     """A group was muted. Earlier versions, and receivers without integrations, do not list its alerts."""
+    DEPARTURE = auto()
+    """Alerts have left a group."""
     SILENCE = auto()
     NODE = auto()
 
@@ -52,6 +55,7 @@ TRAITS: Final = {
     "silenced": Traits(Subject.MUTED_ALERTS, "muted", FLUSH_NS),
     "inhibited": Traits(Subject.MUTED_ALERTS, "muted", FLUSH_NS),
     "muted": Traits(Subject.MUTED_GROUP, "muted", FLUSH_NS),
+    "unannounced": Traits(Subject.DEPARTURE, "", _NOTICE_NS),
     "silence": Traits(Subject.SILENCE, "", FLUSH_NS),
     "started": Traits(Subject.NODE),
     "stopped": Traits(Subject.NODE),
@@ -72,8 +76,10 @@ CHANGES: Final = _kinds_of(Subject.CHANGE)
 NOTIFICATIONS: Final = _kinds_of(Subject.NOTIFICATION)
 MUTES: Final = _kinds_of(Subject.MUTED_ALERTS)
 MUTED_GROUPS: Final = _kinds_of(Subject.MUTED_GROUP)
+ON_REQUEST: Final = _kinds_of(Subject.DEPARTURE)
+"""Only a query that names these kinds gets them, so members and clients of earlier versions never do."""
 OF_NODES: Final = _kinds_of(Subject.NODE)
-BY_ALERT: Final = _kinds_of(Subject.CHANGE, Subject.MUTED_ALERTS, Subject.MUTED_GROUP)
+BY_ALERT: Final = _kinds_of(Subject.CHANGE, Subject.MUTED_ALERTS, Subject.MUTED_GROUP, Subject.DEPARTURE)
 """Every node makes its own entries of these kinds, each with the alerts that it saw within the same moment."""
 OF_FLUSHES: Final = _kinds_of(Subject.MUTED_ALERTS, Subject.MUTED_GROUP)
 """Every node finds these at its own flushes."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import filterfalse
 from typing import ClassVar, Final
 
@@ -22,6 +23,7 @@ from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.missed import note_ended
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from amfast.notify.sending.fallback import Fallback, FallbackSettings
+from amfast.notify.unannounced import Announced, Departures
 from amfast.notify.view.stages import Stage
 
 Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
@@ -77,11 +79,27 @@ class Pipeline:
             await context.cluster.wait_settled()
             least_wait_s = context.cluster_wait_s() * _WAIT_AFTER_SETTLING
             flush, alerts = await self._after_settling(flush, alerts)
+        departures = None
+        if flush.group_info and self.deliveries and alerts.resolved and (waits := flush.group.waits()):
+            departures = Departures(waits, partial(self._announced, flush))
+            await departures.sort_out(alerts, flush.now_ns, context.clock)
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
-        pending = await self._deliver(flush, alerts, least_wait_s)
+        try:
+            pending = await self._deliver(flush, alerts, least_wait_s)
+        finally:
+            if departures is not None:
+                departures.record(flush, context.recording)
         if flush.unconfirmed:
             return pending.union(*[flush.unconfirmed & each.notified(flush) for each in self._all_deliveries])
         return pending
+
+    def _announced(self, flush: Flush) -> list[Announced]:
+        announced = []
+        for delivery in self.deliveries:
+            entry = self.context.nflog.peek(delivery.key(flush))
+            logged = (0, ()) if entry is None else (entry.timestamp_ns, entry.firing)
+            announced.append(Announced(delivery.notified(flush), *logged, delivery.integration.send_resolved))
+        return announced
 
     async def _deliver(self, flush: Flush, alerts: Alerts, least_wait_s: float) -> frozenset[int]:
         """Take the alerts that have passed the stages to the integrations, and give the pending resolutions."""

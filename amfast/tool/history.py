@@ -403,6 +403,11 @@ def _muted(entry: Mapping[str, Any]) -> str:
     return f"muted      for {group['receiver']['name']} by time interval {intervals}: {muted}"
 
 
+def _unannounced(entry: Mapping[str, Any]) -> str:
+    receiver = entry["group"]["receiver"]["name"]
+    return f"not sent   to {receiver} ({entry['cause']}, {entry['setting']}): {_alerts(entry)}"
+
+
 def _silenced(entry: Mapping[str, Any]) -> str:
     silence = entry["by"]
     word = "acked" if "acknowledgedAt" in silence else "silenced"
@@ -465,6 +470,7 @@ def _subject(silence: Mapping[str, Any], *, folds: bool) -> str:
 _SENTENCES: Final[Mapping[str, Callable[[Mapping[str, Any]], str]]] = {
     "failed": _failed,
     "muted": _muted,
+    "unannounced": _unannounced,
     "silenced": _silenced,
     "inhibited": _inhibited,
     "started": lambda entry: f"started    amfast {entry['version']}",

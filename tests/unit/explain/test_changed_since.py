@@ -110,7 +110,7 @@ def test_a_silence_that_came_an_hour_later_is_not_the_reason_of_a_missed_relapse
     nodes.silence("instance=a", from_s=3600, for_s=3600)
     fire(nodes, alert, 4200)
     nodes.pass_s(40_000)
-    assert "most likely, without send_resolved" in text(nodes)
+    assert "that it fired: without send_resolved" in text(nodes)
     assert "besides, it was silenced by ops@example.org (node drain) from 09:35:3" in text(nodes)
 
 
@@ -179,21 +179,6 @@ def test_a_resolution_is_still_named_after_a_later_message_of_its_group(nodes: N
     assert "Resolved by its sender at 08:02:10Z; pager/webhook[0] was notified at 08:06:00Z." in text(nodes)
 
 
-def test_an_inhibition_is_not_said_to_have_outlasted_a_reload_that_may_have_removed_its_rule(
-    nodes: Nodes,
-) -> None:
-    nodes.post(PAGE, {"alertname": "RackDown"})
-    nodes.pass_s(400)
-    # Without a silence, the reload would notify the alert, and there would be no doubt.
-    nodes.silence("instance=a", for_s=3600)
-    nodes.config = CONFIG.replace("alertname=RackDown", "alertname=Other")
-    nodes.reload()
-    nodes.pass_s(100)
-    nodes.post(PAGE, ends_in_s=0, began_s=500)
-    nodes.pass_s(3000)
-    assert "inhibited by RackDown (unless the reload at 08:07:10Z has ended that)" in text(nodes)
-
-
 def test_a_receiver_that_was_renamed_before_its_resolution_is_said_to_lack_it(nodes: Nodes) -> None:
     nodes.post(PAGE)
     nodes.pass_s(100)
@@ -223,4 +208,4 @@ def test_an_alert_that_ends_in_a_wait_which_a_reload_has_begun_anew_has_that_rea
     nodes.post(PAGE, ends_in_s=0, began_s=35)
     nodes.pass_s(600)
     assert not nodes.notified
-    assert "begins its group_wait of 30s anew (by its route before the reload at 08:07:27Z" in text(nodes)
+    assert "it ended while its group waited for the group_wait of 30s." in text(nodes)

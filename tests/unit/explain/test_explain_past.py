@@ -99,14 +99,16 @@ def test_an_alert_that_ends_within_group_wait_says_so(nodes: Nodes, severity: st
     assert nodes.notified == []
 
 
-@pytest.mark.parametrize("later_s", [0, 100])
-def test_that_needs_no_history(later_s: int) -> None:
+@pytest.mark.parametrize(
+    ("later_s", "why"), [(0, WAIT), (100, "the reason is not known, as the history is switched off")]
+)
+def test_that_needs_no_history_while_the_group_has_the_alert(later_s: int, why: str) -> None:
     with Nodes(CONFIG, 1, "chat pager lead") as nodes:
         fire(nodes, PAGE, 10)
         nodes.pass_s(later_s)
         assert said(nodes) == [
             "Resolved by its sender at 08:00:40Z.",
-            f"Nobody was notified that it fired: {WAIT}.",
+            f"Nobody was notified that it fired: {why}.",
         ]
 
 
@@ -172,7 +174,7 @@ def test_min_age_is_compared_with_the_incident_and_not_with_an_old_start(nodes: 
     nodes.post(SLOW, began_s=7200)
     nodes.pass_s(600.5)
     nodes.post(SLOW, began_s=7800.5, ends_in_s=0)
-    reason = "its incident had lasted only 10m, less than the min_age of 15m"
+    reason = "its incident was shorter than the min_age of 15m"
     assert f"Nobody was notified that it fired: {reason}." in said(nodes)
 
 
@@ -181,7 +183,7 @@ def test_in_a_gap_the_age_is_that_of_the_incident_which_may_go_on(nodes: Nodes) 
     fire(nodes, SLOW, 20)
     nodes.pass_s(20)
     fire(nodes, SLOW, 20)
-    reason = "its incident had lasted only 1m, less than the min_age of 15m"
+    reason = "its incident was shorter than the min_age of 15m"
     assert f"Nobody was notified that it fired: {reason}." in said(nodes)
     assert "Its incident began at 08:15:30Z, and goes on if it fires again before 08:21:30Z." in said(nodes)
     nodes.pass_s(301)

@@ -25,10 +25,10 @@ def text(nodes: Nodes) -> str:
     return " ".join(said(nodes, "filter=instance=a"))
 
 
-def test_an_inhibition_ends_with_its_source(nodes: Nodes) -> None:
+def test_an_inhibition_that_the_only_flush_has_found_is_the_reason(nodes: Nodes) -> None:
     nodes.post(RACK, ends_in_s=60)
     fire(nodes, PAGE, 270)
-    assert f"it was inhibited by RackDown until 08:01:30Z, and {BETWEEN_FLUSHES}" in text(nodes)
+    assert "that it fired: it was inhibited by RackDown." in text(nodes)
 
 
 def test_an_alert_that_outlasts_its_silence_waits_for_the_next_flush(nodes: Nodes) -> None:
@@ -50,7 +50,7 @@ def test_a_source_that_comes_back_between_two_flushes_goes_on_inhibiting(nodes: 
     fire(nodes, RACK, 60)
     nodes.pass_s(60)
     nodes.post(RACK, ends_in_s=2000)
-    assert "Nobody was notified that it fired: it was inhibited by RackDown on and off." in text(nodes)
+    assert "Nobody was notified that it fired: it was inhibited by RackDown." in text(nodes)
 
 
 @pytest.mark.parametrize("for_s", [270, 900])
@@ -62,46 +62,27 @@ def test_a_second_source_goes_on_inhibiting(nodes: Nodes, for_s: int) -> None:
     assert "Nobody was notified that it fired: it was inhibited by RackDown." in text(nodes)
 
 
-def test_a_later_firing_of_the_source_does_not_prolong_an_inhibition(nodes: Nodes) -> None:
-    nodes.post(RACK, ends_in_s=60)
-    nodes.post(PAGE, ends_in_s=2000)
-    nodes.pass_s(400)
-    fire(nodes, RACK, 60)
-    assert "it was inhibited by RackDown from 08:00:30Z until 08:01:30Z." in text(nodes)
-
-
 def test_a_short_inhibition_is_not_the_only_cause_of_a_page_that_a_failure_has_delayed(nodes: Nodes) -> None:
     nodes.post(RACK, ends_in_s=60)
     nodes.receivers["pager"].mode = "fails"
     nodes.post(PAGE, ends_in_s=2000)
     nodes.pass_s(1200)
     nodes.receivers["pager"].mode = "well"
-    assert "until 08:01:30Z and an attempt failed (unexpected status code 503)." in text(nodes)
+    assert "RackDown from 08:00:30Z and an attempt failed (unexpected status code 503)." in text(nodes)
 
 
 def test_the_time_after_a_silence_may_be_too_short_for_an_escalation(nodes: Nodes) -> None:
     nodes.pass_s(3600)
     nodes.silence("instance=a", for_s=600)
     fire(nodes, SLOW | {"instance": "a"}, 1200)
-    assert "until 09:10:30Z, and the rest of its time was less than the min_age of 15m." in text(nodes)
+    assert "until 09:10:30Z, and its escalation was not due yet" in text(nodes)
 
 
 def test_a_silence_that_takes_over_between_two_flushes_is_named(nodes: Nodes) -> None:
-    nodes.post(RACK, ends_in_s=120)
+    nodes.silence("alertname=HostDown", for_s=120)
     nodes.silence("instance=a", from_s=100, for_s=600)
     fire(nodes, PAGE, 270)
-    assert "RackDown until 08:02:30Z and silenced by ops@example.org (node drain) from 08:02:10Z." in text(
-        nodes
-    )
-
-
-def test_an_inhibition_does_not_reach_over_a_long_pause_of_its_source(nodes: Nodes) -> None:
-    nodes.pass_s(3600)
-    nodes.post(SLOW | {"instance": "a"})
-    fire(nodes, RACK, 100)
-    nodes.pass_s(600)
-    fire(nodes, RACK, 60)
-    assert "it was inhibited by RackDown from 09:00:30Z until 09:02:10Z" in text(nodes)
+    assert "that it fired: it was silenced by ops@example.org (node drain)." in text(nodes)
 
 
 def test_an_inhibition_whose_rule_was_removed_does_not_last_beyond_the_page(nodes: Nodes) -> None:
@@ -130,25 +111,18 @@ def test_an_inhibition_does_not_begin_with_a_source_of_another_name(tmp_path: Pa
         nodes.pass_s(100)
         nodes.post({"alertname": "MemoryFull"}, ends_in_s=400)
         nodes.post(PAGE, ends_in_s=2000)
-        assert "it was inhibited by MemoryFull from 08:02:10Z until 08:08:50Z." in text(nodes)
+        assert "it was inhibited by MemoryFull from 08:02:10Z." in text(nodes)
 
 
-def test_an_alert_on_both_sides_of_a_rule_is_not_its_own_source(tmp_path: Path) -> None:
-    config = CONFIG.replace("[alertname=RackDown]", "[severity=~critical|page]")
-    config = config.replace("target_matchers: [alertname=HostDown]", "target_matchers: [severity=page]")
-    with Nodes(config, 1, "chat pager lead").with_histories(tmp_path) as nodes:
-        nodes.post({"alertname": "HostDown", "severity": "critical"}, ends_in_s=60)
-        fire(nodes, PAGE, 270)
-        assert f"it was inhibited by HostDown until 08:01:30Z, and {BETWEEN_FLUSHES}" in text(nodes)
-
-
-def test_a_short_relapse_is_still_under_the_inhibition_of_the_firing_before(nodes: Nodes) -> None:
+def test_a_short_relapse_is_explained_with_the_inhibition_of_the_firing_before(nodes: Nodes) -> None:
     nodes.post(RACK, ends_in_s=2000)
     nodes.post(PAGE | {"instance": "b"}, ends_in_s=2000)
     fire(nodes, PAGE, 400)
     nodes.pass_s(20)
     fire(nodes, PAGE, 60)
-    assert "Nobody was notified that it fired: it was still inhibited by RackDown." in text(nodes)
+    assert "are sent every 5m. It had fired before, from 08:00:30Z on, and was inhibited by RackDown" in text(
+        nodes
+    )
 
 
 def test_an_expired_silence_is_named_although_every_flush_has_found_an_inhibition_first(nodes: Nodes) -> None:

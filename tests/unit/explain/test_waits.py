@@ -35,14 +35,14 @@ def test_group_wait_is_blamed_only_before_the_first_flush_of_the_group(
 
 
 @pytest.mark.parametrize("wait", ["30s", "1h"])
-def test_a_reason_from_the_waiting_times_names_a_reload_within_the_firing(nodes: Nodes, wait: str) -> None:
+def test_the_reason_has_the_wait_that_held_after_a_reload_within_the_firing(nodes: Nodes, wait: str) -> None:
     nodes.post(PAGE)
     nodes.pass_s(5)
     nodes.config = CONFIG.replace("group_wait: 30s", f"group_wait: {wait}")
     nodes.reload()
     fire(nodes, PAGE, 5)
     nodes.pass_s(4000)
-    assert ("(by its route before the reload at 08:00:35Z," in text(nodes)) == (wait == "1h")
+    assert f"less than the group_wait of {wait}." in text(nodes)
 
 
 @pytest.mark.parametrize("mode", ["hangs", "fails"])
@@ -65,10 +65,7 @@ def test_an_inhibition_that_another_group_has_found_does_not_hide_the_group_inte
         nodes.post({"alertname": "RackDown"}, ends_in_s=40)
         fire(nodes, PAGE, 240)
         nodes.pass_s(3000)
-        assert (
-            "RackDown until 08:01:55Z, and the rest of its time fell between the chances of its group to notify"
-            in text(nodes)
-        )
+        assert "changes of its group are sent every 5m, and it was inhibited by RackDown" in text(nodes)
 
 
 def test_a_time_interval_does_not_hide_that_an_escalation_was_never_due(tmp_path: Path) -> None:
@@ -76,10 +73,7 @@ def test_a_time_interval_does_not_hide_that_an_escalation_was_never_due(tmp_path
         nodes.pass_s(780)
         fire(nodes, SLOW | {"instance": "a"}, 600)
         nodes.pass_s(4000)
-        assert (
-            "less than the min_age of 15m, and the time interval morning muted its route until 08:15:00Z."
-            in text(nodes)
-        )
+        assert "less than the min_age of 15m, and the time interval morning muted its route." in text(nodes)
 
 
 def test_a_forecast_that_stops_says_how_far_it_has_looked(nodes: Nodes) -> None:
@@ -143,6 +137,3 @@ def test_a_short_relapse_without_resolutions_is_not_put_down_to_the_group_interv
     fire(nodes, alert, 200)
     nodes.pass_s(5000)
     assert "without send_resolved, the node still took the alert for notified." in text(nodes)
-    assert (
-        "either its group had no chance to notify it (it fired for only 3m20s" in text(nodes)
-    ) != has_other

@@ -306,10 +306,7 @@ def test_without_a_record_of_its_routes_a_wait_of_a_later_configuration_is_not_g
         "amfast.history.descriptions._detail",
         lambda line, **_: line.partition(b',"routes":')[0].decode() + "}",
     )
-    assert (
-        "by the present configuration, which was loaded later, it fired for only"
-        in of_notifications(nodes)[0]
-    )
+    assert "it fired for only 10s, less than the group_wait of 30s" in of_notifications(nodes)[0]
 
 
 # Attempts and ends

@@ -143,7 +143,7 @@ def test_a_silence_between_two_flushes_is_named_if_it_has_prevented_an_escalatio
     escalating.pass_s(720)
     escalating.post(PAGE, began_s=1080, ends_in_s=0)
     escalating.pass_s(3600)
-    assert "until 08:10:30Z, and the rest of its time was less than the min_age of 15m." in text(escalating)
+    assert "until 08:10:30Z, and its escalation was not due yet" in text(escalating)
 
 
 def test_an_acknowledgement_is_named_although_every_flush_has_found_an_inhibition_first(
@@ -166,7 +166,7 @@ def test_the_group_interval_is_not_blamed_for_a_first_flush_that_a_reload_has_pu
     nodes.pass_s(50)
     nodes.post(PAGE, began_s=60, ends_in_s=0)
     nodes.pass_s(3600)
-    assert "Nobody was notified that it fired: the reason is not recorded." in text(nodes)
+    assert "it fired for only 1m, less than the group_wait of 5m." in text(nodes)
 
 
 def test_the_page_of_an_alert_whose_start_lay_ahead_is_not_put_to_an_earlier_firing(nodes: Nodes) -> None:
@@ -199,15 +199,9 @@ def test_a_late_resolution_is_not_denied_once_the_node_has_dropped_the_alert(nod
     assert "so the problem may go on. The history would not show a later one." in text(nodes)
 
 
-@pytest.mark.parametrize(
-    ("extra", "lasts_s", "rest"),
-    [
-        ("", 1700, "fell between the chances of its group to notify, which come every 30m"),
-        ("receivers: {pager: {min_age: 15m}}", 1500, "was less than the min_age of 15m"),
-    ],
-)
-def test_a_time_interval_that_has_ended_while_the_alert_fired_is_not_the_whole_reason(
-    tmp_path: Path, extra: str, lasts_s: int, rest: str
+@pytest.mark.parametrize(("extra", "lasts_s"), [("", 1700), ("receivers: {pager: {min_age: 15m}}", 1500)])
+def test_a_time_interval_that_has_ended_too_late_for_a_notification_is_the_reason(
+    tmp_path: Path, extra: str, lasts_s: int
 ) -> None:
     config = CONFIG.replace("group_interval: 5m", "group_interval: 30m")
     alert = {"alertname": "HostDown", "instance": "a", "team": "day"}
@@ -216,7 +210,7 @@ def test_a_time_interval_that_has_ended_while_the_alert_fired_is_not_the_whole_r
         nodes.pass_s(lasts_s)
         nodes.post(alert, began_s=lasts_s, ends_in_s=0)
         nodes.pass_s(4000)
-        assert f"morning muted its route until 08:15:00Z, and the rest of its time {rest}." in text(nodes)
+        assert "that it fired: the time interval morning muted its route." in text(nodes)
 
 
 @pytest.mark.parametrize("kind", ["inhibited", "silenced", "muted"])

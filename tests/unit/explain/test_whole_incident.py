@@ -49,8 +49,8 @@ def test_an_alert_that_came_back_for_a_moment_has_the_interval_as_its_reason(nod
     nodes.post(PAGE, ends_in_s=0, began_s=1600)
     nodes.pass_s(600)
     assert of_notifications(nodes, "filter=instance=a") == [
-        f"{PAGED}, but not of its last firing: it ended 1m after it had arrived, "
-        "and changes of its group are sent every 5m."
+        f"{PAGED}, but not of its last firing: it came and went between two chances of its group to notify, "
+        "which come every 5m."
     ]
 
 
@@ -116,7 +116,7 @@ def test_an_alert_that_comes_back_after_a_long_gap_is_young_again(tmp_path: Path
         nodes.pass_s(480)
         nodes.post(SLOW, ends_in_s=0, began_s=3480)
         nodes.pass_s(9000)
-        assert of_notifications(nodes)[0].endswith("less than the min_age of 15m.")
+        assert of_notifications(nodes)[0].endswith("its incident was shorter than the min_age of 15m.")
 
 
 @pytest.mark.parametrize("has_history", [True, False])
@@ -241,8 +241,7 @@ def test_a_relapse_is_no_news_to_an_integration_without_resolutions(nodes: Nodes
     assert f"of an earlier firing ({no_news})" in said(nodes, "filter=instance=a")[0]
     nodes.post(alert, ends_in_s=0, began_s=900)
     nodes.pass_s(later_s)
-    likely = "most likely, " if later_s > 9000 else ""
-    assert of_notifications(nodes, "filter=instance=a") == [f"{NOBODY}{likely}{no_news}."]
+    assert of_notifications(nodes, "filter=instance=a") == [f"{NOBODY}{no_news}."]
 
 
 def test_a_fallback_that_is_not_needed_any_more_has_no_next_attempt(
@@ -278,9 +277,7 @@ def test_an_alert_that_is_old_enough_to_escalate_can_still_end_between_two_flush
         nodes.pass_s(60)
         fire(nodes, SLOW | {"instance": "a"}, 960)
         nodes.pass_s(900)
-        assert (
-            "longer than the min_age, for which muted time" in of_notifications(nodes, "filter=instance=a")[0]
-        )
+        assert "a group's escalations keep a distance" in of_notifications(nodes, "filter=instance=a")[0]
 
 
 def test_a_route_that_is_taken_away_before_its_first_flush_is_the_reason(nodes: Nodes) -> None:
@@ -520,7 +517,9 @@ def test_an_incident_that_was_mostly_silenced_is_too_young_to_escalate(tmp_path:
         nodes.pass_s(100)
         fire(nodes, SLOW, 420)
         nodes.pass_s(9000)
-        assert of_notifications(nodes) == [f"{NOBODY}muted time did not count for the min_age of 15m."]
+        assert of_notifications(nodes)[0].startswith(
+            f"{NOBODY}its escalation was not due yet (muted time does not"
+        )
         assert any("was silenced by ops" in sentence for sentence in said(nodes))
 
 

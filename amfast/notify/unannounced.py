@@ -1,0 +1,99 @@
+"""Tells the history why alerts have ended before anybody was told that they fired.
+
+The first flush that finds an alert over decides that. It does so before it delivers, because its own message replaces
+the entry that shows what the receiver knew. It records only afterwards, because a peer's page may have been on its way.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from amfast.dispatch.flush import Flush
+from amfast.events import Recording, Unannounced
+from amfast.model.flush_alerts import Alerts
+from amfast.model.unannounced import GroupWaits, Hindrance
+from amfast.runtime.clock import Clock
+from amfast.runtime.slices import STEP_ITEMS
+
+
+class Announced(NamedTuple):
+    """What one integration has of a group."""
+
+    hashes: frozenset[int]
+    """The alerts that it has got as firing, or is still owed."""
+    logged_ns: int
+    """The time of its entry in the notification log; 0 if there is none."""
+    logged_firing: Sequence[int]
+    send_resolved: bool
+
+
+class Departures:
+    """The resolved alerts of one flush. ``read`` says what each integration of the receiver has by then."""
+
+    def __init__(self, waits: GroupWaits, read: Callable[[], Sequence[Announced]]) -> None:
+        self._waits = waits
+        self._read = read
+        self._before = read()
+        self._by_cause: dict[Hindrance, list[int]] = defaultdict(list)
+
+    async def sort_out(self, alerts: Alerts, now_ns: int, clock: Clock) -> None:
+        """Find the causes. ``alerts`` are all of the flush, also the muted."""
+        resolved = frozenset(alerts.resolved)
+        stale = [_of_earlier_firings(alerts, resolved, announced) for announced in self._before]
+        no_news = frozenset[int]().union(*stale)
+        unknown = resolved.difference(
+            *[announced.hashes - hashes for announced, hashes in zip(self._before, stale, strict=True)]
+        )
+        if not (unknown or no_news):
+            return
+        logged_ns = max(announced.logged_ns for announced in self._before)
+        # A node remembers a page beyond the next entry only for the sake of its resolution.
+        forgotten_ns = 0 if any(announced.send_resolved for announced in self._before) else logged_ns
+        is_news_to_some = unknown - no_news.intersection(*stale)
+        for first in range(0, len(alerts), STEP_ITEMS):
+            hashes = alerts.hashes[first : first + STEP_ITEMS]
+            times_ns = alerts.incidents_ns(first, len(hashes)), alerts.starts_ns(first, len(hashes))
+            for position, (alert_hash, incident_ns, starts_ns) in enumerate(
+                zip(hashes, *times_ns, strict=True), first
+            ):
+                if alert_hash not in unknown and alert_hash not in no_news:
+                    continue
+                ends_ns = alerts.stored_at(position).ends_at_ns
+                # An entry from after the end may have replaced that of a page. Its writer has judged the alert.
+                if not logged_ns < ends_ns <= alerts.now_ns:
+                    continue
+                cause = self._waits.cause_of(incident_ns, starts_ns, ends_ns, now_ns)
+                if cause and alert_hash in no_news:
+                    self._by_cause[Hindrance.NO_NEWS].append(alert_hash)
+                may_have_passed = (
+                    cause in (Hindrance.HELD_BACK, Hindrance.NOT_ESCALATED) and starts_ns < forgotten_ns
+                )
+                if cause and alert_hash in is_news_to_some and not may_have_passed:
+                    self._by_cause[cause].append(alert_hash)
+            if len(alerts) > STEP_ITEMS:
+                await clock.pause()
+
+    def record(self, flush: Flush, recording: Recording) -> None:
+        """Make one entry for each cause, without the alerts that somebody has got in the meantime."""
+        if (
+            not self._by_cause
+            or recording.to_history is None
+            or flush.group_info is None
+            or flush.is_off_duty
+        ):
+            return
+        since = [now.hashes - before.hashes for before, now in zip(self._before, self._read(), strict=True)]
+        for cause, hashes in self._by_cause.items():
+            if unannounced := frozenset(hashes).difference(*since):
+                why = self._waits.with_setting(cause)
+                recording.to_history(Unannounced(flush.group_info, why, tuple(unannounced)))
+
+
+def _of_earlier_firings(alerts: Alerts, resolved: frozenset[int], announced: Announced) -> frozenset[int]:
+    """The resolved alerts that an integration without resolutions has had as firing since before they began."""
+    if announced.send_resolved or resolved.isdisjoint(announced.logged_firing):
+        return frozenset()
+    later = alerts.without(alerts.begun_before(announced.logged_ns + 1))
+    return resolved.intersection(later.hashes, announced.logged_firing)
