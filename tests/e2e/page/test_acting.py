@@ -235,7 +235,7 @@ def without_history(page: Page) -> None:
         is_named = re.search("only=|also=", route.request.url)
         route.fulfill(json=answer if is_named else answer | {"alerts": [], "isInGap": False})
 
-    page.route("**/history?*", lambda route: route.fulfill(status=404, json="the history is off"))
+    page.route("**/history?*", lambda route: route.fulfill(json={"entries": [], "next": None}))
     page.route("**/fate?*", fate)
 
 
