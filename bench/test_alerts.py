@@ -18,7 +18,9 @@ from amfast.config.load import loads
 from amfast.dispatch.route import build_routes
 from amfast.model.labels import make_labels
 from amfast.model.timestamp import Time
-from amfast.notify.dedup import reason_to_notify
+from amfast.notify.decision.rules import Why, decide
+from tests.support.cases import case_of, told
+from tests.support.flush_alerts import flushed_alerts
 
 NOW = Time(1_800_000_000_000_000_000, 0)
 MINUTE_NS = 60 * 10**9
@@ -65,16 +67,9 @@ def test_entry_decode(benchmark: BenchmarkFixture) -> None:
 
 
 def test_decision_that_the_log_knows_it_all(benchmark: BenchmarkFixture) -> None:
-    reason = benchmark(
-        reason_to_notify,
-        ENTRY,
-        frozenset(ENTRY.firing),
-        frozenset(),
-        send_resolved=True,
-        repeat_interval_ns=240 * MINUTE_NS,
-        age_ns=0,
-    )
-    assert reason is None
+    ten = "a b c d e f g h i j"
+    case = case_of(ten, told(ten))
+    assert benchmark(decide, case._replace(alerts=flushed_alerts(*case.alerts))).why is Why.UNCHANGED
 
 
 @pytest.mark.parametrize("routes", [1, 50, 2000])

@@ -33,9 +33,9 @@ from amfast.model.metric import Measured
 from amfast.model.timestamp import NS
 from amfast.notify.health.failing import named_integrations, untried_outage
 from amfast.notify.health.failure_log import SetAside
+from amfast.notify.health.losses import recent_loss
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.missed import recent_loss
 from amfast.notify.sending.delivery import Delivery
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Signal

@@ -69,7 +69,6 @@ from amfast.mute.intervals import IntervalsByName
 from amfast.mute.recorded import LastMutes, RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.hand_over import hand_over
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.cold_start import REPEATED_S, ColdStart
@@ -709,7 +708,7 @@ class App:
         if self._coordinator is not None:
             await self._coordinator.halt()
         if self._peer is not None:
-            hand_over(self._nflog)
+            self._nflog.hand_over()
         has_saved, *_ = await asyncio.gather(self._save(), self._leave(), self._stop_reporting())
         if not has_saved:
             log.error("The disk hangs; what it does not take before this process is killed is lost")

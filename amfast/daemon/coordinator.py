@@ -580,7 +580,8 @@ class Coordinator:
 
     def _warn_of_removed(self, previous: PreparedConfig | None, new: PreparedConfig) -> None:
         """Log the alerts that have waited for a receiver which the routes no longer name."""
-        for (name, kind, index), count in self._parts.context.outbox.renamed_groups.owed().items():
+        for (name, kind, index), hashes in self._parts.context.outbox.inheritance.owed.items():
+            count = len(hashes)
             if previous is not None and name in previous.pipelines and name not in new.pipelines:
                 attrs = {"receiver": name, "integration": f"{kind}[{index}]", "alerts": count}
                 text = "Alerts wait for a receiver that the configuration no longer has, those that have ended are lost"

@@ -10,7 +10,7 @@ from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
-from amfast.notify.ledger import LastWord
+from amfast.notify.last_words import LastWord
 from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import CancelledNotifications
 from amfast.queries.alert_queries import AlertQueries

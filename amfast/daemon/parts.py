@@ -149,7 +149,7 @@ def saved_alerts(
     clock: Clock,
 ) -> Contents:
     """What the file of alerts holds. ``timers`` gives the next flushes of all groups, under ``config_hash``."""
-    contents = Contents(store.dump, store.restore, timers, nflog.pending_rows, nflog.restore_pending)
+    contents = Contents(store.dump, store.restore, timers, nflog.rows, nflog.restore_rows)
     contents = replace(
         contents,
         incidents=store.incidents.dump,
@@ -160,8 +160,8 @@ def saved_alerts(
         notified=lambda: missed.notified(store.table, clock.now_ns()),
         config_hash=config_hash,
         doubted=missed.doubted_ns.items,
-        latest_debt=lambda: nflog.unannounced.additions if nflog.unannounced else 0,
-        debt_added=nflog.unannounced.added,
+        latest_debt=lambda: nflog.debts_added if nflog.owing else 0,
+        debt_added=nflog.debt_added,
     )
     if sharing is None:
         return contents

@@ -15,7 +15,7 @@ from amfast.events import Delivered, GroupInfo, Recording, warning_details
 from amfast.model.entry_kinds import TEST_REASON
 from amfast.model.labels import Labels, format_labels, make_labels
 from amfast.model.notification import Notification, NotifyError
-from amfast.notify.dedup import FIRST
+from amfast.notify.decision.due import FIRST
 from amfast.notify.health.attempts import Attempt
 from amfast.notify.health.failed_addresses import FailedAddress
 from amfast.notify.health.failing import failing, has_one_address, note_overdue, untried_outage

@@ -169,8 +169,6 @@ class Acknowledged(NamedTuple):
     """The firing ones among ``hashes``."""
     ends_ns: Mapping[int, int]
     """For each firing alert that is no longer silenced, when its last acknowledgement ended."""
-    owed: frozenset[int] = frozenset()
-    """For a fallback, the relapses that its owner has not got."""
 
 
 class AwaitedFallback(NamedTuple):
@@ -252,11 +250,8 @@ class Flush(NamedTuple):
     """This is set only if the route has time intervals."""
     fallback_for: str = ""
     """The receiver that has failed, if this flush goes to its fallback."""
-    fired_again: frozenset[int] = frozenset()
-    """For a fallback without ``send_resolved`` that is due, the alerts that are news although it has got them.
-
-    Since then a new incident has begun, or the failing receiver has got their resolution.
-    """
+    is_fallback_due: bool = False
+    """Whether that fallback gets the whole group. Otherwise it hears only of the alerts that it knows."""
 
     @property
     def is_off_duty(self) -> bool:

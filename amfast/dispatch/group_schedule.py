@@ -4,7 +4,7 @@ An alert that joins a group normally waits for the next regular flush. It need n
 (``group_state.py``), if it flaps so that no regular flush sees it (``blips.py``), or if it reaches a ``min_age``.
 
 Other parts ask too: for an escalation (``notify/view/min_age.py``), at the end of a cold start
-(``notify/view/stages.py``), for restored alerts (``notify/alert_choice.py``, ``notify/sending/delivery.py``) and when a
+(``notify/view/stages.py``), for restored alerts (``notify/decision/rules.py``) and when a
 mute ends (``daemon/brief_mutes.py``). All reach ``GroupTimer.ask_for``, which keeps only the earliest time.
 """
 

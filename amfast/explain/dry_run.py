@@ -23,10 +23,7 @@ from amfast.model.unconfirmed import ReportGap
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.log_keys import (
-    key_of_corrections,
-    key_of_partial,
     key_of_readings,
-    key_of_recoveries,
 )
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
@@ -176,7 +173,6 @@ class DryRun:
             keys += [
                 delivery.key_of(group.key, group.rows.receiver) for delivery in pipeline.fallback.deliveries
             ]
-        keys += [*map(key_of_recoveries, keys), *map(key_of_corrections, keys), *map(key_of_partial, keys)]
         cold_start = None
         if context.cold_start:
             cold_start = replace(context.cold_start, clock=self._clock)
@@ -204,7 +200,7 @@ class DryRun:
         integrations = [self._integrations[position] for position in positions]
         pipeline = Pipeline(real.stages, integrations, context, None, real.min_age_ns)
         for dry, position in zip(pipeline.deliveries, positions, strict=True):
-            dry.corrects = real.deliveries[position].corrects
+            dry.stand_ins = real.deliveries[position].stand_ins
         return pipeline
 
     async def flush(self, at_ns: int, scope: Scope = WHOLE) -> DryFlush:

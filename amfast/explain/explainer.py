@@ -562,7 +562,7 @@ class _Explainer:
         if is_unrecorded:
             is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
             is_followed = (
-                has_alert and integration.send_resolved and not (is_on_its_way or delivery.only_changes)
+                has_alert and integration.send_resolved and not (is_on_its_way or delivery.role.only_changes)
             )
             has_resolution = last is not None and about.is_over
             # The log does not have an attempt that has ended without an answer.
@@ -577,7 +577,7 @@ class _Explainer:
         return ex.ExplainedIntegration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,
-            only_changes=delivery.only_changes,
+            only_changes=delivery.role.only_changes,
             changed_ns=delivery.attempts.changed_ns,
             failure=failure_of(route.options.receiver, delivery, pipeline),
             kind=integration.kind,
@@ -586,7 +586,7 @@ class _Explainer:
             last=last,
             next=coming,
             attempt=self._attempt(delivery.attempts.of(group_key), self._logged(key).writer.at_ns),
-            has_waited=about.hash in self._parts.nflog.unannounced.of(key)
+            has_waited=about.hash in self._parts.nflog.record_of(key).owed
             and not (about.doubt and delivery.attempts.failed_ns > (about.since_ns or 0)),
             is_refusing=queue is not None and queue.is_dead,
             is_waiting=queue is not None and not queue.is_dead,
@@ -607,7 +607,7 @@ class _Explainer:
         last = self._logged(key).last(about.hash, send_resolved=send_resolved)
         if last and last.at_ns and not last.fires and about.firing_ns and last.at_ns < last_arrival_ns(about):
             return None  # That was the resolution of an earlier firing.
-        if last and last.at_ns is None and about.hash in self._parts.nflog.unannounced.of(key):
+        if last and last.at_ns is None and about.hash in self._parts.nflog.record_of(key).owed:
             # A resolution may be owed only because an attempt without an answer may have arrived.
             last = None
         if about.past is None:
@@ -712,7 +712,7 @@ class _Logged(NamedTuple):
     def of(cls, parts: ExplainerParts, key: LogKey) -> Self:
         """Read an entry of the log."""
         entry = parts.nflog.peek(key)
-        omitted = parts.nflog.omitted(key)
+        omitted = parts.nflog.record_of(key).omitted
         if entry is None:
             return cls(Writer("", 0), frozenset(), frozenset(), omitted)
         texts = parts.nflog.notes_of(entry)

@@ -33,7 +33,7 @@ from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.silence import NO_COMMENT
 from amfast.model.timestamp import NS
-from amfast.notify.dedup import MORE_FIRING, REPEAT, SOME_RESOLVED
+from amfast.notify.decision.due import MORE_FIRING, REPEAT, SOME_RESOLVED
 
 _CLOCKS_NS: Final = 5 * NS
 """A start that lies this little ahead comes from the sender's clock, and needs no explanation."""

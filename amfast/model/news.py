@@ -115,6 +115,13 @@ def only(alerts: Alerts, hashes: Container[int]) -> Alerts:
     return alerts.without(dropped)
 
 
+def without(alerts: Alerts, hashes: Container[int]) -> Alerts:
+    """The alerts that have none of the hashes."""
+    return alerts.without(
+        [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash in hashes]
+    )
+
+
 def news_counted(notification: Notification) -> str:
     """Words such as ``1 new, 2 resolved, 58 still firing``. They are empty for a first message and for a repeat."""
     news = news_in(notification)

@@ -1,10 +1,14 @@
 """Takes the alerts of a flush to people: what is due, when it may be sent, and what happens if it cannot.
 
-A flush passes the stages, which drop muted alerts, and does its peer wait (``pipeline.py``). Each integration of the
-receiver then compares the alerts with its entry in the notification log (``delivery.py``). If they differ, or a repeat
-is due, there is an *outgoing* notification (``outgoing.py``). It makes attempts until one succeeds, and the entry that
-is then written tells the peers that they need not send it. ``nflog.py`` is that log, and ``log_keys.py`` names its
-entries.
+=============  =======================================================================================================
+``view/``      The stages give each alert of a flush its standing, such as muted or too young.
+``log/``       The *record* says what one integration has got of one group, and what it is owed.
+``decision/``  Two pure functions say from view and record what is due, and take in the answer. **The rules are here.**
+``sending/``   Makes attempts until one succeeds. The entry that is then written tells the peers that they need not.
+``queue/``     Says when an attempt may begin.
+``health/``    Keeps how attempts have ended.
+``reading/``   Tells the rest of the node who has got what, and what would be sent next.
+=============  =======================================================================================================
 
 **There is one place to wait: the queue of the destination** (``destination_queue.py``). A destination is what a service
 counts requests for, such as a Slack channel. Whatever keeps an attempt from beginning is a time in that queue: a rate,
@@ -15,12 +19,8 @@ group's alerts anew and passes them through the stages again, so a new alert joi
 **Waiting holds up nothing else.** The group flushes again on time, and that flush takes the notification over, with its
 position in line (``outbox.py``). Resolved alerts stay in the group until every integration has got them.
 
-**An alert can end before anybody was notified of it** (``missed.py``). It is then sent last, as firing. If the
-service stays down for longer than Alertmanager would retry, it goes to the history and the fallback (``fallback.py``).
-
-**An acknowledged alert is dropped like a silenced one**, but noted in ``Flush.acknowledged``, from where each
-integration takes it back (``alert_choice.py``). It is a reason to notify when it resolves, or fires again after
-that (``relapses.py``). The notification has such a *relapse* as ``Need.RELAPSED`` (``message.py``).
+**An alert can end before anybody was notified of it.** It is then sent last, as firing. If the service stays down for
+longer than Alertmanager would retry, it goes to the history and the fallback (``fallback.py``).
 
 An example. A Teams workflow takes 25 messages in 300 s and drops the rest without an error, so its rate is kept in
 advance, and 5 of the 25 are reserved. Three nodes get the same alerts.

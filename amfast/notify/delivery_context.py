@@ -12,6 +12,7 @@ from typing import Protocol
 from amfast.dispatch.flush import Flush
 from amfast.events import Recording
 from amfast.model.labels import Labels
+from amfast.notify.decision.case import NodeFacts
 from amfast.notify.health.failure_log import end_outage_by_entry
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
@@ -72,8 +73,14 @@ class DeliveryContext:
     """The wall time since which this process has received alerts; by default that of now."""
     outbox: Outbox = field(init=False)
     """Every context has its own, so that a dry run takes no turn from the node."""
+    facts: NodeFacts = field(init=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "started_ns", self.started_ns or self.clock.now_ns())
         object.__setattr__(self, "outbox", Outbox(self.clock, self.nflog, self.random, self.cluster_wait_s))
+        is_shared_copy = None if self.run_out is None else self.run_out.copies.is_shared_copy
+        facts = NodeFacts(
+            self.restored, self.started_ns, self.is_on_call, is_shared_copy, self.nflog.is_of_go_member
+        )
+        object.__setattr__(self, "facts", facts)
         self.nflog.peer_watchers.append(partial(end_outage_by_entry, self.nflog))

@@ -14,14 +14,14 @@ from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.notification import Integration, NotifyError
 from amfast.model.pace import Destination
+from amfast.notify.decision.rules import begun_anew, has_muted_news
+from amfast.notify.decision.terms import listed_ago_ns
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.hand_over import take_handed_over
 from amfast.notify.health.failing import failing
-from amfast.notify.ledger import LastWord
-from amfast.notify.log.entries import firing_in
+from amfast.notify.last_words import LastWord, last_words, outdated
 from amfast.notify.log.log_keys import IntegrationName
-from amfast.notify.missed import note_ended
-from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.log.record import latest
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Rest
 from amfast.notify.sending.fallback import Fallback, FallbackSettings
 from amfast.notify.unannounced import Announced, Departures
 from amfast.notify.view.stages import Stage
@@ -90,7 +90,9 @@ class Pipeline:
             if departures is not None:
                 departures.record(flush, context.recording)
         if flush.unconfirmed:
-            return pending.union(*[flush.unconfirmed & each.notified(flush) for each in self._all_deliveries])
+            return pending.union(
+                *[flush.unconfirmed & each.record(flush).told_or_owed for each in self._all_deliveries]
+            )
         return pending
 
     def _announced(self, flush: Flush) -> list[Announced]:
@@ -98,7 +100,9 @@ class Pipeline:
         for delivery in self.deliveries:
             entry = self.context.nflog.peek(delivery.key(flush))
             logged = (0, ()) if entry is None else (entry.timestamp_ns, entry.firing)
-            announced.append(Announced(delivery.notified(flush), *logged, delivery.integration.send_resolved))
+            announced.append(
+                Announced(delivery.record(flush).told_or_owed, *logged, delivery.integration.send_resolved)
+            )
         return announced
 
     async def _deliver(self, flush: Flush, alerts: Alerts, least_wait_s: float) -> frozenset[int]:
@@ -106,14 +110,16 @@ class Pipeline:
         context = self.context
         deliveries = self.deliveries
         if flush.number == 1:
-            self._inherit(flush, alerts)
+            for delivery in self._all_deliveries:
+                context.outbox.inheritance.take_debts(delivery.key(flush), flush, alerts)
         if flush.muted:
             owed = self._on_their_way(flush) if flush.only_for else self.never_arrived(flush.group_key)
             self._report_stopped(flush, owed)
         if not alerts and flush.is_off_duty:
             return await self._stand_by(flush)
+        self._inherit_acknowledged(flush)
         if not deliveries or not (
-            alerts or any(delivery.has_muted_news(flush) for delivery in self._all_deliveries)
+            alerts or any(has_muted_news(delivery.case(flush, alerts)) for delivery in self._all_deliveries)
         ):
             return await self._send_nothing(flush, alerts)
         # The peers that come before this node get their time to notify.
@@ -124,26 +130,39 @@ class Pipeline:
             await context.clock.sleep(max(wait_s - waited_s, least_wait_s))
         if self.fallback is not None:
             return _combined(await self.fallback.deliver(flush, alerts, self._renew, wait_s * STAGGER))
-        if len(deliveries) == 1:
-            return await deliveries[0].deliver(flush, alerts, self._renew, wait_s * STAGGER)
-        # No integration waits for another, and a failure is raised only when all have ended.
-        delivering = [
-            self._deliver_in_task(delivery, flush, alerts, wait_s * STAGGER) for delivery in deliveries
-        ]
-        return _combined(await asyncio.gather(*delivering, return_exceptions=True))
+        return await self._deliver_to_all(flush, alerts, wait_s * STAGGER)
+
+    async def _deliver_to_all(self, flush: Flush, alerts: Alerts, stagger_s: float) -> frozenset[int]:
+        """No integration waits for another, and a failure is raised only when all have ended."""
+        pending: frozenset[int] = frozenset()
+        rests = []
+        for delivery in self.deliveries:
+            if isinstance(rest := delivery.begin(flush, alerts), frozenset):
+                pending |= rest
+            else:
+                rests.append(rest)
+        if len(rests) == 1:
+            pending |= await rests[0](self._renew, stagger_s, None)
+        elif rests:
+            delivering = [self._deliver_in_task(rest, stagger_s) for rest in rests]
+            pending |= _combined(await asyncio.gather(*delivering, return_exceptions=True))
+        return pending
 
     async def _after_settling(self, flush: Flush, before: Alerts) -> tuple[Flush, Alerts]:
         """Take the alerts anew. Those that have ended while the cluster settled stay due."""
         flush, alerts = await flush.group.renew(flush, before)
         for delivery in self.deliveries:
-            note_ended(self.context.nflog, delivery.key(flush), flush, before, alerts)
+            delivery.note_wait(flush, before, alerts)
         return flush, alerts
 
-    def _inherit(self, flush: Flush, alerts: Alerts) -> None:
-        """Have a new group owe what a stopped node, or a group from before a reload, has owed for its alerts."""
-        for delivery in self._all_deliveries:
-            take_handed_over(self.context.nflog, delivery.key(flush), flush, alerts)
-            self.context.outbox.renamed_groups.inherit_missed(delivery.key(flush), flush, alerts)
+    def _inherit_acknowledged(self, flush: Flush) -> None:
+        """At a group's first flush, take over what was notified of its acknowledged alerts under another key."""
+        if flush.number == 1 and flush.acknowledged is not None:
+            for delivery in self._all_deliveries:
+                if delivery.role.send_resolved:
+                    self.context.outbox.inheritance.take_heard(
+                        delivery.key(flush), flush, flush.acknowledged.hashes
+                    )
 
     async def _send_nothing(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """End what earlier flushes still try to deliver, and give the alerts whose resolution is pending."""
@@ -153,7 +172,7 @@ class Pipeline:
             for delivery in self.deliveries:
                 self.fallback.forget(delivery, flush, alerts)
         return frozenset[int]().union(
-            *[delivery.keep_pending(flush, alerts) for delivery in self._all_deliveries]
+            *[delivery.pass_over(flush, alerts) for delivery in self._all_deliveries]
         )
 
     async def _stand_by(self, flush: Flush) -> frozenset[int]:
@@ -163,7 +182,12 @@ class Pipeline:
         """
         for delivery in self._all_deliveries:
             await delivery.take_over(flush)
-        return frozenset[int]().union(*[delivery.notified(flush) for delivery in self._all_deliveries])
+        return self._told_or_owed(flush)
+
+    def _told_or_owed(self, flush: Flush) -> frozenset[int]:
+        return frozenset[int]().union(
+            *[delivery.record(flush).told_or_owed for delivery in self._all_deliveries]
+        )
 
     def destinations(self, receiver: str) -> Iterator[tuple[IntegrationName, tuple[Destination, bool]]]:
         """See :meth:`amfast.notify.sending.outbox.Outbox.on_reload`."""
@@ -180,14 +204,14 @@ class Pipeline:
     ) -> Iterator[tuple[int, LastWord]]:
         """What the integrations and the fallback have last got of some incidents, each with the alert's hash."""
         for delivery in self._all_deliveries:
-            yield from delivery.last_words(group_key, receiver, began_ns).items()
+            yield from last_words(delivery, group_key, receiver, began_ns).items()
 
     def told_of(self, group_key: str, receiver: str, starts: Mapping[int, tuple[int, int]]) -> Iterator[int]:
-        """The alerts with a last word that is not outdated. See :meth:`Delivery.outdated`."""
+        """The alerts with a last word that is not outdated."""
         for delivery in self._all_deliveries:
-            words = delivery.last_words(group_key, receiver, dict.fromkeys(starts, 0))
+            words = last_words(delivery, group_key, receiver, dict.fromkeys(starts, 0))
             is_first = not (self.min_age_ns or delivery.logged_as)
-            yield from words.keys() - delivery.outdated(group_key, receiver, starts, is_first=is_first)
+            yield from words.keys() - outdated(delivery, group_key, receiver, starts, is_first=is_first)
 
     def is_failing(self, receiver: str) -> bool:
         """Whether one of the receiver's integrations is failing."""
@@ -227,7 +251,10 @@ class Pipeline:
         This is the one place that says which flushes explain and replay may skip. The daemon skips none.
         """
         times = [await stage.next_change_ns(flush, alerts) for stage in self.stages]
-        times += [delivery.next_repeat_ns(flush) for delivery in self.deliveries]
+        for case in (delivery.case(flush, alerts) for delivery in self.deliveries):
+            left_ns = flush.repeat_interval_ns - listed_ago_ns(case)
+            if case.record.entry is not None and left_ns >= 0:
+                times.append(flush.now_ns + left_ns + 1)
         return min((time for time in times if time is not None), default=None)
 
     async def _run_stages(self, flush: Flush, alerts: Alerts, *, is_counted: bool) -> tuple[Flush, Alerts]:
@@ -262,32 +289,26 @@ class Pipeline:
         return flush, passed
 
     def _background(self, flush: Flush, alerts: Alerts) -> Background:
-        entries = [self.context.nflog.peek(delivery.key(flush)) for delivery in self.deliveries]
-        logged = [
-            frozenset(firing_in(entry)) - delivery.returned(alerts, entry)
-            for delivery, entry in zip(self.deliveries, entries, strict=True)
-        ]
-        notified = frozenset[int]().union(*[delivery.notified(flush) for delivery in self._all_deliveries])
-        recovered_ns: dict[int, int] = {}
-        for delivery in self.deliveries:
-            for alert_hash, at_ns in delivery.recovered_ns(flush, alerts).items():
-                recovered_ns[alert_hash] = max(at_ns, recovered_ns.get(alert_hash, 0))
+        cases = [delivery.case(flush, alerts) for delivery in self.deliveries]
+        logged = frozenset[int]().union(*[frozenset(case.record.firing) - begun_anew(case) for case in cases])
+        recovered_ns = latest(
+            *[case.record.recovered_ns(alerts.firing) for case in cases if case.role.send_resolved]
+        )
         called_ns = self.last_message_ns(flush.group_key, flush.receiver)
-        return Background(alerts, notified, logged[0].union(*logged[1:]), called_ns, recovered_ns)
+        return Background(alerts, self._told_or_owed(flush), logged, called_ns, recovered_ns)
 
     def _step(self, stage: Stage) -> Step:
         return stage.__call__
 
-    async def _deliver_in_task(
-        self, delivery: Delivery, flush: Flush, alerts: Alerts, stagger_s: float
-    ) -> frozenset[int]:
+    async def _deliver_in_task(self, rest: Rest, stagger_s: float) -> frozenset[int]:
         await self.context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
-        return await delivery.deliver(flush, alerts, self._renew, stagger_s)
+        return await rest(self._renew, stagger_s, None)
 
     async def _renew(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
         """The flush as it would reach the deliveries if it began now. Its muted alerts are not counted twice."""
         muted_before = flush.muted
         flush, passed = await self._run_stages(*await flush.group.renew(flush, alerts), is_counted=False)
+        self._inherit_acknowledged(flush)
         if flush.muted != muted_before:
             # A message may list acknowledged alerts, which had not passed the stages before either.
             owed = frozenset(alerts.hashes).difference(muted_before)

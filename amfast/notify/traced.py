@@ -10,11 +10,11 @@ from functools import partial
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification, NotifyError
-from amfast.notify.dedup import Due
+from amfast.notify.decision.due import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.log_keys import Key
 from amfast.notify.pipeline import Pipeline, Step
-from amfast.notify.sending.delivery import Delivery, DeliveryTarget
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Renew, Rest, Watch
 from amfast.notify.sending.outgoing import Outgoing, Refresh
 from amfast.notify.view.stages import Stage
 from amfast.runtime.tracing import Attribute, CurrentTracer
@@ -26,6 +26,16 @@ class _TracedDelivery(Delivery):
     def __init__(self, target: DeliveryTarget, context: DeliveryContext) -> None:
         traced = _TracedIntegration(target.integration, context.tracing)
         super().__init__(target._replace(integration=traced), context)
+
+    def begin(self, flush: Flush, alerts: Alerts) -> Rest:
+        """Leave all to the integration's own task, because a span stays the parent of what its task does next."""
+        return partial(self._deliver_whole, flush, alerts)
+
+    async def _deliver_whole(
+        self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None
+    ) -> frozenset[int]:
+        rest = super().begin(flush, alerts)
+        return rest if isinstance(rest, frozenset) else await rest(renew, stagger_s, watch)
 
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts, *, are_stale: bool = False) -> Due | None:
         with self.context.tracing.span(
@@ -50,13 +60,13 @@ class _TracedDelivery(Delivery):
                 span.fail(str(error))
                 raise
 
-    def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int, sent_us: int) -> int:
+    def _write_log(self, due: Due, notification: Notification, due_us: int, sent_us: int) -> int:
         with self.context.tracing.span(
-            "notify.SetNotifiesStage.Exec", _attributes(flush, due.alerts)
+            "notify.SetNotifiesStage.Exec", _attributes(due.case.flush, due.alerts)
         ) as span:
             span.set("alerting.alerts.firing.count", len(due.firing))
             span.set("alerting.alerts.resolved.count", len(due.resolved))
-            return super()._write_log(flush, due, receiver_data, due_us, sent_us)
+            return super()._write_log(due, notification, due_us, sent_us)
 
 
 class TracedPipeline(Pipeline):

@@ -15,7 +15,7 @@ report (``alerts/incidents.py``). Escalation counts from its beginning (``notify
 **An acknowledgement holds for one incident of each alert that it names.** It lists their fingerprints, and mutes no
 other alert. Its matchers are for Go members and karma, which cannot read that list (``coverage.py``). It stops repeats
 and escalation. But a receiver that knows the alert still gets its resolution, and a *relapse* after that, so that its
-last message stays true (``notify/acknowledged.py``, ``notify/relapses.py``).
+last message stays true (``notify/decision/rules.py``).
 
 **When the incident is over, the alert is released**, so that its next incident pages (``incident_ends.py``). Each node
 checks that every 15 s, and also when it flushes an acknowledged alert. It first asks the other members, because they

@@ -20,6 +20,7 @@ from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.health.failing import failing
 from amfast.notify.health.failure_log import error_before_end, logged_outage
+from amfast.notify.last_words import last_words
 from amfast.notify.log.log_keys import key_of_integration
 from amfast.notify.log.writer import writer_of
 from amfast.notify.pipeline import Pipeline
@@ -198,7 +199,7 @@ class Stories:
         entry = pipeline.context.nflog.peek(delivery.key_of(group.key, receiver))
         # An alert that the entry has as firing is only unlisted if that was an earlier incident.
         firing = () if entry is None else entry.firing
-        earlier = delivery.last_words(group.key, receiver, began_ns).keys() - firing
+        earlier = last_words(delivery, group.key, receiver, began_ns).keys() - firing
         story.earlier |= earlier
         if pipeline.min_age_ns:
             return

@@ -15,8 +15,8 @@ from amfast.dispatch.route import Route, build_routes
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.timestamp import NS
-from amfast.notify.dedup import FIRST, REPEAT
-from amfast.replay.node import DryNode, Record, RecordedNotification, longest_wait_ns, named
+from amfast.notify.decision.due import FIRST, REPEAT
+from amfast.replay.node import DryNode, RecordedNotification, ReplayRecord, longest_wait_ns, named
 from amfast.replay.past import Past, with_repeats
 
 Kind = Literal["less", "more", "later", "earlier"]
@@ -29,7 +29,7 @@ Firing = tuple[int, int]
 """An alert by its hash, and how often it had fired before."""
 
 
-class Case(NamedTuple):
+class ComparedFiring(NamedTuple):
     """One firing of an alert, and when the receiver would be notified of it before and after; None for never."""
 
     labels: Labels
@@ -42,8 +42,8 @@ class Caused(NamedTuple):
     """A notification that the reload would send. ``before_ns`` of an alert is when the receiver has had it already."""
 
     at_ns: int
-    firing: Sequence[Case]
-    resolved: Sequence[Case]
+    firing: Sequence[ComparedFiring]
+    resolved: Sequence[ComparedFiring]
 
 
 @dataclass(slots=True)
@@ -55,16 +55,16 @@ class Difference:
     """The number of notifications, before and after."""
     alerts: tuple[int, int] = 0, 0
     """How many firings of alerts the integration is notified of, before and after."""
-    cases: Mapping[Kind, Sequence[Case]] | None = None
+    cases: Mapping[Kind, Sequence[ComparedFiring]] | None = None
     """The alerts that are notified differently, in the order in which they fired."""
     caused: Sequence[Caused] = ()
-    unresolved: Sequence[Case] = ()
+    unresolved: Sequence[ComparedFiring] = ()
     """The alerts whose resolution is due, and which the reload would keep from being notified."""
-    moved: Sequence[Case] = ()
+    moved: Sequence[ComparedFiring] = ()
     """The alerts that are repeated soon, with the reload or without it, but not at the same time in both cases."""
     shifted: int = 0
     """How many notifications would have come at another time, or with other alerts."""
-    regrouped: Sequence[Case] = ()
+    regrouped: Sequence[ComparedFiring] = ()
     """The notified alerts that are muted, and that the reload would take out of the group that has notified them."""
 
     @property
@@ -110,7 +110,7 @@ def compare(
                 node.leave_out_repeats()
                 node.run_until(near_ns + AHEAD_NS)
         runs.append(_by_whom(node.record))
-    nobody = _Notified(Record(), [])
+    nobody = _Notified(ReplayRecord(), [])
     differences = [
         _difference(whom, *(run.get(whom, nobody) for run in runs), end_ns=past.end_ns, near_ns=near_ns)
         for whom in sorted({whom for run in runs for whom in run})
@@ -158,7 +158,7 @@ def _unresolved(notifications: Iterable[RecordedNotification]) -> set[int]:
 
 def _with_other_group_key(
     whom: str, before: _Notified, alerts: set[int], root: Route, end_ns: int
-) -> list[Case]:
+) -> list[ComparedFiring]:
     """Those of some alerts whose last message had a group key that the new routes do not give them."""
     last_keys = {
         hashed: notification.group
@@ -181,7 +181,7 @@ def _with_other_group_key(
 class _Notified:
     """The notifications of one integration in one replay."""
 
-    def __init__(self, record: Record, notifications: Sequence[RecordedNotification]) -> None:
+    def __init__(self, record: ReplayRecord, notifications: Sequence[RecordedNotification]) -> None:
         self._record = record
         self.notifications = notifications
         self.first: dict[Firing, RecordedNotification] = {}
@@ -203,9 +203,11 @@ class _Notified:
     def first_ns(self, firing: Firing) -> int | None:
         return self.first[firing].at_ns if firing in self.first else None
 
-    def case(self, firing: Firing, before_ns: int | None, after_ns: int | None) -> Case:
+    def case(self, firing: Firing, before_ns: int | None, after_ns: int | None) -> ComparedFiring:
         hashed, count = firing
-        return Case(self._record.labels[hashed], self._record.fired_ns[hashed][count], before_ns, after_ns)
+        return ComparedFiring(
+            self._record.labels[hashed], self._record.fired_ns[hashed][count], before_ns, after_ns
+        )
 
     def count(self, end_ns: int) -> int:
         """The notifications up to a time, and the later ones that are the first of an alert."""
@@ -220,7 +222,7 @@ class _Notified:
         ]
 
 
-def _by_whom(record: Record) -> Mapping[str, _Notified]:
+def _by_whom(record: ReplayRecord) -> Mapping[str, _Notified]:
     by_whom: dict[str, list[RecordedNotification]] = defaultdict(list)
     for notification in record.notifications:
         by_whom[notification.whom].append(notification)
@@ -230,7 +232,7 @@ def _by_whom(record: Record) -> Mapping[str, _Notified]:
 def _difference(
     whom: str, before: _Notified, after: _Notified, reloaded: _Notified, *, end_ns: int, near_ns: int
 ) -> Difference:
-    cases: dict[Kind, list[Case]] = {kind: [] for kind in KINDS}
+    cases: dict[Kind, list[ComparedFiring]] = {kind: [] for kind in KINDS}
     for firing in {*before.first, *after.first}:
         before_ns, after_ns = before.first_ns(firing), after.first_ns(firing)
         if (kind := _kind(before_ns, after_ns)) is not None:
@@ -335,7 +337,7 @@ def _unusual(
 
 
 def _caused(notification: RecordedNotification, reloaded: _Notified, end_ns: int) -> Caused:
-    def cases(hashes: Iterable[int]) -> list[Case]:
+    def cases(hashes: Iterable[int]) -> list[ComparedFiring]:
         unsorted = []
         for firing in (reloaded.firing(hashed, notification.at_ns) for hashed in hashes):
             first_ns = reloaded.first_ns(firing)
@@ -347,7 +349,7 @@ def _caused(notification: RecordedNotification, reloaded: _Notified, end_ns: int
     return Caused(notification.at_ns, cases(notification.firing), cases(notification.resolved))
 
 
-def _order(case: Case) -> tuple[int, str]:
+def _order(case: ComparedFiring) -> tuple[int, str]:
     return case.fired_ns, str(case.labels)
 
 

@@ -67,7 +67,7 @@ class RecordedNotification(NamedTuple):
 
 
 @dataclass(slots=True)
-class Record:
+class ReplayRecord:
     """What has happened at a node. The alerts include those that the node has raised itself."""
 
     notifications: list[RecordedNotification] = field(default_factory=list)
@@ -152,7 +152,7 @@ class DryNode:
         records_listed: bool = False,
         has_disk: bool = False,
     ) -> None:
-        self.record = Record()
+        self.record = ReplayRecord()
         self.deliver = deliver
         self._find_destination = find_destination
         self._records_listed = records_listed

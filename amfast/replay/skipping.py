@@ -63,7 +63,9 @@ class Skipping:
             return  # No other kind says when it may notify next, so none of its flushes is skipped.
         if self.has_repeats:
             change_ns = await pipeline.next_change_ns(flush, alerts)
-        elif all(delivery.notified(flush).issuperset(alerts.firing) for delivery in pipeline.deliveries):
+        elif all(
+            delivery.record(flush).told_or_owed.issuperset(alerts.firing) for delivery in pipeline.deliveries
+        ):
             change_ns = None
         else:
             change_ns = await pipeline.next_change_ns(flush._replace(repeat_interval_ns=FAR_NS), alerts)

@@ -9,7 +9,7 @@ from typing import Final
 
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import NS, Time, format_ms
-from amfast.replay.compare import Case, Difference
+from amfast.replay.compare import ComparedFiring, Difference
 from amfast.replay.settings import INTEGRATION, REACHED, TEMPLATE_FILES, Setting
 from amfast.replay.verdict import IntegrationVerdict, ReplayOutcome, ReplayVerdict, keys_of
 from amfast.tool.formats import printable
@@ -157,7 +157,7 @@ def _lines(difference: Difference, end_ns: int) -> Iterator[str]:
         yield f"  {_many(difference.shifted, 'notification')} would have come at another time, or with other alerts"
 
 
-def _by_name(cases: Sequence[Case]) -> Iterator[str]:
+def _by_name(cases: Sequence[ComparedFiring]) -> Iterator[str]:
     """One line for each alertname, the most frequent first, with its first alert as the example."""
     by_name = defaultdict(list)
     for case in cases:
@@ -183,7 +183,7 @@ def _many(count: int, noun: str) -> str:
     return f"1 {noun}" if count == 1 else f"{count} {noun}s"
 
 
-def _by(cases: Sequence[Case]) -> str:
+def _by(cases: Sequence[ComparedFiring]) -> str:
     """Describe how much later or earlier notifications come, by median and maximum."""
     moved = sorted(
         abs(case.after_ns - case.before_ns) / NS for case in cases if case.after_ns and case.before_ns
@@ -236,7 +236,7 @@ def _as_json(finding: IntegrationVerdict) -> object:
     }
 
 
-def _cases(cases: Sequence[Case]) -> list[object]:
+def _cases(cases: Sequence[ComparedFiring]) -> list[object]:
     return [
         {
             "labels": dict(case.labels),

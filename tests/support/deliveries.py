@@ -141,7 +141,12 @@ class Team:
     def deliver(
         self, passed: str = "", *, to: Delivery | None = None, later: str = "", stagger_s: float = 0, **fields
     ) -> frozenset[int]:
-        """Deliver a flush, and give the alerts that the group must keep. After a wait the group has ``later``."""
+        """Deliver a flush, and give the alerts that the group must keep. After a wait the group has ``later``.
+
+        A fallback is due, unless the fields say otherwise.
+        """
+        if to is not None and to.role.is_fallback:
+            fields = {"fallback_for": "team", "is_fallback_due": True, **fields}
 
         async def renew(flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
             return flush, self.alerts(later or passed)

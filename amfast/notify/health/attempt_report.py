@@ -8,7 +8,7 @@ from typing import Final
 from amfast.dispatch.flush import TIMER_RESOLUTION_US, Flush
 from amfast.events import NotNotified
 from amfast.model.notification import WITH_ONE_INCIDENT, FailureReason, Integration, Notification, NotifyError
-from amfast.notify.dedup import Due
+from amfast.notify.decision.due import Due
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempts import UNANSWERED_US, Attempt, Attempts, Doubt
 from amfast.notify.health.failed_addresses import FailedAddresses

@@ -231,6 +231,11 @@ def failing_since_ns(nflog: NotificationLog, key: Key) -> int | None:
     return _since_ns(texts)
 
 
+def has_failed(nflog: NotificationLog, key: Key) -> bool:
+    """Whether an integration has failed without a success since, for any group or for this one."""
+    return bool(outage_since_ns(nflog, key) or failing_since_ns(nflog, key))
+
+
 def last_failure_ns(nflog: NotificationLog, key: Key) -> int | None:
     """When a group's last failure began, even if its alerts have ended since."""
     failure = nflog.peek(key_of_failure(key))

@@ -2,7 +2,7 @@
 
 A notification is logged under its group and its integration. Whatever else has to survive a restart and reach the
 peers is an entry too, under a name that no receiver has, such as ``pager (outage)``. These names are on disk and are
-read by other releases, so none may change. ``rate_log.py`` has one more, ``(rate)``.
+read by other releases, so none may change. ``formats.py`` has those of a record, and ``rate_log.py`` one more.
 """
 
 from __future__ import annotations
@@ -17,7 +17,6 @@ IntegrationName = tuple[str, str, int]
 ALL_GROUPS: Final = b"(all groups)"
 FAILING: Final = " (failing)"
 OUTAGE: Final = " (outage)"
-RECOVERED: Final = " (recovered)"
 
 
 class LogKey(NamedTuple):
@@ -52,26 +51,6 @@ def key_of_failure(key: Key) -> Key:
     return key[0], key[1] + FAILING, key[2], key[3]
 
 
-def key_of_lost(key: Key) -> Key:
-    """The key under which the log has the alerts that never arrived."""
-    return key[0], f"{key[1]} (never arrived)", key[2], key[3]
-
-
-def key_of_partial(key: Key) -> Key:
-    """The key under which the log has what some recipients have got."""
-    return key[0], f"{key[1]} (some recipients)", key[2], key[3]
-
-
-def key_of_recoveries(key: Key) -> Key:
-    """The key under which the log has when acknowledged alerts were sent as resolved, in the form of readings."""
-    return key[0], key[1] + RECOVERED, key[2], key[3]
-
-
-def key_of_corrections(key: Key) -> Key:
-    """The key under which the log has, as readings, the fallback's resolutions that an integration has corrected."""
-    return key[0], f"{key[1]} (corrected)", key[2], key[3]
-
-
 def key_of_readings(group_key: str, receiver: str) -> Key:
     """The key of a group's readings in the notification log."""
     return group_key.encode(), f"{receiver} (ages)", "min_age", 0
@@ -83,11 +62,6 @@ def key_of_readings(group_key: str, receiver: str) -> Key:
 def key_of_outage(key: Key) -> Key:
     """The key of an integration's outage, given the key of any of its groups."""
     return ALL_GROUPS, key[1] + OUTAGE, key[2], key[3]
-
-
-def key_of_owed(key: Key) -> Key:
-    """The key of what a node owed an integration when it stopped, given the key of any of its groups."""
-    return ALL_GROUPS, f"{key[1]} (owed)", key[2], key[3]
 
 
 def key_of_addresses(templates_digest: str, kind: str) -> Key:

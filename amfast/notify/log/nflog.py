@@ -1,7 +1,8 @@
 """The notification log: what was last sent for each group to each integration, shared by the cluster.
 
 It is what keeps a second node, a restart or a reload from sending again. The entry with the latest timestamp wins
-wherever two meet (docs/development/alertmanager/storage.md, Merging).
+wherever two meet (docs/development/alertmanager/storage.md, Merging). Beside the entries it holds the notes that make
+each a record (``record.py``).
 """
 
 from __future__ import annotations
@@ -13,26 +14,26 @@ from amfast._ext.codec.log_records import LogRecord, without_known
 from amfast._ext.codec.pb import EntryFields, decode_entries, record_batches
 from amfast._ext.containers.large import LargeDict, large_list
 from amfast._ext.http.request_timer import TimedFunction
+from amfast.dispatch.flush import Flush
 from amfast.model.metric import Family, Histogram, single
-from amfast.notify.log.entries import firing_in
-from amfast.notify.log.hidden_firing import hidden, revealed
-from amfast.notify.log.log_keys import Key, with_receiver
-from amfast.notify.log.receiver_data import announced_in, texts_in
+from amfast.notify.log import formats
+from amfast.notify.log.formats import hidden, revealed
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.receiver_data import texts_in
+from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
 from amfast.notify.log.writer import is_later, signature, writer_of
-from amfast.notify.pending_resolved import PendingResolved
-from amfast.notify.recoveries import Recoveries
 from amfast.runtime.clock import Clock
 from amfast.runtime.expiry import Expiry
 from amfast.runtime.persistence import NoPersistence, Persistence
+from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import STEP_BYTES, batches, completed, emptying
 
 LOGGED_INTERVALS: Final = 2
 """An entry is kept for this many repeat intervals."""
 COLLISION_NS: Final = 2_000_000_000
 """Two nodes whose entries are this close have collided: neither could know of the other's notification in time."""
-_NOTHING: frozenset[int] = frozenset()
-_UNANNOUNCED: Final = " (unannounced)"
-"""In the file, unannounced alerts stand among the pending resolutions, with this after the name of their receiver."""
+ABANDONED_US: Final = 86_400 * 1_000_000
+"""If a group's flush is overdue by this much, the group is gone, and nothing is owed or pending for it."""
 
 
 class NotificationLog:
@@ -52,13 +53,16 @@ class NotificationLog:
         self._writer = ""
         self._signature = b""
         self.persistence: Persistence = NoPersistence()
-        self.pending_resolved = PendingResolved(clock)
-        self.unannounced = PendingResolved(clock)
-        """The alerts that have had to wait for their first notification (``missed.py``)."""
-        self.recoveries = Recoveries()
         self._logged: LargeDict[Key, LogRecord] = LargeDict()
-        self._omitted: dict[Key, frozenset[int]] = {}
-        """The alerts that a replaced entry had as firing, and that its successor does not have at all."""
+        self._noted: LargeDict[Key, Record] = LargeDict()
+        """The records that have notes."""
+        self._next_flush_us: LargeDict[Key, int] = LargeDict()
+        """For those with owed or pending alerts, when their group is flushed next."""
+        self.owing: dict[Key, None] = {}
+        """The keys of those with owed alerts."""
+        self.debts_added = 0
+        """How often one of them has got further owed alerts."""
+        self.debt_added = Signal()
         self._ahead_since_us: dict[Key, int] = {}
         """When an entry arrived whose timestamp lay in the future."""
         self._collided: set[bytes] = set()
@@ -121,21 +125,6 @@ class NotificationLog:
             return age_ns
         return max(age_ns, (self._clock.monotonic_us() - since_us) * 1000)
 
-    def omitted(self, key: Key) -> frozenset[int]:
-        """The alerts that were notified as firing although the entry does not have them.
-
-        Its writer had not received them, or they were muted.
-        """
-        omitted = self._omitted.get(key, _NOTHING) if self._omitted else _NOTHING
-        if self.pending_resolved:
-            return omitted | self.pending_resolved.of(key)
-        return omitted
-
-    def forget_omitted(self, key: Key) -> None:
-        """Forget what replaced entries had as firing, because a flush has taken it into account."""
-        if self._omitted:
-            self._omitted.pop(key, None)
-
     def record(
         self,
         key: Key,
@@ -150,7 +139,7 @@ class NotificationLog:
         """Write the entry of a notification, and return the time that all nodes will show for it.
 
         ``is_on_time`` says that it was sent right after the peer wait, however long its answer took.
-        ``hides_firing`` is explained in ``hidden_firing.py``.
+        ``hides_firing`` is explained at :func:`amfast.notify.log.formats.hidden`.
 
         The entry is stamped later than the one that it replaces, even if that came from a peer whose clock is ahead.
         Alertmanager keeps the peer's entry then, which goes on deduplicating against an outdated state.
@@ -168,8 +157,7 @@ class NotificationLog:
         entry = EntryFields(
             *key, stamp_ns, tuple(sorted(firing)), tuple(sorted(resolved)), receiver_data, signed, expires_ns
         )
-        self.forget_omitted(key)
-        self._note_omitted(key, old, entry)
+        self._merge_into_record(key, old, entry)
         shared = hidden(entry) if hides_firing else entry
         logged = self._store(key, entry, old, shared)
         if is_on_time:
@@ -189,128 +177,113 @@ class NotificationLog:
         record = None if shared is entry else LogRecord(shared).record
         notified_ns = 0 if old is None else old.notified_ns
         logged = self._logged[key] = LogRecord(entry, notified_ns, record)
+        if key[1].endswith(formats.SIDE_SUFFIXES):
+            self._note(*formats.read_side_entry(key, entry, self.record_of))
         return logged
 
-    def keep_pending(
-        self, key: Key, muted: Collection[int], unmuted: Collection[int], next_us: int | None
-    ) -> None:
-        """Remember the muted alerts of a group that were notified as firing, until their resolution is notified.
+    # Records
 
-        ``unmuted`` are the rest of the group, which is flushed again at ``next_us``.
-        """
-        if not muted and key not in self.pending_resolved:
-            return
-        entry = self.peek(key)
-        notified = self.omitted(key).union(firing_in(entry)).intersection(muted)
-        self.pending_resolved.keep(
-            key, notified | self.pending_resolved.of(key).intersection(unmuted), next_us
+    def record_of(self, key: Key) -> Record:
+        """What an integration has got of a group, and what it is owed."""
+        if (record := self._noted.get(key)) is not None:
+            return record
+        logged = self._logged.get(key)
+        return NO_RECORD if logged is None else Record(logged.entry)
+
+    def notes(self, key: Key) -> Record | None:
+        """The record of a key, if it has notes."""
+        return self._noted.get(key)
+
+    def records_with_notes(self) -> Iterator[tuple[Key, Record]]:
+        """Yield them with their keys. The log may change meanwhile."""
+        return ((key, self.record_of(key)) for key in self._noted)
+
+    def keep(self, key: Key, record: Record, flush: Flush | None = None) -> None:
+        """Replace the notes of a record that has just been read. Peers and files get no change of its entry."""
+        before = self.record_of(key)
+        if record.entry is not before.entry and record.entry is not None:
+            logged = self._logged[key]
+            self._logged[key] = LogRecord(record.entry, logged.notified_ns, logged.record)
+        if len(record.owed) > len(before.owed):
+            self.debts_added += 1
+            self.debt_added.send()
+        self._note(key, record)
+        if record.owed or record.pending:
+            next_us = self._next_flush_us.get(key) if flush is None else flush.next_us
+            self._next_flush_us[key] = max(next_us or 0, self._clock.monotonic_us())
+        interval_ns = 0 if flush is None else flush.repeat_interval_ns
+        for side_entry in formats.side_entries(key, before, record, self._clock.now_ns(), interval_ns):
+            self.record(*side_entry)
+
+    def _note(self, key: Key, record: Record) -> None:
+        if any(record[1:]):
+            self._noted[key] = record
+        else:
+            self._noted.pop(key)
+            self._next_flush_us.pop(key)
+        if record.owed:
+            self.owing[key] = None
+        else:
+            self.owing.pop(key, None)
+
+    def _merge_into_record(self, key: Key, old: LogRecord | None, new: EntryFields) -> None:
+        """Before an entry is stored: bring the notes up to date. Most entries say all that the last one did."""
+        says_all = old is None or (
+            not old.entry.resolved and old.entry.firing in ((), new.firing, new.resolved)
         )
-
-    def note_sent_to_some(
-        self, key: Key, sent: EntryFields, next_us: int | None, *, send_resolved: bool
-    ) -> None:
-        """Take into account what only some recipients have got (``partial.py``).
-
-        They must be notified of every change from there, also of one that leads back to what the entry of the log says.
-        """
-        if (entry := self.peek(key)) is not None:
-            self._drop_contradictions(key, sent, entry)
-        if send_resolved:
-            self.pending_resolved.keep(key, self.pending_resolved.of(key).union(sent.firing), next_us)
+        if self._noted.get(key) is None and (says_all or key[1].endswith(formats.SIDE_SUFFIXES)):
+            return
+        is_of_go_member = key in self.owing and self.is_of_go_member(new)
+        self._note(key, self.record_of(key).merge(new, self._clock.now_ns(), is_of_go_member=is_of_go_member))
 
     def part(self, keys: Iterable[Key], clock: Clock) -> NotificationLog:
-        """A separate log with a copy of what this one knows of some keys, and with another clock."""
+        """A separate log with a copy of the records of some keys, and with another clock."""
         part = NotificationLog(clock=clock, retention_ns=self._retention_ns)
         for key in keys:
             if (logged := self._logged.get(key)) is not None:
                 part._logged[key] = LogRecord(logged.entry, logged.notified_ns, logged.record)
-            if key in self._omitted:
-                part._omitted[key] = self._omitted[key]
             if key in self._ahead_since_us:
                 part._ahead_since_us[key] = self._ahead_since_us[key]
-            if key in self.recoveries:
-                part.recoveries[key] = self.recoveries[key]
-            part.pending_resolved.keep(key, self.pending_resolved.of(key), None)
-            part.unannounced.keep(key, self.unannounced.of(key), None)
+            part._note(key, self.record_of(key))
         return part
 
-    def pending_rows(self) -> Iterator[list[object]]:
-        """What the file of alerts keeps of the log: pending resolutions, recoveries and unannounced alerts."""
-        yield from self.pending_resolved.rows()
-        yield from self.recoveries.rows()
-        for group_key, receiver, *rest in self.unannounced.rows():
-            yield [group_key, f"{receiver}{_UNANNOUNCED}", *rest]
+    def rows(self) -> Iterator[list[object]]:
+        """The notes that the file of alerts keeps."""
+        for key, record in self.records_with_notes():
+            yield from formats.rows_of(key, record)
 
-    def restore_pending(self, rows: Sequence[object], saved_ns: int) -> None:
-        """Take back what :meth:`pending_rows` gave at a time, except the alerts that were notified since.
+    def restore_rows(self, rows: Sequence[object], saved_ns: int) -> None:
+        """Take back what :meth:`rows` gave at a time. Raises ValueError, after all others, for what it never gave."""
+        wrong = []
+        for row in rows:
+            if restored := formats.read_row(row, saved_ns, self.record_of):
+                self.keep(*restored)
+            else:
+                wrong.append(row)
+        if wrong:
+            raise ValueError(f"{wrong[0]!r:.40} is no list of pending resolutions")
 
-        Raises ValueError for rows that make no sense, once it has taken the others.
-        """
-        try:
-            self.pending_resolved.restore(rows)
-        finally:
-            for key in list(self.pending_resolved):
-                hashes = self.pending_resolved.of(key)
-                if key[1].endswith(_UNANNOUNCED):
-                    self.pending_resolved.keep(key, _NOTHING, None)
-                    own_key = with_receiver(key, key[1].removesuffix(_UNANNOUNCED))
-                    self.unannounced.keep(own_key, hashes - self._notified_since(own_key, saved_ns), None)
-                elif self.recoveries.restore(key, hashes):
-                    self.pending_resolved.keep(key, _NOTHING, None)
-                else:
-                    self.pending_resolved.mark_notified(key, self._notified_since(key, saved_ns))
+    def hand_over(self) -> None:
+        """At a stop: leave the owed and pending alerts to the peers."""
+        for side_entry in formats.hand_over_entries(self.records_with_notes()):
+            self.record(*side_entry)
 
-    def _notified_since(self, key: Key, time_ns: int) -> frozenset[int]:
-        """The alerts of a key's entry, unless it is older. It may then list an alert for an earlier outage."""
-        entry = self.peek(key)
-        if entry is None or entry.timestamp_ns < time_ns:
-            return _NOTHING
-        return frozenset((*entry.firing, *entry.resolved))
+    def _forget_old_notes(self, key: Key, now_ns: int) -> None:
+        record = self.record_of(key)
+        if (self._next_flush_us.get(key) or 0) + ABANDONED_US <= self._clock.monotonic_us():
+            record = record._replace(owed=NO_HASHES, pending=NO_HASHES, maybe_fired=NO_HASHES)
+        if record.resolved_ns and abs(max(record.resolved_ns.values()) - now_ns) >= RESOLVED_KEPT_NS:
+            record = record._replace(resolved_ns=NO_TIMES)
+        self._note(key, record)
 
-    def _note_omitted(self, key: Key, old: LogRecord | None, new: EntryFields) -> None:
-        """Note the firing alerts of the old entry that the new one does not have.
-
-        That takes no more memory than the old entry did, whatever peers send.
-        """
-        if key in self.pending_resolved:
-            self.pending_resolved.mark_notified(key, (*new.firing, *new.resolved))
-        if key in self.unannounced:
-            # A peer whose flush has found an alert over lists it as resolved, even if nobody has announced it.
-            announced = new.firing if self.is_of_go_member(new) else announced_in(new)
-            self.unannounced.mark_notified(key, announced)
-        if old is not None and old.entry.resolved and old.entry.resolved != new.resolved:
-            self.recoveries.note(key, old.entry, self._clock.now_ns())
-        if new.firing and key in self.recoveries:
-            self.recoveries.forget(key, new.firing)
-        was_firing = () if old is None else old.entry.firing
-        if key not in self._omitted and was_firing in ((), new.firing, new.resolved):
-            return
-        omitted = frozenset(was_firing).difference(new.firing, new.resolved)
-        if not omitted:
-            omitted = self._omitted.get(key, _NOTHING).difference(new.firing, new.resolved)
-        if omitted:
-            self._omitted[key] = omitted
-        else:
-            self.forget_omitted(key)
-
-    def _drop_contradictions(self, key: Key, first: EntryFields, second: EntryFields) -> None:
-        """Treat an alert as not notified if one entry has it as firing and the other as resolved.
-
-        The two notifications have crossed, so nobody knows which the receiver got last. Peers and files get the later
-        entry unchanged.
-        """
-        doubtful = frozenset(first.firing).intersection(second.resolved)
-        doubtful |= frozenset(first.resolved).intersection(second.firing)
-        if doubtful:
-            logged = self._logged[key]
-            entry = logged.entry._replace(
-                firing=tuple(alert_hash for alert_hash in logged.entry.firing if alert_hash not in doubtful),
-                resolved=tuple(
-                    alert_hash for alert_hash in logged.entry.resolved if alert_hash not in doubtful
-                ),
-            )
-            self._logged[key] = LogRecord(entry, logged.notified_ns, logged.record)
-            self._omitted[key] = self._omitted.get(key, _NOTHING) | doubtful
+    def _forget_entry(self, key: Key) -> None:
+        self._logged.pop(key)
+        self._ahead_since_us.pop(key, None)
+        self._collided.discard(key[0])
+        if (record := self._noted.get(key)) is not None:
+            self._note(key, record._replace(entry=None, left_out=NO_HASHES))
+        if key[1].endswith(formats.SIDE_SUFFIXES):
+            self._note(*formats.read_side_entry(key, None, self.record_of))
 
     # Collisions
 
@@ -382,7 +355,7 @@ class NotificationLog:
             logged = self._logged.get(key)
             old = None if logged is None else logged.entry
             if (old is None or is_later(entry, old)) and entry.expires_at_ns >= now_ns:
-                self._note_omitted(key, logged, entry)
+                self._merge_into_record(key, logged, entry)
                 logged = self._store(key, entry, logged, shared)
                 self.persistence.add(logged.record)
                 for watch in self.peer_watchers:
@@ -392,7 +365,7 @@ class NotificationLog:
                 self.note_collision(entry, self._clock.monotonic_us() - (now_ns - logged.notified_ns) // 1000)
                 logged.notified_ns = 0
                 if old is not None and abs(entry.timestamp_ns - old.timestamp_ns) < COLLISION_NS:
-                    self._drop_contradictions(key, old, entry)
+                    self.keep(key, self.record_of(key).crossed(old, entry))
         return changed
 
     def _has_collided(self, entry: EntryFields, notified_ns: int) -> bool:
@@ -404,7 +377,9 @@ class NotificationLog:
         """Take over a file's records as they stand, the last one of a key winning. Raises ValueError."""
         for shared in decode_entries(data):
             key = shared[:4]
-            self._store(key, revealed(shared), self._logged.get(key), shared)
+            logged = self._store(key, revealed(shared), self._logged.get(key), shared)
+            if (record := self._noted.get(key)) is not None:
+                self._note(key, record._replace(entry=logged.entry))
 
     def is_certain(self, record: bytes) -> bool:
         """Whether the bytes are one delimited record of an entry beyond doubt."""
@@ -422,9 +397,10 @@ class NotificationLog:
     def collecting(self) -> Generator[None, None, int]:
         """Forget expired entries in steps, with the result of :meth:`collect_garbage`."""
         now_ns = self._clock.now_ns()
-        yield from self.pending_resolved.collecting()
-        yield from self.unannounced.collecting()
-        yield from self.recoveries.collecting(now_ns)
+        for keys in batches(self._noted):
+            for key in keys:
+                self._forget_old_notes(key, now_ns)
+            yield
         expired: list[Key] = large_list(())
         for keys in batches(self._logged):
             for key in keys:
@@ -436,12 +412,9 @@ class NotificationLog:
         for keys in batches(gone):
             for key in keys:
                 logged = self._logged.get(key)
-                if logged is None or logged.entry.expires_at_ns > now_ns:
-                    continue  # It was written anew meanwhile.
-                self._logged.pop(key)
-                self._ahead_since_us.pop(key, None)
-                self.forget_omitted(key)
-                self._collided.discard(key[0])
+                # It may have been written anew meanwhile.
+                if logged is not None and logged.entry.expires_at_ns <= now_ns:
+                    self._forget_entry(key)
             yield
         count = len(gone)
         yield from emptying(gone)

@@ -1,6 +1,6 @@
 """What the failed attempts to one destination show: whether it is down, and for which notifications.
 
-That decides what becomes of an alert that ends before it was sent (``missed.py``). If the service was down all the
+That decides what becomes of an alert that ends before it was sent (``rules.py``). If the service was down all the
 while, the alert is not sent there. So in doubt the service is not down, and people hear of the alert.
 """
 

@@ -7,8 +7,7 @@ from enum import IntEnum
 from typing import Final
 
 from amfast.model.severity import URGENCIES, urgency_of
-from amfast.notify.dedup import REPEAT, Due
-from amfast.notify.log.entries import firing_in
+from amfast.notify.decision.due import REPEAT, Due
 from amfast.runtime.slices import STEP_ITEMS
 
 NEW_AND_CRITICAL: Final = 0
@@ -80,9 +79,9 @@ def news_of(due: Due) -> tuple[News, Collection[int]]:
     if due.reason == REPEAT:
         return News.REPEATED, frozenset(due.firing)
     resolved = frozenset(due.sent_alerts.resolved)
-    if due.missed and resolved.isdisjoint(firing_in(due.entry)):
+    if due.missed and resolved.isdisjoint(due.case.record.firing):
         still_firing = frozenset(due.firing) - due.missed
         if due.is_repeat_due and still_firing:
             return News.REPEATED, still_firing
         return News.MISSED, due.missed
-    return News.RESOLVED, resolved.difference(due.known_resolved())
+    return News.RESOLVED, resolved.difference(due.case.record.resolved)

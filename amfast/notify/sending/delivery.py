@@ -1,72 +1,46 @@
-"""Delivers a flush to one integration: deduplicate, notify with retries, and write the notification log.
+"""Delivers a flush to one integration: ask the rules, notify with retries, and keep the record that they give.
 
-``ledger.py`` says what the integration has got so far, ``alert_choice.py`` which alerts a message may have, and
-``message.py`` builds the notification. The attempts are in ``outgoing.py``.
+``message.py`` builds the notification, and ``outgoing.py`` makes the attempts.
 """
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+import logging
+from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
-from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import Flush
 from amfast.events import Delivered, Notified, wait_details, warning_details
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
+from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.acknowledged import reminders
-from amfast.notify.alert_choice import (
-    LOOK_AGAIN_US,
-    alerts_to_send,
-    choose_alerts,
-    without_hashes,
-    without_resent,
-)
-from amfast.notify.dedup import Due, reason_to_notify
+from amfast.notify.decision.case import Case, Delay, IntegrationRole, Partner
+from amfast.notify.decision.due import Due
+from amfast.notify.decision.rules import Fate, after_flush, after_wait, decide, settle
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempts import Attempts
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import note_abandoned
-from amfast.notify.ledger import IntegrationLedger
-from amfast.notify.log.log_keys import Key
+from amfast.notify.health.failure_log import has_failed
+from amfast.notify.health.losses import report_loss
+from amfast.notify.log.log_keys import Key, log_key
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.log.receiver_data import (
     WARNING_CHARS_MAX,
-    acknowledged_ns,
-    all_listed_ns,
     with_texts,
 )
-from amfast.notify.missed import (
-    AS_FALLBACK,
-    CUT,
-    ENDED_IN_LINE,
-    Missed,
-    note_ended,
-    refused_for_good,
-    sort_out,
-    still_owed,
-)
-from amfast.notify.partial import forget_partial
-from amfast.notify.relapses import (
-    note_corrections,
-    note_recoveries,
-    note_unsent_ends,
-    overlooked,
-)
+from amfast.notify.log.record import NO_HASHES, Hashes, Record
 from amfast.notify.sending.message import build_notification, carried_receiver_data, texts_to_log
 from amfast.notify.sending.outgoing import IntegrationState, Outgoing, Refresh
 
-_NOTHING: frozenset[int] = frozenset()
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
 """Gives a flush, and those of its alerts that pass the stages, as they are now."""
 Watch = Callable[[Outgoing], None]
 """Is called with each notification before its attempts begin."""
-OnLost = Callable[[Flush, Missed], None]
-"""Is called with alerts that never arrived, and that have resolved meanwhile."""
-FALLBACK_KEPT_NS: Final = 15 * 86_400 * 10**9
-"""A fallback's entries are kept as if this were the repeat interval, as no repeat renews them until the resolution."""
+Rest = Callable[[Renew, float, Watch | None], Awaitable[Hashes]]
+"""The part of :meth:`Delivery.deliver` that has to wait for something."""
 
 
 class DeliveryTarget(NamedTuple):
@@ -86,60 +60,141 @@ class DeliveryTarget(NamedTuple):
     failed_addresses: FailedAddresses | None = None
 
 
-class Delivery(IntegrationLedger):
+class Delivery:
     """One integration's part of the pipeline."""
 
     def __init__(self, target: DeliveryTarget, context: DeliveryContext) -> None:
-        integration = target.integration
-        super().__init__(
-            integration, context, target.logged_as, target.key_suffix, only_changes=target.only_changes
+        self.integration = integration = target.integration
+        self.context = context
+        self.logged_as = target.logged_as
+        self.role = IntegrationRole(
+            integration.kind,
+            integration.send_resolved,
+            target.only_changes,
+            bool(target.logged_as),
+            target.key_suffix,
         )
         self.attempts = target.attempts or Attempts()
         self.destination = target.destination or Destination(integration.kind, b"%d" % id(self))
         self.failed_addresses = target.failed_addresses
         self._state = IntegrationState(integration, self.destination, self.attempts, self.failed_addresses)
-        self.on_lost: OnLost | None = None
+        self.stand_ins: Sequence[Delivery] = ()
+        self.firsts: Sequence[Delivery] = ()
+        """See :class:`amfast.notify.decision.case.Case` for these two."""
+        self.on_fallback_debts: Callable[[Case], None] | None = None
 
-    @property
-    def _has_fallback(self) -> bool:
-        """Whether this integration has a fallback, or belongs to one."""
-        return self.on_lost is not None or bool(self.logged_as)
+    def key(self, flush: Flush) -> Key:
+        """The key of a group's record."""
+        receiver = self.logged_as or flush.fallback_for or flush.receiver
+        return flush.group_key.encode(), receiver, self.role.kind, self.integration.index
+
+    def key_of(self, group_key: str, receiver: str) -> Key:
+        """The same key, for a group that is not being flushed."""
+        return log_key(group_key, self.logged_as or receiver, self.role.kind, self.integration.index)
+
+    def record(self, flush: Flush) -> Record:
+        return self.context.nflog.record_of(self.key(flush))
+
+    def case(self, flush: Flush, alerts: Alerts) -> Case:
+        """Gather what the rules look at."""
+        context = self.context
+        nflog = context.nflog
+        key = self.key(flush)
+        record = nflog.record_of(key)
+        age_ns = 0 if record.entry is None else nflog.age_ns(key, record.entry, flush.now_ns)
+        delay = self._delay(key) if record.owed else None
+        stand_ins = (
+            [Partner(each.role, nflog.record_of(each.key(flush))) for each in self.stand_ins]
+            if self.stand_ins
+            else ()
+        )
+        firsts = [first.as_first(first.key(flush)) for first in self.firsts] if self.firsts else ()
+        now_ns = context.clock.now_ns()
+        return Case(
+            key, flush, alerts, self.role, record, context.facts, now_ns, age_ns, delay, stand_ins, firsts
+        )
+
+    def as_first(self, key: Key) -> Partner:
+        """What the rules of its fallback may know of this integration."""
+        nflog = self.context.nflog
+        return Partner(self.role, nflog.record_of(key), self._delay(key), has_failed(nflog, key))
+
+    def _delay(self, key: Key) -> Delay | None:
+        context = self.context
+        if (waiting := context.outbox.waiting.get(key)) is None:
+            return None
+        since_ns = context.clock.now_ns() - (context.clock.monotonic_us() - waiting.since_us) * 1000
+        peer_waits_s = context.last_peer_wait_s() + context.cluster_wait_s()
+        return Delay(since_ns, waiting.outage, self.attempts.failed_ns, peer_waits_s)
 
     async def deliver(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None = None
-    ) -> frozenset[int]:
+    ) -> Hashes:
         """Notify if that is due, and give the pending resolutions. Raises NotifyError if something is left undelivered.
 
         A node that has waited for its peers waits ``stagger_s`` longer and takes the alerts anew, because its own may
         be older than what the peers have notified meanwhile.
         """
-        context = self.context
+        rest = self.begin(flush, alerts)
+        return rest if isinstance(rest, frozenset) else await rest(renew, stagger_s, watch)
+
+    def begin(self, flush: Flush, alerts: Alerts) -> Hashes | Rest:
+        """Do as much of :meth:`deliver` as needs no wait. For most flushes that is all, so they need no task."""
         key = self.key(flush)
         if flush.only_for and self._is_passed_over(flush, key):
-            return self._pending(key).union(alerts.resolved, flush.muted_resolved)
-        if key in context.outbox.sending and await context.outbox.take_over(key, flush):
+            return self._to_keep(key).union(alerts.resolved, flush.muted_resolved)
+        if flush.group in self.context.outbox.sending.get(key, ()):
+            return partial(self._go_on, flush, alerts)
+        if (due := self._deduplicate(key, flush, alerts)) is not None:
+            return partial(self._send, alerts, due)
+        self._mark_done(key, flush, alerts)
+        return self._to_keep(key)
+
+    async def _go_on(
+        self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None
+    ) -> Hashes:
+        """Deliver in place of an earlier flush."""
+        if await self.take_over(flush):
             flush, alerts = await self._renew_owing(flush, alerts, renew)
-        due = self._deduplicate(key, flush, alerts)
-        if due is not None and stagger_s:
-            flush, due = await self._stagger(flush, due, renew, stagger_s)
+        return await self.deliver(flush, alerts, renew, stagger_s, watch)
+
+    async def _send(
+        self, alerts: Alerts, first_due: Due, renew: Renew, stagger_s: float, watch: Watch | None
+    ) -> Hashes:
+        context = self.context
+        key, flush = first_due.case.key, first_due.case.flush
+        due: Due | None = first_due
+        if stagger_s:
+            flush, due = await self._stagger(flush, first_due, renew, stagger_s)
         if due is not None:
             due = await self._notify(flush, due, renew, watch)
-        self._mark_done(flush, key)
-        forget_partial(context.nflog, key, flush)
+        self._mark_done(key, flush, alerts)
         if due is None:
-            return self._pending(key)
+            return self._to_keep(key)
         if not due.missed.isdisjoint(alerts.resolved):
             # This flush has found them over, so their resolution is due as well.
             return await self.deliver(*await renew(flush, alerts), renew, 0.0, watch)
         # The group is about to forget the resolved alerts, and a crash must not lose the entry too.
         if due.resolved:
             await context.nflog.wait_written()
-        return self._pending(key) | due.missed
+        return self._to_keep(key) | due.missed
+
+    def pass_over(self, flush: Flush, alerts: Alerts) -> Hashes:
+        """Take in a flush that is plainly no news, and give the pending resolutions."""
+        case = self.case(flush, alerts)
+        self._decide(case)
+        if not alerts:
+            self._mark_done(case.key, flush, alerts)
+        return self._to_keep(case.key)
+
+    def note_wait(self, flush: Flush, before: Alerts, after: Alerts) -> None:
+        """Take in that the alerts have changed while a flush waited outside the queue."""
+        case = self.case(flush, after)
+        self.context.nflog.keep(case.key, after_wait(case, before), flush)
 
     async def _renew_owing(self, flush: Flush, alerts: Alerts, renew: Renew) -> tuple[Flush, Alerts]:
-        """Take the alerts anew after a wait. Those that have ended meanwhile stay due."""
         flush, renewed = await renew(flush, alerts)
-        note_ended(self.context.nflog, self.key(flush), flush, alerts, renewed)
+        self.note_wait(flush, alerts, renewed)
         return flush, renewed
 
     def _is_passed_over(self, flush: Flush, key: Key) -> bool:
@@ -168,7 +223,7 @@ class Delivery(IntegrationLedger):
         """End what an earlier flush of the group still does to deliver here. False if there is nothing."""
         return await self.context.outbox.take_over(self.key(flush), flush)
 
-    def _mark_done(self, flush: Flush, key: Key) -> None:
+    def _mark_done(self, key: Key, flush: Flush, alerts: Alerts) -> None:
         """Note that the group has nothing left to send, unless the group of a twin route has."""
         context = self.context
         if key in context.outbox.sending:
@@ -176,9 +231,8 @@ class Delivery(IntegrationLedger):
         self._close_attempt(flush, key)
         if context.outbox.waiting:
             context.outbox.waiting.pop(key, None)
-        if key in (unannounced := context.nflog.unannounced):
-            owed = still_owed(context.nflog, key, flush, has_fallback=self._has_fallback)
-            unannounced.keep(key, owed, flush.next_us)
+        if (record := context.nflog.notes(key)) and (record.owed or record.maybe_fired or record.partial):
+            context.nflog.keep(key, after_flush(self.case(flush, alerts)), flush)
 
     def _close_attempt(self, flush: Flush, key: Key) -> None:
         context = self.context
@@ -188,33 +242,10 @@ class Delivery(IntegrationLedger):
             name = flush.receiver, self.integration.kind, self.integration.index
             note_abandoned(context.nflog, name, self.attempts, self.destination, key, failed, context.clock)
 
-    def _pending(self, key: Key) -> frozenset[int]:
+    def _to_keep(self, key: Key) -> Hashes:
         """The alerts that the group has to keep when they are resolved, as the integration has yet to hear of that."""
-        nflog = self.context.nflog
-        pending = nflog.pending_resolved.of(key)
-        if key in nflog.unannounced:
-            return pending | nflog.unannounced.of(key)
-        return pending
-
-    def keep_pending(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """Remember the muted alerts that were notified as firing, and give all whose resolution is pending.
-
-        ``alerts`` are the other alerts of the group.
-        """
-        nflog = self.context.nflog
-        key = self.key(flush)
-        waiting = self.context.outbox.waiting.get(key) if flush.muted else None
-        if waiting is not None and waiting.unconfirmed:
-            # The mute ends the attempts, one of which may have opened an incident. Those of a relapse go on.
-            maybe_open = waiting.unconfirmed.intersection(flush.muted) - self.relapsed(flush)
-            nflog.pending_resolved.keep(key, nflog.pending_resolved.of(key) | maybe_open, flush.next_us)
-        if not alerts:
-            self._mark_done(flush, key)
-        self._inherit_acknowledged(flush)
-        if self.integration.send_resolved and (flush.muted or key in nflog.pending_resolved):
-            still_in_group = nflog.pending_resolved.of(key) if flush.is_escalation else alerts.hashes
-            nflog.keep_pending(key, flush.muted, still_in_group, flush.next_us)
-        return self._pending(key)
+        record = self.context.nflog.notes(key)
+        return NO_HASHES if record is None else record.pending | record.owed
 
     def outgoing(self, key: Key) -> Outgoing | None:
         """The notification of a group that is on its way; None if there is none."""
@@ -222,97 +253,35 @@ class Delivery(IntegrationLedger):
         return sending if isinstance(sending, Outgoing) else None
 
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts, *, are_stale: bool = False) -> Due | None:
-        """The notification that is due, if the notification log does not have it yet.
+        """The notification that is due. With ``are_stale`` the alerts are older than the entry."""
+        self.context.nflog.query(key)
+        case = self.case(flush, alerts)
+        return self._decide(case._replace(is_outdated=True) if are_stale else case)
 
-        With ``are_stale`` the alerts are older than the entry, so their ends say nothing about its firing ones.
-        """
-        nflog, restored = self.context.nflog, self.context.restored
-        if flush.muted or nflog.pending_resolved:
-            self.keep_pending(flush, alerts)
-        if not alerts and not self.has_muted_news(flush):
-            return None
-        send_resolved = self.integration.send_resolved
-        entry = nflog.query(key)
-        alerts = choose_alerts(self, key, flush, alerts, entry)
-        acknowledged = flush.acknowledged
-        missed = self._missed(key, flush, alerts) if nflog.unannounced else _NOTHING
-        if alerts.resolved and (refused := refused_for_good(nflog, key, alerts)):
-            alerts = without_hashes(alerts, refused - self.notified(flush))
-        shown = alerts.as_firing(missed) if missed else alerts
-        firing, resolved = shown.firing, shown.resolved
-        if not firing and self._has_muted_resolution(flush):
-            resolved += flush.muted_resolved
-        age_ns = 0 if entry is None else self._listed_ago_ns(key, entry, flush.now_ns)
-        reminded = _NOTHING if acknowledged is None else self._reminded(key, flush, entry)
-        interval_ns = 0 if reminded else flush.repeat_interval_ns
-        returned = self.returned(alerts, entry) | self._fired_again(flush, firing, entry) | missed
-        compared_entry = _without_returned(entry, returned) if returned else entry
-        is_partly_resolved = firing and resolved and send_resolved
-        newly_resolved = without_resent(self, key, shown, entry) if is_partly_resolved else resolved
-        omitted = nflog.omitted(key)
-        worked_on = _NOTHING if acknowledged is None else acknowledged.hashes - self.relapsed(flush)
-        reason = reason_to_notify(
-            compared_entry,
-            firing,
-            newly_resolved,
-            omitted,
-            send_resolved=send_resolved,
-            acknowledged=worked_on,
-            repeat_interval_ns=interval_ns,
-            age_ns=age_ns,
-        )
-        if reason is None:
-            nflog.forget_omitted(key)
-            if entry is not None and resolved and not (send_resolved or self.logged_as or are_stale):
-                note_unsent_ends(nflog, entry, flush, firing)
-            return None
-        if not restored.allows(reason, alerts):
-            if self.context.clock.now_ns() < restored.doubted_until_ns:
-                # The page is due, and lacks only the first report of its alerts since the start.
-                flush.group.flush_by(self.context.clock.monotonic_us() + LOOK_AGAIN_US)
-            return None
-        sent_alerts = alerts_to_send(self, flush, shown, entry) if resolved else shown
-        is_repeat_due = age_ns > interval_ns
-        return Due(
-            key,
-            entry,
-            alerts,
-            firing,
-            resolved,
-            reason,
-            sent_alerts,
-            missed,
-            is_repeat_due,
-            returned,
-            reminded,
-        )
-
-    def _reminded(self, key: Key, flush: Flush, entry: EntryFields | None) -> frozenset[int]:
-        """The alerts whose acknowledgement has ended since the last message of all alerts was made."""
-        if entry is None:
-            return _NOTHING
-        logged_ns = flush.now_ns - self.context.nflog.age_ns(key, entry, flush.now_ns)
-        made_before_ns = entry.timestamp_ns - min(all_listed_ns(entry), acknowledged_ns(entry))
-        return reminders(flush, logged_ns - made_before_ns)
-
-    def _missed(self, key: Key, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """The alerts that have resolved before the integration was notified of them, and that it still has to get."""
-        if key not in self.context.nflog.unannounced:
-            return _NOTHING
-        failed_ns = self.attempts.failed_ns
-        missed = sort_out(
-            self.context, key, flush, alerts, failed_ns=failed_ns, has_fallback=self._has_fallback
-        )
-        if missed.lost and self.on_lost is not None:
-            self.on_lost(flush, missed)
-        return missed.to_send
+    def _decide(self, before: Case) -> Due | None:
+        """Ask the rules, and do all that they say except for the sending."""
+        context = self.context
+        why, case, due = decide(before)
+        if context.log.isEnabledFor(logging.DEBUG):
+            group_key, receiver, kind, index = case.key
+            attrs = {"receiver": receiver, "integration": f"{kind}[{index}]", "aggrGroup": group_key.decode()}
+            context.log.debug("Decided", extra={"attrs": {**attrs, "due": due is not None, "why": why.value}})
+        if case.given_up:
+            report_loss(context, case)
+        if case.record is not before.record:
+            context.nflog.keep(case.key, case.record, case.flush)
+        if case.fallback_debts and self.on_fallback_debts is not None:
+            self.on_fallback_debts(case)
+        if case.look_again_us is not None:
+            case.flush.group.flush_by(context.clock.monotonic_us() + case.look_again_us)
+        return due
 
     async def _notify(self, flush: Flush, due: Due, renew: Renew, watch: Watch | None) -> Due | None:
         """Notify and write the log. Gives what was due in the end, or None if a wait has left nothing."""
         context = self.context
         due_us = sent_us = context.clock.monotonic_us()
         context.counts.of(self.integration.kind, flush.receiver).notifications += 1
-        notification = build_notification(self, flush, due)
+        notification = build_notification(due, context.external_url)
         waited_us = 0
         if notification.alerts:
             outgoing = Outgoing(self._state, context, flush, due, notification)
@@ -326,13 +295,9 @@ class Delivery(IntegrationLedger):
         else:
             # The entry that is about to be replaced shows whether a peer has delivered what failed here.
             self._close_attempt(flush, due.key)
-        receiver_data = carried_receiver_data(due)
-        texts = texts_to_log(self, flush, due, notification)
-        if receiver_data or texts:
-            receiver_data = with_texts(receiver_data, texts)
-        at_ns = self._write_log(flush, due, receiver_data, due_us, sent_us)
+        at_ns = self._write_log(due, notification, due_us, sent_us)
         if notification.alerts:
-            self._record(flush, due, notification, at_ns, waited_us)
+            self._report(flush, due, notification, at_ns, waited_us)
         return due
 
     async def _refresh(
@@ -346,44 +311,31 @@ class Delivery(IntegrationLedger):
         due = self._deduplicate(before.key, flush, alerts)
         if due is None:
             return None
-        return flush, due, build_notification(self, flush, due)
+        return flush, due, build_notification(due, self.context.external_url)
 
     def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> Awaitable[bool]:
         return outgoing.run(refresh)
 
-    def _write_log(self, flush: Flush, due: Due, receiver_data: bytes, due_us: int, sent_us: int) -> int:
+    def _write_log(self, due: Due, notification: Notification, due_us: int, sent_us: int) -> int:
         """Write the entry of a notification and the notes beside it. Returns the time that all nodes show for it."""
         is_on_time = (sent_us - due_us) * 1000 < COLLISION_NS
         nflog = self.context.nflog
-        interval_ns = flush.repeat_interval_ns
-        latest = nflog.peek(due.key)
-        if is_on_time and latest is not None and latest is not due.entry:
+        key = due.key
+        before = nflog.record_of(key)
+        if is_on_time and before.entry is not None and before.entry is not due.entry:
             # A peer has delivered while this node waited for its answer.
-            nflog.note_collision(latest, sent_us)
-        if self.logged_as:
-            interval_ns = max(interval_ns, FALLBACK_KEPT_NS)
-        if flush.is_escalation and due.entry is not None and self.integration.send_resolved:
-            # After a crash the group may lack a notified alert. Its resolution would count as never notified.
-            absent = frozenset(due.entry.firing).difference(due.firing, due.resolved)
-            nflog.pending_resolved.keep(due.key, nflog.pending_resolved.of(due.key) | absent, flush.next_us)
-        if self.corrects:
-            note_corrections(nflog, due.key, self._to_correct(flush, due.firing), flush.now_ns)
-        corrects_go = False
-        if (acknowledged := flush.acknowledged) is not None and self.integration.send_resolved:
-            note_recoveries(nflog, due, acknowledged, flush.now_ns)
-            if overlooked(nflog, due.key, acknowledged):
-                corrects_go = (acknowledged.firing | nflog.omitted(due.key)).issuperset(due.firing)
+            nflog.note_collision(before.entry, sent_us)
+        record, interval_ns, hides_firing = settle(before, due, Fate.ARRIVED)
+        if record is not before:
+            nflog.keep(key, record, due.case.flush)
+        data, texts = carried_receiver_data(due), texts_to_log(due, before, notification)
+        if data or texts:
+            data = with_texts(data, texts)
         return nflog.record(
-            due.key,
-            due.firing,
-            due.resolved,
-            interval_ns,
-            receiver_data,
-            is_on_time=is_on_time,
-            hides_firing=corrects_go,
+            key, due.firing, due.resolved, interval_ns, data, is_on_time=is_on_time, hides_firing=hides_firing
         )
 
-    def _record(self, flush: Flush, due: Due, notification: Notification, at_ns: int, waited_us: int) -> None:
+    def _report(self, flush: Flush, due: Due, notification: Notification, at_ns: int, waited_us: int) -> None:
         """Report a delivered notification to the event recorder and the history."""
         group = flush.group_info
         recording = self.context.recording
@@ -434,10 +386,3 @@ class Delivery(IntegrationLedger):
             if notification.listed is not None:
                 delivered = delivered.with_only(notification.listed)
             recording.to_history(delivered)
-
-
-def _without_returned(entry: EntryFields | None, returned: frozenset[int]) -> EntryFields | None:
-    """The entry without the alerts that have fired anew since, so that deduplication takes them for new."""
-    if entry is None:
-        return None
-    return entry._replace(firing=tuple(frozenset(entry.firing) - returned))

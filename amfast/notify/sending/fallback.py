@@ -1,7 +1,7 @@
 """Notifies another receiver when a notification does not arrive (docs/fallback.md).
 
-This decides what the fallback gets. ``fallback_clock.py`` says when it is due, and ``fallback_debts.py`` keeps the
-alerts that have ended before they arrived.
+This runs the deliveries. The rules say what the fallback gets, ``fallback_clock.py`` when it is due, and
+``fallback_debts.py`` how long the alerts wait that have ended before they arrived.
 """
 
 from __future__ import annotations
@@ -15,19 +15,19 @@ from amfast.dispatch.flush import AwaitedFallback, Flush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import receiver_seen
 from amfast.model.timestamp import NS
+from amfast.notify.decision.rules import FALLBACK_KEPT_NS, has_news_for_fallback
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.failure_log import (
     failed_alerts,
     failing_since_ns,
     forget_failure,
+    has_failed,
     last_failure_ns,
-    outage_since_ns,
     undelivered_alerts,
 )
-from amfast.notify.log.entries import firing_in
-from amfast.notify.missed import still_waiting
-from amfast.notify.relapses import ends_among_sent, recovered_ns
-from amfast.notify.sending.delivery import FALLBACK_KEPT_NS, Delivery, DeliveryTarget, Renew
+from amfast.notify.log.formats import SIDE_SUFFIXES
+from amfast.notify.log.record import NO_RECORD
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Renew, Rest
 from amfast.notify.sending.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
 from amfast.notify.sending.fallback_debts import FallbackDebts
 
@@ -37,7 +37,6 @@ REASON_LABEL: Final = "amfast_fallback_reason"
 _OVERDUE_NS: Final = 300 * NS
 """In a quiet time a fallback is tried for this long after it was due, which outlasts a restart."""
 _OF: Final = " (fallback of "
-_NOTES: Final = ") (never arrived)", ") (recovered)", ") (owed)", ") (some recipients)"
 
 Outcome = frozenset[int] | BaseException
 """What a delivery has ended with: its pending resolutions, or its error."""
@@ -62,7 +61,7 @@ def notified_and_owner(logged_as: str) -> tuple[str, str]:
     """Return the receiver that an entry of the log was sent to, and the receiver of its route."""
     receiver, _, owner = logged_as.partition(_OF)
     # An entry such as ``sms (fallback of pager) (never arrived)`` stands for no notification.
-    is_fallback = owner.endswith(")") and not owner.endswith(_NOTES)
+    is_fallback = owner.endswith(")") and not owner.endswith(tuple(")" + suffix for suffix in SIDE_SUFFIXES))
     return (receiver, owner[:-1]) if is_fallback else (logged_as, logged_as)
 
 
@@ -92,19 +91,16 @@ class Fallback:
         self.clock = FallbackClock(settings.owner, settings.after_ns, context)
         self.debts = FallbackDebts(settings.owner, first, self.deliveries, self.clock, context)
         for stand_in in self.deliveries:
-            stand_in.stands_in_for = first
+            stand_in.firsts, stand_in.stand_ins = first, self.deliveries
         for first_delivery in first:
-            first_delivery.on_lost = self.debts.on_lost
-            if not first_delivery.integration.send_resolved:
-                first_delivery.corrects = [
-                    stand_in for stand_in in self.deliveries if stand_in.integration.send_resolved
-                ]
+            first_delivery.stand_ins = self.deliveries
+            first_delivery.on_fallback_debts = self.debts.owe
 
     def is_failing(self, group_key: str) -> bool:
         """Whether one of the first integrations has failed without a success since, for any group or for this one."""
         nflog = self._context.nflog
         keys = (first.key_of(group_key, self.settings.owner) for first in self._first_deliveries)
-        return any(outage_since_ns(nflog, key) or failing_since_ns(nflog, key) for key in keys)
+        return any(has_failed(nflog, key) for key in keys)
 
     def stands_in(self, group_key: str) -> bool:
         """Whether the receiver fails, or has taken no message of the group since the fallback was paged."""
@@ -137,7 +133,7 @@ class Fallback:
     def _awaited(self, flush: Flush) -> AwaitedFallback | None:
         nflog = self._context.nflog
         keys = [delivery.key(flush) for delivery in self.deliveries]
-        debts = frozenset[int]().union(*map(nflog.unannounced.of, keys))
+        debts = frozenset[int]().union(*[nflog.record_of(key).owed for key in keys])
         began_ns = last_failure_ns if debts else failing_since_ns
         first_keys = [first.key(flush) for first in self._first_deliveries]
         since_ns = max(filter(None, (began_ns(nflog, key) for key in first_keys)), default=0)
@@ -154,15 +150,23 @@ class Fallback:
 
     async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
         """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
-        renamed_groups = self._context.outbox.renamed_groups
         if flush.number == 1:
             for delivery in self.deliveries:
                 if delivery.integration.send_resolved:
-                    renamed_groups.inherit_older(delivery.key(flush), flush, alerts)
+                    self._context.outbox.inheritance.take_older(delivery.key(flush), flush, alerts)
                 self.debts.resume(delivery, flush)
-        watched = [Watched(delivery, flush, alerts, self._context) for delivery in self._first_deliveries]
-        tasks = [asyncio.ensure_future(self._first(first, renew, stagger_s)) for first in watched]
-        reason = asyncio.ensure_future(self.clock.reason(flush, dict(zip(tasks, watched, strict=True))))
+        outcomes: list[Outcome] = []
+        tasks = {}
+        for first in self._first_deliveries:
+            if isinstance(rest := first.begin(flush, alerts), frozenset):
+                outcomes.append(rest)
+                self.forget(first, flush, alerts)
+            else:
+                watched = Watched(first, flush, alerts, self._context)
+                tasks[asyncio.ensure_future(self._first(watched, rest, renew, stagger_s))] = watched
+        if not tasks and self._is_unused(flush):
+            return outcomes
+        reason = asyncio.ensure_future(self.clock.reason(flush, tasks))
         fallback_runs = [
             self._resolve(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
         ]
@@ -170,22 +174,35 @@ class Fallback:
             self._stand_in(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
         ]
         ends = await asyncio.gather(*tasks, *fallback_runs, reason, return_exceptions=True)
-        outcomes = [end for end in ends if isinstance(end, frozenset | BaseException)]
+        outcomes += [end for end in ends if isinstance(end, frozenset | BaseException)]
         is_all_well = not any(isinstance(end, BaseException) for end in ends)
         for delivery in self.deliveries:
             if is_all_well:
                 await self.debts.withdraw(delivery, flush)
-            outcomes.append(self._context.nflog.unannounced.of(delivery.key(flush)))
+            outcomes.append(delivery.record(flush).owed)
         return outcomes
+
+    def _is_unused(self, flush: Flush) -> bool:
+        """Whether the fallback has had nothing to do with a group."""
+        context = self._context
+        for delivery in self.deliveries:
+            key = delivery.key(flush)
+            if (
+                context.nflog.record_of(key) is not NO_RECORD
+                or key in context.outbox.sending
+                or key in context.outbox.waiting
+            ):
+                return False
+        return True
 
     def forget(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> None:
         """Note that a first integration has nothing to send, so that a later failure is counted from its own start."""
         forget_failure(self._context.nflog, delivery.key(flush), alerts.resolved + flush.muted)
 
-    async def _first(self, watched: Watched, renew: Renew, stagger_s: float) -> frozenset[int]:
+    async def _first(self, watched: Watched, rest: Rest, renew: Renew, stagger_s: float) -> frozenset[int]:
         flush, alerts = watched.flush, watched.alerts
         await self._context.clock.pause()  # A new task would otherwise overtake the flushes that wait.
-        pending = await watched.delivery.deliver(flush, alerts, renew, stagger_s, watched.watch)
+        pending = await rest(renew, stagger_s, watched.watch)
         watched.outgoing = None
         self.forget(watched.delivery, flush, alerts)
         return pending
@@ -200,16 +217,14 @@ class Fallback:
         due: asyncio.Future[str | None],
     ) -> frozenset[int]:
         """Notify one integration of the fallback of the whole group once that is due, or of alerts that get lost."""
-        unannounced = self._context.nflog.unannounced
-        key = delivery.key(flush)
-        owed_before = unannounced.of(key)
+        owed_before = delivery.record(flush).owed
         if not (reason := await due):
-            if unannounced.of(key) <= owed_before:
+            if delivery.record(flush).owed <= owed_before:
                 return frozenset()
             return await self._resolve(delivery, *await renew(flush, alerts), renew, stagger_s, due)
         if self._is_served(delivery, flush, alerts):
             return frozenset(alerts.resolved + flush.muted_resolved)
-        renew_all = partial(self._renew_all, delivery, renew, reason)
+        renew_all = partial(self._renew, renew, reason)
         watched = Watched(delivery, flush, alerts, self._context)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
         pending = await delivery.deliver(*await renew_all(flush, alerts), renew_all, stagger_s, watched.watch)
@@ -229,10 +244,8 @@ class Fallback:
         due: asyncio.Future[str | None],
     ) -> frozenset[int]:
         """Notify the resolution of the alerts that the fallback has got or is owed, also if the first is well again."""
-        held = flush.unconfirmed - self._context.nflog.unannounced.of(delivery.key(flush))
-        is_resolved = alerts.resolved and not (delivery.notified(flush) - held).isdisjoint(alerts.resolved)
-        if not (is_resolved or delivery.has_muted_news(flush) or self._relapsed(delivery, flush, alerts)):
-            return delivery.keep_pending(flush, alerts)
+        if not has_news_for_fallback(delivery.case(flush, alerts)):
+            return delivery.pass_over(flush, alerts)
         if self.is_failing(flush.group_key):
             # The first attempt will probably fail or wait, and the fallback then gets the whole group in one message.
             if self.debts.held_s(delivery, flush):
@@ -244,9 +257,8 @@ class Fallback:
             if self._is_served(delivery, flush, alerts):
                 return frozenset(alerts.resolved + flush.muted_resolved)
             flush, alerts = await renew(flush, alerts)
-        renew_notified = partial(self._renew_notified, delivery, renew)
         return await delivery.deliver(
-            *self._only_notified(delivery, flush, alerts), renew_notified, stagger_s
+            self._redirected(flush, ""), alerts, partial(self._renew, renew, ""), stagger_s
         )
 
     def _is_served(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> bool:
@@ -257,7 +269,7 @@ class Fallback:
         context = self._context
         key = delivery.key(flush)
         entry = context.nflog.peek(key)
-        if entry is None or key in context.nflog.unannounced or key in context.outbox.sending:
+        if entry is None or key in context.nflog.owing or key in context.outbox.sending:
             return False
         listed = frozenset((*entry.firing, *entry.resolved))
         retried = filter(None, (first.outgoing(first.key(flush)) for first in self._first_deliveries))
@@ -270,89 +282,11 @@ class Fallback:
             return is_up_to_date and entry.timestamp_ns >= flush.regular_ns
         return entry.timestamp_ns >= flush.now_ns and listed.issuperset(alerts.firing)
 
-    def _relapsed(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """The alerts that fire again after their resolution has reached the fallback, and not a first integration.
-
-        The first integration still has them as firing. It makes no attempt, so no failure brings them to the fallback.
-        """
-        sent_ns = delivery.recovered_ns(flush, alerts)
-        nflog = self._context.nflog
-        if not sent_ns:
-            return frozenset()
-        entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries if not first.corrects)
-        return frozenset(
-            alert_hash
-            for entry in filter(None, entries)
-            for alert_hash in sent_ns.keys() & entry.firing
-            if entry.timestamp_ns < sent_ns[alert_hash]
-        )
-
-    def _only_notified(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
-        self.debts.drop_paged(delivery, flush.group_key, alerts.firing)
-        notified = delivery.notified(flush) | self._relapsed(delivery, flush, alerts)
-        notified |= self._unheard(delivery, flush, alerts)
-        unheard = [
-            position for position, alert_hash in enumerate(alerts.hashes) if alert_hash not in notified
-        ]
-        reason = f"Notifying {self.settings.owner} had failed when these alerts fired"
-        redirected = self._redirected(flush, reason)._replace(repeat_interval_ns=FALLBACK_KEPT_NS)
-        return redirected, alerts.without(unheard)
-
-    def _unheard(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """The firing alerts that a failing integration lacks. A fallback that knows the group gets them with any news.
-
-        A resolution alone could read as the end of the whole group, and a second message would follow within seconds.
-        """
-        nflog = self._context.nflog
-        entry = nflog.peek(delivery.key(flush))
-        if entry is None or not entry.firing or not self.is_failing(flush.group_key):
-            return frozenset()
-        entries = (nflog.peek(first.key(flush)) for first in self._first_deliveries)
-        firing = frozenset(alerts.firing)
-        return firing - firing.intersection(*[firing_in(entry) for entry in entries])
-
-    async def _renew_notified(
-        self, delivery: Delivery, renew: Renew, flush: Flush, alerts: Alerts
-    ) -> tuple[Flush, Alerts]:
-        return self._only_notified(delivery, *await renew(flush, alerts))
-
-    async def _renew_all(
-        self, delivery: Delivery, renew: Renew, reason: str, flush: Flush, alerts: Alerts
-    ) -> tuple[Flush, Alerts]:
-        """The whole group as it is now. The alerts that have ended before they arrived are owed to the fallback."""
+    async def _renew(self, renew: Renew, failure: str, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
+        """The group as it is now. The fallback is no longer due if the receiver has caught up meanwhile."""
         flush, alerts = await renew(flush, alerts)
-        if all(self._has_caught_up(first, flush, alerts) for first in self._first_deliveries):
-            return self._only_notified(delivery, flush, alerts)
-        for first in self._first_deliveries:
-            self.debts.owe(delivery, flush, still_waiting(self._context, first.key(flush), alerts))
-        if (acknowledged := flush.acknowledged) is not None:
-            owed = frozenset[int]().union(*[first.relapsed(flush) for first in self._first_deliveries])
-            flush = flush._replace(acknowledged=acknowledged._replace(owed=owed))
-        flush = flush._replace(fired_again=self._fired_again(delivery, flush, alerts))
-        return self._redirected(flush, reason), alerts.without(self._old_resolutions(delivery, flush, alerts))
-
-    def _old_resolutions(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> list[int]:
-        """The positions of the resolutions that all first integrations have got, of alerts that the fallback lacks."""
-        hashes = frozenset(alerts.resolved) - delivery.notified(flush)
-        for first in self._first_deliveries:
-            sent_ns = recovered_ns(self._context.nflog, first.key(flush), hashes)
-            hashes = ends_among_sent(alerts, sent_ns)
-        if not hashes:
-            return []
-        return [position for position, alert_hash in enumerate(alerts.hashes) if alert_hash in hashes]
-
-    def _fired_again(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """See :attr:`amfast.dispatch.flush.Flush.fired_again`."""
-        entry = self._context.nflog.peek(delivery.key(flush))
-        if entry is None or delivery.integration.send_resolved:
-            return frozenset()
-        among = alerts if flush.acknowledged is None else flush.acknowledged.among
-        return delivery.new_incidents(among, entry).union(
-            alert_hash
-            for first in self._first_deliveries
-            for alert_hash, resolved_ns in first.recovered_ns(flush, among).items()
-            if resolved_ns > entry.timestamp_ns
-        )
+        has_caught_up = all(self._has_caught_up(first, flush, alerts) for first in self._first_deliveries)
+        return self._redirected(flush, "" if has_caught_up else failure), alerts
 
     def _has_caught_up(self, first: Delivery, flush: Flush, alerts: Alerts) -> bool:
         """Whether a first integration has got all firing alerts, and has nothing left on its way."""
@@ -363,8 +297,12 @@ class Fallback:
             return False
         return frozenset(entry.firing).issuperset(alerts.firing)
 
-    def _redirected(self, flush: Flush, reason: str) -> Flush:
-        """The flush as the fallback gets it. Gateways choose whom to call by the name of the receiver."""
+    def _redirected(self, flush: Flush, failure: str) -> Flush:
+        """The flush as the fallback gets it, which is due if there is a ``failure``.
+
+        Gateways choose whom to call by the name of the receiver.
+        """
+        reason = failure or f"Notifying {self.settings.owner} had failed when these alerts fired"
         receiver = self.settings.receiver
         info = flush.group_info
         if info is not None:
@@ -375,4 +313,6 @@ class Fallback:
             route_labels=dict(sorted(labels.items())),
             group_info=info,
             fallback_for=self.settings.owner,
+            is_fallback_due=bool(failure),
+            repeat_interval_ns=flush.repeat_interval_ns if failure else FALLBACK_KEPT_NS,
         )

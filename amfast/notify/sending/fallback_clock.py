@@ -19,13 +19,14 @@ from amfast.dispatch.flush import STAGGER, Flush
 from amfast.model.duration import format_duration
 from amfast.model.flush_alerts import Alerts
 from amfast.model.timestamp import NS
+from amfast.notify.decision.rules import begun_anew
+from amfast.notify.decision.terms import relapses
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.failure_log import (
     clock_since_ns,
     failing_since_ns,
     record_failure,
 )
-from amfast.notify.log.entries import firing_in
 from amfast.notify.log.nflog import COLLISION_NS
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.outbox import DeferredError
@@ -124,12 +125,12 @@ class FallbackClock:
         waited_us = context.clock.monotonic_us() - watched.began_us
         if earlier is None or not earlier.is_unanswered or waited_us < unanswered_us:
             return None
-        entry = nflog.peek(key)
-        logged = frozenset(firing_in(entry)) - delivery.returned(watched.alerts, entry)
-        newly_firing = frozenset(watched.alerts.firing).difference(logged, flush.maybe_inhibited)
-        if entry is not watched.entry or not (undelivered := newly_firing | delivery.relapsed(flush)):
+        case = delivery.case(flush, watched.alerts)
+        known = frozenset(case.record.firing) - begun_anew(case)
+        newly_firing = frozenset(watched.alerts.firing).difference(known, flush.maybe_inhibited)
+        if case.record.entry is not watched.entry or not (undelivered := newly_firing | relapses(case)):
             return None
-        nflog.unannounced.add(key, newly_firing, flush.next_us)
+        nflog.keep(key, case.record.owing(newly_firing), flush)
         return _Undelivered(DeliveryFailure(watched.began_us, "no answer", "no answer"), tuple(undelivered))
 
     def _failing(self, watched: Watched, unanswered_us: int) -> tuple[float, str] | None:

@@ -1,24 +1,24 @@
-"""Keeps what a fallback is owed: the alerts that have ended before they reached its receiver.
+"""Holds back what a fallback is owed: the alerts that have ended before they reached its receiver.
 
-A debt is an unannounced alert under the key of one of the fallback's integrations. It is held back until the fallback
+A debt is an owed alert in the record of one of the fallback's integrations. It is held back until the fallback
 is due, and dropped if the alert fires again and reaches all integrations of the receiver by then.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
+from operator import attrgetter
 
 from amfast.dispatch.flush import Flush
+from amfast.notify.decision.case import Case
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.failure_log import (
     clock_since_ns,
     failing_since_ns,
     outage_since_ns,
 )
-from amfast.notify.log.entries import firing_in
 from amfast.notify.log.log_keys import Key
-from amfast.notify.missed import Missed
-from amfast.notify.relapses import recovered_ns
+from amfast.notify.log.record import Record
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.fallback_clock import FallbackClock
 from amfast.notify.sending.outbox import TurnWithoutOutage, Waiting
@@ -41,33 +41,14 @@ class FallbackDebts:
         self._clock = clock
         self._context = context
 
-    def on_lost(self, flush: Flush, missed: Missed) -> None:
-        """Have the fallback get the alerts that never arrived, at its usual time."""
-        for stand_in in self._stand_ins:
-            if self.owe(stand_in, flush, missed):
-                self._hold(stand_in.key(flush), missed.key, missed.since_ns)
-
-    def owe(self, stand_in: Delivery, flush: Flush, missed: Missed) -> bool:
-        """Make lost alerts due for an integration of the fallback. False if it has heard of them all."""
+    def owe(self, first: Case) -> None:
+        """Have the fallback get the alerts that a decision has found lost, at its usual time."""
         nflog = self._context.nflog
-        key = stand_in.key(flush)
-        owed = missed.lost - stand_in.notified(flush)
-        if not stand_in.integration.send_resolved and (entry := nflog.peek(key)) is not None:
-            # Its entry keeps an alert as firing after the end, and says nothing of a later outage.
-            begun_ns = {alert_hash: span.since_ns for alert_hash, span in missed.spans.items()}
-            signs_ns = *begun_ns.items(), *recovered_ns(nflog, missed.key, missed.lost).items()
-            later = {alert_hash for alert_hash, at_ns in signs_ns if at_ns > entry.timestamp_ns}
-            owed |= later.intersection(entry.firing) - nflog.unannounced.of(key)
-        if owed:
-            sent_ns = recovered_ns(nflog, key, owed)
-            owed = owed.difference(
-                alert_hash
-                for alert_hash, at_ns in sent_ns.items()
-                if at_ns >= min(missed.since_ns, missed.spans[alert_hash].until_ns)
-            )
-        if owed:
-            nflog.unannounced.add(key, owed, flush.next_us)
-        return bool(owed)
+        for stand_in, debts in zip(self._stand_ins, first.fallback_debts, strict=True):
+            if debts:
+                key = stand_in.key(first.flush)
+                nflog.keep(key, nflog.record_of(key).owing(debts), first.flush)
+                self._hold(key, first.key, first.waiting_since_ns)
 
     def _hold(self, key: Key, first_key: Key, since_ns: int) -> None:
         """Hold a debt until the fallback is due for a failure that began at a wall time, unless it is held already."""
@@ -88,7 +69,7 @@ class FallbackDebts:
         """Hold the debts of an earlier process or configuration again. Only their alerts were saved."""
         nflog = self._context.nflog
         key = stand_in.key(flush)
-        if key not in nflog.unannounced:
+        if key not in nflog.owing:
             return
         failures = [
             (min(since_ns, failing_since_ns(nflog, first_key) or since_ns), first_key)
@@ -110,24 +91,18 @@ class FallbackDebts:
 
     async def withdraw(self, stand_in: Delivery, flush: Flush) -> None:
         """Drop a notification that still waits for the fallback, now that the first integrations have it."""
-        nflog = self._context.nflog
-        key = stand_in.key(flush)
         await stand_in.take_over(flush)
-        if key in nflog.unannounced:
-            arrived = [first.notified(flush) for first in self._first]
-            nflog.unannounced.mark_notified(key, arrived[0].intersection(*arrived[1:]))
+        self._drop(stand_in, flush.group_key, attrgetter("told_or_owed"))
 
     def on_peer_page(self, group_key: str) -> None:
         """Drop the debts that a peer has paged. A flapping alert may rest at every flush of this node."""
         for stand_in in self._stand_ins:
-            self.drop_paged(stand_in, group_key)
+            self._drop(stand_in, group_key, attrgetter("firing"))
 
-    def drop_paged(self, stand_in: Delivery, group_key: str, among: Collection[int] | None = None) -> None:
-        """Drop the debts that all first integrations have got as firing, or those of them that are ``among`` some."""
+    def _drop(self, stand_in: Delivery, group_key: str, got: Callable[[Record], Collection[int]]) -> None:
+        """Drop the debts that all first integrations have ``got``."""
         nflog = self._context.nflog
-        key = stand_in.key_of(group_key, self._owner)
-        if key in nflog.unannounced and self._first:
-            entries = [nflog.peek(first.key_of(group_key, self._owner)) for first in self._first]
-            logged = [firing_in(entry) for entry in entries]
-            candidates = logged[0] if among is None else among
-            nflog.unannounced.mark_notified(key, frozenset(candidates).intersection(*logged))
+        record = nflog.record_of(key := stand_in.key_of(group_key, self._owner))
+        if record.owed and self._first:
+            records = [nflog.record_of(first.key_of(group_key, self._owner)) for first in self._first]
+            nflog.keep(key, record.not_owing(record.owed.intersection(*map(got, records))))

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Final
 
 from amfast.dispatch.flush import Flush
 from amfast.model.notification import Need, Notification
-from amfast.notify.alert_choice import old_recoveries
-from amfast.notify.dedup import FIRST, Due
-from amfast.notify.ledger import IntegrationLedger
+from amfast.notify.decision.case import Case
+from amfast.notify.decision.due import FIRST, Due
+from amfast.notify.decision.terms import new_incidents, old_resolutions, relapses, reminders
 from amfast.notify.log.receiver_data import (
     ACKNOWLEDGED_AT,
     ALL_LISTED_AT,
@@ -25,19 +26,21 @@ from amfast.notify.log.receiver_data import (
     listed_text,
     texts_in,
 )
-from amfast.notify.missed import (
-    MISSED_LABEL,
-)
+from amfast.notify.log.record import Record
+
+MISSED_LABEL: Final = "amfast_ended_unnotified"
+"""This route label counts the alerts of a message that have ended before the receiver was notified of them."""
 
 
-def build_notification(ledger: IntegrationLedger, flush: Flush, due: Due) -> Notification:
+def build_notification(due: Due, external_url: str) -> Notification:
     """The notification as the integration and its templates get it."""
+    flush, record = due.case.flush, due.case.record
     kept_texts = {}
     if receiver_data := carried_receiver_data(due):
         kept_texts = {name: text for name, text in texts_in(receiver_data).items() if name not in NOTES}
-    known_resolved = due.known_resolved()
-    if due.resolved and due.entry is not None:
-        known_resolved = (*known_resolved, *old_recoveries(ledger, due.key, due.sent_alerts, due.entry))
+    known_resolved = record.resolved
+    if due.resolved:
+        known_resolved += tuple(old_resolutions(record, due.sent_alerts))
     route_labels = flush.route_labels
     if due.missed:
         route_labels = dict(sorted({**route_labels, MISSED_LABEL: str(len(due.missed))}.items()))
@@ -46,64 +49,72 @@ def build_notification(ledger: IntegrationLedger, flush: Flush, due: Due) -> Not
         known_firing = tuple(frozenset(known_firing) - due.reminders)
     return Notification(
         receiver=flush.receiver,
-        group_key=flush.group_key + _key_suffix_of(ledger, due),
+        group_key=flush.group_key + _key_suffix_of(due),
         group_labels=flush.group_labels,
         route_labels=route_labels,
         alerts=due.sent_alerts,
         reason=due.reason,
-        external_url=ledger.context.external_url,
+        external_url=external_url,
         now_ns=flush.now_ns,
         kept=kept_texts,
         known_firing=known_firing,
         known_resolved=known_resolved,
         is_repeat_due=due.is_repeat_due,
         must_be_noticed=_must_be_noticed(flush, due),
-        needs=_needs(ledger, flush, due),
+        needs=_needs(due.case, due),
     )
 
 
-def _needs(ledger: IntegrationLedger, flush: Flush, due: Due) -> dict[int, Need]:
+def _needs(case: Case, due: Due) -> dict[int, Need]:
     """See :attr:`amfast.model.notification.Notification.needs`."""
     needs = dict.fromkeys(due.missed, Need.MISSED)
     if due.reminders and (newly_firing := due.newly_firing()):
         needs |= dict.fromkeys(due.reminders.intersection(due.firing) - newly_firing, Need.REMINDED)
-    if ledger.stands_in_for:
-        needs_by_first = [first.still_knows(flush, due.alerts) for first in ledger.stands_in_for]
+    if case.firsts:
+        needs_by_first = [_still_known(case.of(first)) for first in case.firsts]
         for alert_hash in set(needs_by_first[0]).intersection(*needs_by_first[1:]):
             needs[alert_hash] = min(of_first[alert_hash] for of_first in needs_by_first)
-    if flush.acknowledged is not None:
-        needs |= dict.fromkeys(flush.acknowledged.firing, Need.ACKNOWLEDGED)
-        needs |= dict.fromkeys(ledger.relapsed(flush), Need.RELAPSED)
+    if case.flush.acknowledged is not None:
+        needs |= dict.fromkeys(case.flush.acknowledged.firing, Need.ACKNOWLEDGED)
+        needs |= dict.fromkeys(relapses(case), Need.RELAPSED)
     return needs
 
 
-def _key_suffix_of(ledger: IntegrationLedger, due: Due) -> str:
+def _still_known(first: Case) -> dict[int, Need]:
+    """The firing alerts of a fallback's message that a first integration has got before, with their needs."""
+    paged = frozenset(first.alerts.firing).intersection(first.record.firing) - new_incidents(
+        first, first.alerts
+    )
+    reminded = paged & reminders(first.flush, first.record.at_ns)
+    return dict.fromkeys(paged, Need.PAGED) | dict.fromkeys(reminded, Need.REMINDED)
+
+
+def _key_suffix_of(due: Due) -> str:
     """What follows the group key in a message. An open incident keeps the suffix with which it was opened."""
     if (entry := due.entry) is not None and entry.firing and due.reason != FIRST:
         if not entry.receiver_data:
             return ""
         return texts_in(entry.receiver_data).get(KEY_SUFFIX, "")
-    return ledger.key_suffix
+    return due.case.role.key_suffix
 
 
-def texts_to_log(
-    ledger: IntegrationLedger, flush: Flush, due: Due, notification: Notification
-) -> Mapping[str, str]:
+def texts_to_log(due: Due, record: Record, notification: Notification) -> Mapping[str, str]:
     """What the integration keeps, and the notes of ``receiver_data.py``."""
+    flush, send_resolved = due.case.flush, due.case.role.send_resolved
     texts = notification.kept
     if notification.listed is not None and due.entry is not None:
         texts = {**texts, ALL_LISTED_AT: str(all_listed_ns(due.entry)), **listed_text(notification.listed)}
     if flush.acknowledged is not None and not flush.acknowledged.firing.isdisjoint(due.firing):
         texts = {**texts, ACKNOWLEDGED_AT: str(flush.now_ns)}
-    if key_suffix := _key_suffix_of(ledger, due):
+    if key_suffix := _key_suffix_of(due):
         texts = {**texts, KEY_SUFFIX: key_suffix}
-    if ledger.integration.send_resolved and len(due.sent_alerts) < len(due.alerts):
+    if send_resolved and len(due.sent_alerts) < len(due.alerts):
         texts = {**texts, **listed_text(set(due.resolved).difference(due.sent_alerts.resolved), LEFT_OUT)}
-    if due.resolved and not ledger.integration.send_resolved:
+    if due.resolved and not send_resolved:
         texts = {**texts, NO_RESOLUTIONS: "1"}
     if due.missed:
         texts = {**texts, ENDED: "", **listed_text(due.missed, ENDED)}
-    if due.resolved and (unheard := frozenset(due.resolved) - ledger.notified(flush)):
+    if due.resolved and (unheard := frozenset(due.resolved) - record.told_or_owed):
         texts = {**texts, UNHEARD: "", **listed_text(unheard, UNHEARD)}
     if notification.is_cut:
         texts = {**texts, WAS_CUT: "true"}

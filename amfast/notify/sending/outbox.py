@@ -16,16 +16,17 @@ from amfast.dispatch.flush import STAGGER, Flush, FlushedGroup
 from amfast.model.metric import Family
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
-from amfast.notify.dedup import Due
+from amfast.notify.decision.due import Due
+from amfast.notify.decision.rules import Fate, settle
 from amfast.notify.health.attempts import Attempt
 from amfast.notify.health.failure_log import outage_since_ns
 from amfast.notify.health.metrics import INTEGRATIONS
+from amfast.notify.log.inheritance import Inheritance
 from amfast.notify.log.log_keys import IntegrationName, Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.writer import writer_of
 from amfast.notify.queue import rate_log
 from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
-from amfast.notify.renamed_groups import RenamedGroups
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.rounds import Signal
 
@@ -82,8 +83,6 @@ class Waiting:
     """Where it has last waited."""
     outage: NotifyError | None = None
     """This is set while the notification has had no chance to arrive, because its destination is down."""
-    unconfirmed: frozenset[int] = frozenset()
-    """The firing alerts of attempts that may have arrived, if the integration has to learn of their end."""
     refusals: int = 0
     """How often it was refused as too many since it last got a new firing alert."""
     failures: int = 0
@@ -150,7 +149,7 @@ class Outbox:
         self.sending: dict[Key, dict[FlushedGroup, Sending]] = {}
         """Two routes with the same matchers and receiver have one key, so there may be more than one group."""
         self.waiting: dict[Key, Waiting] = {}
-        self.renamed_groups = RenamedGroups(clock, nflog)
+        self.inheritance = Inheritance(clock, nflog)
         self._integrations: Mapping[IntegrationName, tuple[Destination, bool]] = {}
         self.on_peer_page: Mapping[str, Callable[[str], None]] = {}
         """By receiver, what is called with the key of a group that a peer has notified as firing."""
@@ -172,7 +171,7 @@ class Outbox:
             for key, (destination, _) in before.items()
             if key not in integrations and _address(destination) in added
         }
-        self.renamed_groups.on_reload(renamed)
+        self.inheritance.on_reload(renamed)
 
     def end_waits(self) -> None:
         """Before a reload: have all that waits notice that its group is halted, and leave it to the successor."""
@@ -209,20 +208,22 @@ class Outbox:
 
     # Notifications
 
+    def settle(self, due: Due, fate: Fate) -> bool:
+        """Have the record take in what has become of a message. False if that changes nothing."""
+        before = self._nflog.record_of(due.key)
+        record = settle(before, due, fate).record
+        if record is not before:
+            self._nflog.keep(due.key, record, due.case.flush)
+        return record is not before
+
     def note(self, flush: Flush, due: Due) -> Waiting:
         """Remember that a notification has to wait, and which alerts its receiver does not know of."""
         waiting = self.waiting.get(due.key)
         if waiting is None or waiting.entry is not due.entry:
             self._sweep()
             waiting = self.waiting[due.key] = Waiting(due.entry, flush.began_us or self._clock.monotonic_us())
-            waiting.was_owed_before = due.key in self._nflog.unannounced
-        unannounced = self._nflog.unannounced.of(due.key)
-        newly_firing = due.newly_firing() - unannounced - due.missed
-        if (entry := self._nflog.peek(due.key)) is not None and entry is not due.entry:
-            # A peer has delivered while this node's attempt hung.
-            newly_firing = newly_firing.difference(entry.firing)
-        if newly_firing:
-            self._nflog.unannounced.keep(due.key, unannounced | newly_firing, flush.next_us)
+            waiting.was_owed_before = due.key in self._nflog.owing
+        if self.settle(due, Fate.WAITS):
             waiting.first_turn_us = 0
             waiting.retrying = None
             waiting.news_us = self._clock.monotonic_us()
@@ -366,7 +367,7 @@ class Outbox:
         waiting = self.waiting.pop(entry[:4], None) if self.waiting else None
         if waiting is not None and waiting.spent_us and waiting.queue is not None:
             waiting.queue.take_back(waiting.spent_us)  # The message now counts as the peer's.
-        if entry.firing and self._nflog.unannounced and entry.receiver in self.on_peer_page:
+        if entry.firing and self._nflog.owing and entry.receiver in self.on_peer_page:
             self.on_peer_page[entry.receiver](entry.group_key.decode(errors="replace"))
         if self.sending:
             for sending in self.sending.get(entry[:4], {}).values():

@@ -7,19 +7,18 @@ from collections.abc import Awaitable, Callable
 from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
-from amfast.model.notification import ANSWER_S, WITH_ONE_INCIDENT, Integration, Notification, NotifyError
+from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf
-from amfast.notify.dedup import Due
+from amfast.notify.decision.due import Due
+from amfast.notify.decision.rules import Fate
+from amfast.notify.decision.terms import covers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempt_report import BACKLOG_US, AttemptReport
 from amfast.notify.health.attempts import Attempts
 from amfast.notify.health.failed_addresses import FailedAddresses
-from amfast.notify.missed import note_too_large
-from amfast.notify.partial import last_partial, record_partial
 from amfast.notify.queue.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue
 from amfast.notify.queue.line import Ticket
 from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, order_in_line, ranking
-from amfast.notify.relapses import note_unconfirmed_ends
 from amfast.notify.sending.outbox import DeferredError, Retrying, Waiting
 from amfast.runtime.slices import in_steps
 
@@ -113,7 +112,7 @@ class Outgoing:
         self._may_probe = False
         """See :attr:`amfast.notify.queue.line.Ticket.may_probe`."""
         self._served: frozenset[str] | None = frozenset() if self._integration.kind == "email" else None
-        """The recipients who have had this flush's mail, and get no retry while another is refused (``partial.py``).
+        """The recipients who have had this flush's mail, and get no retry while another is refused.
 
         This is None if nobody has to wait for the next flush.
         """
@@ -286,15 +285,14 @@ class Outgoing:
             if not error.is_too_many:
                 self._context.outbox.note(self.flush, self.due).failures += 1
             if error.may_have_arrived:
-                self._note_unconfirmed()
-            elif error.is_ambiguous and self._integration.send_resolved and self._integration.kind != "email":
-                # A copy does less harm than "resolved" as the last word. A mail server's refusal leaves no doubt.
-                note_unconfirmed_ends(self._context.nflog, self.due, self._context.clock.now_ns())
+                self._settle(Fate.UNANSWERED)
+            elif error.is_ambiguous and self._integration.kind != "email":
+                self._settle(Fate.AMBIGUOUS)  # A mail server's refusal leaves no doubt.
             if not error.retry:
                 self._context.outbox.note(self.flush, self.due).outage = error
-                self._keep_partial()
+                self._settle(Fate.LEFT_WITH_SOME)
                 if error.is_too_large:
-                    note_too_large(self._context.nflog, self.due)
+                    self._settle(Fate.TOO_LARGE)
                 raise self._report.refused(self.due, error)
             self._back_off(error)
         return False
@@ -427,7 +425,7 @@ class Outgoing:
 
     async def _take_anew(self, refresh: Refresh) -> bool:
         await self._context.clock.pause()  # Thousands may have been woken together.
-        self._keep_partial()
+        self._settle(Fate.LEFT_WITH_SOME)
         fresh = await refresh(self.flush, self.due)
         self._looked_us = self._context.clock.monotonic_us()
         if fresh is None:
@@ -474,7 +472,7 @@ class Outgoing:
             is_taken_by_some = failure is not None and failure.is_partial and len(done) > done_before
             done -= left_out
             if done and (left_out or not is_delivered):
-                self._record_partial()
+                outbox.settle(self.due._replace(reached=frozenset(done)), Fate.REACHED_SOME)
             if is_delivered:
                 queue.end(self._ticket, is_counted=True)
             else:
@@ -575,10 +573,10 @@ class Outgoing:
             report.overtaken(self.due)
             return
         waiting = context.outbox.note(self.flush, self.due)
-        self._keep_partial()
+        self._settle(Fate.LEFT_WITH_SOME)
         if report.is_unanswered:
             waiting.failures += 1
-            self._note_unconfirmed()
+            self._settle(Fate.UNANSWERED)
             if self.failed_attempt_us and self._has_had_no_chance():
                 waiting.outage = NotifyError("no answer", retry=True, is_unanswered=True)
         # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
@@ -590,51 +588,27 @@ class Outgoing:
         else:
             report.cut_off(self.due, self._error, is_dead=self.queue.is_dead)
 
-    def _note_unconfirmed(self) -> None:
-        """Remember what an attempt has said that may have arrived, so that the receiver hears of the next change.
-
-        People in a chat want no backlog of resolutions, so their firing alerts are left out.
-        """
-        integration = self._integration
-        if not integration.send_resolved:
-            return
-        note_unconfirmed_ends(self._context.nflog, self.due, self._context.clock.now_ns())
-        if integration.kind == "webhook" or integration.kind in WITH_ONE_INCIDENT:
-            self._context.outbox.note(self.flush, self.due).unconfirmed |= self.due.newly_firing()
+    def _settle(self, fate: Fate) -> None:
+        self._context.outbox.settle(self.due, fate)
 
     def _recall_partial(self) -> None:
         """Leave out the recipients who have got all that the notification has to say, and note who has had a mail."""
         context = self._context
-        if (earlier := last_partial(context.nflog, self.due.key)) is None:
+        if (earlier := context.nflog.record_of(self.due.key).partial) is None:
             return
-        if earlier.covers(self.flush, self.notification.alerts):
+        if covers(earlier, self.flush, self.notification.alerts):
             self.notification.done.update(earlier.recipients)
         elif self._served is not None:
             # The same alerts can become news between two retries of a mail, as at the end of an acknowledgement.
             self.notification.done.difference_update(earlier.recipients)
         flushed_ago_us = context.clock.monotonic_us() - self.flush.began_us
-        sent_ago_us = (context.clock.now_ns() - earlier.sent.timestamp_ns) // 1000
+        sent_ago_us = (context.clock.now_ns() - earlier.at_ns) // 1000
         if self._served is not None and sent_ago_us <= flushed_ago_us + _IN_STEP_US:
             self._served |= earlier.recipients
 
     def _left_out(self) -> frozenset[str]:
         """The recipients whose mail of this flush had other alerts than the notification has now."""
         return self._served - self.notification.done if self._served else frozenset()
-
-    def _record_partial(self) -> None:
-        due = self.due
-        notification = self.notification
-        nflog = self._context.nflog
-        if nflog.peek(due.key) is due.entry:
-            record_partial(nflog, due.key, self.flush, notification.alerts, notification.done)
-
-    def _keep_partial(self) -> None:
-        """Have later flushes notify those who have a mail of every change from there."""
-        nflog = self._context.nflog
-        key = self.due.key
-        if (earlier := last_partial(nflog, key)) is not None:
-            send_resolved = self._integration.send_resolved
-            nflog.note_sent_to_some(key, earlier.sent, self.flush.next_us, send_resolved=send_resolved)
 
 
 def _asked_s(error: NotifyError) -> float:

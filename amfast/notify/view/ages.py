@@ -11,25 +11,18 @@ carries the entry along without looking at it.
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
 from typing import Final, NamedTuple
 
 from amfast.model.incident import QUIET_S
 from amfast.model.span import UNKNOWN_STOP_NS, Span
 from amfast.model.timestamp import NS
+from amfast.notify.log.formats import READINGS_KEPT_NS, readings_entry, readings_in
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.receiver_data import texts_in, with_texts
 
-READINGS_MAX: Final = 20_000
-"""The entry has to stay small enough for gossip. Further alerts of a group count their muted time too."""
-KEPT_NS: Final = 86_400 * NS
-"""A reading is dropped when its alert has left the group, and it is this old."""
 _SKEW_NS: Final = 5 * NS
 """Nodes may see a mute begin or end this far apart."""
-_MS: Final = 1_000_000
 
 
 class Reading(NamedTuple):
@@ -86,15 +79,10 @@ class Reading(NamedTuple):
 
 
 def read_readings(nflog: NotificationLog, key: Key) -> dict[int, Reading]:
-    """The readings by the hashes of their alerts. What a peer has written wrongly is left out."""
-    if (entry := nflog.peek(key)) is None:
-        return {}
-    readings = {}
-    for name, hashes in texts_in(entry.receiver_data).items():
-        with suppress(ValueError):
-            at_ms, age_ms, is_muted = (int(number[:20]) for number in name.split())
-            reading = Reading(at_ms * _MS, age_ms * _MS, bool(is_muted))
-            readings.update({int(alert_hash[:16], 16): reading for alert_hash in hashes.split()})
+    """The readings by the hashes of their alerts."""
+    readings: dict[int, Reading] = {}
+    for numbers, hashes in readings_in(nflog.peek(key)):
+        readings |= dict.fromkeys(hashes, Reading(*numbers))
     return readings
 
 
@@ -110,14 +98,10 @@ def still_needed(readings: Mapping[int, Reading], in_group: Iterable[int], now_n
     return {
         alert_hash: reading
         for alert_hash, reading in readings.items()
-        if alert_hash in present or reading.at_ns > now_ns - KEPT_NS
+        if alert_hash in present or reading.at_ns > now_ns - READINGS_KEPT_NS
     }
 
 
 def write_readings(nflog: NotificationLog, key: Key, readings: Mapping[int, Reading]) -> None:
-    """Replace the readings of a group. The alerts of a storm have equal ones, which are written once."""
-    hashes_by_name = defaultdict(list)
-    for alert_hash, (at_ns, age_ns, is_muted) in readings.items():
-        hashes_by_name[f"{at_ns // _MS} {age_ns // _MS} {is_muted:d}"].append(f"{alert_hash:x}")
-    texts = {name: " ".join(hashes) for name, hashes in hashes_by_name.items()}
-    nflog.record(key, (), (), KEPT_NS, with_texts(b"", texts))
+    """Replace the readings of a group."""
+    nflog.record(*readings_entry(key, readings))

@@ -22,6 +22,7 @@ from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.notify.delivery_context import DeliveryContext
+from amfast.notify.log.formats import READINGS_MAX
 from amfast.notify.log.log_keys import key_of_readings
 from amfast.notify.view import ages
 from amfast.notify.view.ages import Reading
@@ -272,7 +273,8 @@ class MinAge(Stage):
         else:
             inhibited, silenced = {}, {}
         audible = frozenset(unmuted.hashes)
-        room = ages.READINGS_MAX - len(saved)
+        # Alerts for whose readings there is no room count their muted time too.
+        room = READINGS_MAX - len(saved)
         has_peers = bool(self._context.last_peer_wait_s())
         readings: dict[int, Reading] = {}
         changed: dict[int, Reading] = {}

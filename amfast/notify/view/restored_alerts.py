@@ -7,7 +7,7 @@ have been posted only once, and nobody will ever confirm it. So it counts like a
   or another program has left it out while this node was down, although nothing muted it. Likewise a saved resolution
   does not count if a later entry has the alert as firing, unless that page came after its end.
 * The end that its sender gave it has passed, so that it lives only on the time that the start has lent it. If a script
-  has posted it and it was never notified, it is announced when that time has passed too (``missed.py``).
+  has posted it and it was never notified, it is announced when that time has passed too.
 * It may be one that Prometheus repeats, as it ends within the lease, and a younger entry lacks it. Then it is doubted
   for the two minutes in which the repeat would come.
 
@@ -33,9 +33,7 @@ from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.model.timestamp import NS
-from amfast.notify.dedup import REPEAT
 from amfast.notify.health.failure_log import is_failure
-from amfast.notify.log.entries import firing_in
 from amfast.notify.log.log_keys import Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import surely_firing_in
@@ -76,7 +74,7 @@ class RestoredAlerts:
         one in the entry counts only while nothing else fires, so that no message says that all is over.
         Without ``lists_all``, as for an escalation, an entry also lacks alerts that fire.
         """
-        logged = frozenset(firing_in(entry))
+        logged = frozenset(() if entry is None else entry.firing)
         lapsed = self._lapsed(alerts)
         doubted = set() if entry is None else self._contradicted(alerts, entry, logged | pending, lists_all)
         are_alone = bool(lapsed) and not alerts.without(sorted(doubted.union(lapsed))).firing
@@ -180,12 +178,12 @@ class RestoredAlerts:
             unsaved_ns = min(started_ns, self.downtimes[-1][0] + quiet_ns)
         return max(notified_ns + quiet_ns, unsaved_ns) < starts_ns < began_ns
 
-    def allows(self, reason: str, alerts: Alerts) -> bool:
-        """Whether to notify. A notification is not repeated if all its alerts still wait for their senders."""
-        if reason != REPEAT or not self.downtimes:
-            return True
+    def await_senders(self, alerts: Alerts) -> bool:
+        """Whether all these alerts come from disk, and still wait for their senders."""
+        if not self.downtimes:
+            return False
         restored = alerts.restored(self.downtimes[-1][1], ())
-        return len(restored) < len(alerts) or any(
+        return len(restored) == len(alerts) and not any(
             self._fires_without_repeat(alerts, position, updated_ns, ends_ns)
             for position, _, updated_ns, ends_ns in restored
         )
@@ -251,7 +249,7 @@ class MissedNews:
         if self._started_ns is None:
             _note_latest(self._resolved_ns, entry.resolved, entry.timestamp_ns)
         if self._started_ns is None or entry.timestamp_ns < self._started_ns:
-            _note_latest(self.left_out_ns, self._nflog.omitted(entry[:4]), entry.timestamp_ns)
+            _note_latest(self.left_out_ns, self._nflog.record_of(entry[:4]).omitted, entry.timestamp_ns)
 
     def notified(self, table: Table, now_ns: int) -> Iterator[tuple[Key, list[int]]]:
         """For the file, at a stop: the alerts with an end beyond the lease that each entry has as firing.

@@ -39,11 +39,11 @@ class _MuteStage(Stage):
         return type(self)(self._muters, context)
 
     def _may_put_off(self, flush: Flush, alerts: Alerts) -> bool:
-        """Whether one of the alerts may have ended before it arrived (``missed.py``).
+        """Whether one of the alerts may have ended before it arrived.
 
         A new group learns that only after the stages of its first flush, from another node or from its predecessor.
         """
-        if self._context is None or not (self._context.nflog.unannounced or flush.number == 1):
+        if self._context is None or not (self._context.nflog.owing or flush.number == 1):
             return False
         return bool(alerts.resolved)
 

@@ -6,7 +6,7 @@ import re
 
 from amfast.client.errors import HttpError
 from amfast.events import NotNotified
-from amfast.notify.missed import NEVER_ARRIVED, NEVER_CONFIRMED
+from amfast.model.outcome_words import NEVER_ARRIVED, NEVER_CONFIRMED
 from tests.support.recording_server import Reply
 from tests.support.services.base import Call, Rate, Refusal, Service, as_json, as_text, whole_seconds
 from tests.support.services.slack import SlackService

@@ -4,7 +4,7 @@ import pytest
 
 from amfast.dispatch.flush import MARGIN_US
 from amfast.model.notification import ESCALATION_LABEL, Need, Notification
-from amfast.notify.alert_choice import choose_alerts
+from amfast.notify.decision.rules import decide
 from amfast.notify.log.receiver_data import LEFT_OUT, NO_RESOLUTIONS, listed_in, texts_in
 from amfast.notify.view.restored_alerts import RestoredAlerts
 from tests.support.alerts import alert, at
@@ -25,12 +25,12 @@ from tests.support.one_integration import (
 )
 
 ESCALATION = {"route_labels": {ESCALATION_LABEL: "15m"}}
-FALLBACK = {"fallback_for": "pager"}
+FALLBACK = {"fallback_for": "pager", "is_fallback_due": True}
 
 
 @pytest.mark.parametrize(("role", "text"), [({}, "a b"), (ESCALATION, "b"), (FALLBACK, "b")])
 def test_a_message_lists_an_acknowledged_alert_unless_that_would_escalate_it(role, text):
-    with OneIntegration() as node:
+    with OneIntegration(logged_as="fallback" if role is FALLBACK else "") as node:
         node.flush(B, acknowledged=acknowledged(A, B), until_s=1, **role)
         assert node.texts == [text]
 
@@ -138,7 +138,9 @@ def chosen_after_restart(node: OneIntegration, saved, notified, **role) -> str:
     now_ns = node.clock.now_ns()
     alerts = before.begin_anew(now_ns).snapshot(now_ns).alerts()
     flush = flush_at(now_ns, group=node.groups[GROUP], group_key=GROUP, **role)
-    return text_of(choose_alerts(node.delivery, node.key, flush, alerts, node.nflog.peek(node.key)))
+    chosen = decide(node.delivery.case(flush, alerts)).case.alerts
+    node.delivery.begin(flush, alerts)  # This keeps the notes, and sends nothing yet.
+    return text_of(chosen)
 
 
 @pytest.mark.parametrize(
@@ -153,7 +155,7 @@ def test_only_an_entry_that_lists_all_alerts_casts_doubt_on_a_saved_one_that_it_
 def test_a_notified_alert_that_has_lapsed_in_the_downtime_is_left_out_and_its_resolution_is_owed():
     with OneIntegration(restored=RESTARTED) as node:
         assert chosen_after_restart(node, [LAPSED, LASTING], [LAPSED]) == "lasting"
-        assert node.nflog.pending_resolved.of(node.key) == hashes(LAPSED)
+        assert node.nflog.record_of(node.key).pending == hashes(LAPSED)
 
 
 @pytest.mark.parametrize(
@@ -162,7 +164,7 @@ def test_a_notified_alert_that_has_lapsed_in_the_downtime_is_left_out_and_its_re
 def test_an_unnotified_alert_that_has_lapsed_is_owed_to_the_first_receiver_only(logged_as, role, is_owed):
     with OneIntegration(restored=RESTARTED, logged_as=logged_as) as node:
         assert chosen_after_restart(node, [LAPSED], [A], **role) == ""
-        assert bool(node.nflog.unannounced.of(node.key)) == is_owed
+        assert bool(node.nflog.record_of(node.key).owed) == is_owed
 
 
 @pytest.mark.parametrize(

@@ -7,73 +7,53 @@ from __future__ import annotations
 
 import pytest
 
-from amfast._ext.codec.pb import EntryFields
-from amfast.notify.dedup import reason_to_notify
-
-NOW = 1_000_000
-REPEAT = 100
-
-
-def entry(firing: set[int], resolved: set[int], age: int = 0) -> EntryFields:
-    return EntryFields(b"", "", "", 0, NOW - age, tuple(firing), tuple(resolved), b"", b"", 0)
+from amfast.notify.decision.rules import decide
+from amfast.notify.log.record import NO_RECORD, Record
+from tests.support.cases import case_of, told
+from tests.support.flushes import HOUR_NS
 
 
 @pytest.mark.parametrize(
-    ("logged", "firing", "resolved", "send_resolved", "reason"),
+    ("record", "alerts", "send_resolved", "reason"),
     [
-        (None, {1}, set(), True, "first notification"),
-        (None, set(), {1}, True, None),
-        (entry(set(), {1}), {2}, set(), True, "first notification"),
-        (entry({1}, set()), {1, 2}, set(), True, "new alerts added"),
-        (entry({1}, set()), set(), {1}, True, "all alerts resolved"),
-        (entry({1}, set()), set(), {1}, False, "all alerts resolved"),
-        (entry({1, 2}, set()), set(), {1}, True, "all alerts resolved"),
-        (entry({1}, {2}), set(), {2}, True, None),
-        (entry({1}, set()), set(), {2}, False, "all alerts resolved"),
-        (entry({1}, set()), set(), {2}, True, None),
-        (entry(set(), {1}), set(), {1}, True, None),
-        (entry(set(), {1}), set(), {1, 2}, True, None),
-        (entry({1, 2}, set()), {1}, {2}, True, "some alerts resolved"),
-        (entry({1, 2}, set()), {1}, {2}, False, None),
-        (entry({1}, set(), age=REPEAT + 1), {1}, set(), True, "repeat interval elapsed"),
-        (entry({1}, set(), age=REPEAT), {1}, set(), True, None),
-        (entry({1, 2}, set()), {1}, set(), True, None),
-        (entry(set(), {1}, age=10 * REPEAT), set(), {1}, True, None),
+        (NO_RECORD, "a", True, "first notification"),
+        (NO_RECORD, "-a", True, None),
+        (told("-a"), "b", True, "first notification"),
+        (told("a"), "a b", True, "new alerts added"),
+        (told("a"), "-a", True, "all alerts resolved"),
+        (told("a"), "-a", False, "all alerts resolved"),
+        (told("a b"), "-a", True, "all alerts resolved"),
+        (told("a -b"), "-b", True, None),
+        (told("a"), "-b", False, "all alerts resolved"),
+        (told("a"), "-b", True, None),
+        (told("-a"), "-a", True, None),
+        (told("-a"), "-a -b", True, None),
+        (told("a b"), "a -b", True, "some alerts resolved"),
+        (told("a b"), "a -b", False, None),
+        (told("a", age_ns=HOUR_NS + 1), "a", True, "repeat interval elapsed"),
+        (told("a", age_ns=HOUR_NS), "a", True, None),
+        (told("a b"), "a", True, None),
+        (told("-a", age_ns=10 * HOUR_NS), "-a", True, None),
     ],
 )
 def test_the_first_row_that_applies_decides(
-    logged: EntryFields | None, firing: set[int], resolved: set[int], send_resolved: bool, reason: str | None
+    record: Record, alerts: str, send_resolved: bool, reason: str | None
 ) -> None:
-    found = reason_to_notify(
-        logged,
-        firing,
-        resolved,
-        send_resolved=send_resolved,
-        repeat_interval_ns=REPEAT,
-        age_ns=0 if logged is None else NOW - logged.timestamp_ns,
-    )
-    assert found == reason
+    due = decide(case_of(alerts, record, send_resolved=send_resolved)).due
+    assert (due and due.reason) == reason
 
 
 @pytest.mark.parametrize(
-    ("left_out", "firing", "send_resolved", "reason"),
+    ("left_out", "alerts", "send_resolved", "reason"),
     [
-        ({2}, set(), True, "all alerts resolved"),
-        ({2}, set(), False, None),
-        ({3}, set(), True, None),
-        ({2}, {1}, True, "first notification"),
+        ("b", "-b", True, "all alerts resolved"),
+        ("b", "-b", False, None),
+        ("c", "-b", True, None),
+        ("b", "a -b", True, "first notification"),
     ],
 )
 def test_the_resolution_of_a_notified_alert_that_the_entry_omits_is_notified(
-    left_out: set[int], firing: set[int], send_resolved: bool, reason: str | None
+    left_out: str, alerts: str, send_resolved: bool, reason: str | None
 ) -> None:
-    found = reason_to_notify(
-        entry(set(), {1}),
-        firing,
-        {2},
-        frozenset(left_out),
-        send_resolved=send_resolved,
-        repeat_interval_ns=REPEAT,
-        age_ns=0,
-    )
-    assert found == reason
+    due = decide(case_of(alerts, told("-a", left_out=left_out), send_resolved=send_resolved)).due
+    assert (due and due.reason) == reason

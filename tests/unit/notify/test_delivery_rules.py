@@ -5,6 +5,7 @@ import pytest
 from amfast.events import Delivered, GroupInfo
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS
+from tests.support.cases import set_notes
 from tests.support.deliveries import ESCALATION, KEY, Team, hashes, team_with
 from tests.support.flushes import HOUR_NS
 
@@ -63,7 +64,7 @@ def test_a_page_that_may_have_arrived_before_a_silence_is_resolved_after_it(may_
 def test_a_silence_after_the_end_of_an_unannounced_alert_only_puts_it_off_if_there_is_a_fallback(role, kept):
     with team_with(fallback_resolves=None if role == "alone" else True) as team:
         delivery = team.stand_in if role == "fallback" else team.first
-        team.nflog.unannounced.keep(delivery.key_of("{}:{}", "team"), hashes("a"), None)
+        set_notes(team.nflog, delivery.key_of("{}:{}", "team"), owed=hashes("a"))
         assert team.deliver(to=delivery, silenced="-a", muted_after_end=hashes("a")) == hashes(kept)
 
 
@@ -120,7 +121,7 @@ def test_an_alert_that_ends_in_the_wait_for_peers_is_sent_unless_it_was_to_escal
 @pytest.mark.parametrize(("alerts", "messages"), [("-a", ["a", "-a"]), ("-a b", ["a b", "-a b"])])
 def test_an_alert_that_has_ended_in_line_is_announced_and_then_resolved(kind, alerts, messages):
     with team_with(kind=kind) as team:
-        team.nflog.unannounced.keep(team.first.key_of("{}:{}", "team"), hashes("a"), None)
+        set_notes(team.nflog, team.first.key_of("{}:{}", "team"), owed=hashes("a"))
         team.deliver(alerts)
         assert team.pager.messages == messages
 
@@ -174,9 +175,9 @@ def test_the_repeat_counts_from_the_last_message_that_has_listed_all_alerts():
         team.pass_s(3000)
         team.pager.during = list_only_b
         team.deliver("a b")
-        assert team.first.next_repeat_ns(team.flush()[0]) == due_ns
+        assert team.run(team.pipeline.next_change_ns(*team.flush())) == due_ns
         team.pass_s(600)
-        assert team.first.next_repeat_ns(team.flush()[0]) is None
+        assert team.run(team.pipeline.next_change_ns(*team.flush())) is None
         team.deliver("a b")
         assert [message.is_repeat_due for message in team.pager.notifications] == [False, False, True]
 

@@ -4,13 +4,12 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.config.extra import Expectation
-from amfast.notify.hand_over import hand_over, take_handed_over
+from amfast.notify.decision.rules import Fate, decide, settle
+from amfast.notify.log.formats import key_of_hand_over, revealed
 from amfast.notify.log.heartbeat_log import HeartbeatEntry
-from amfast.notify.log.hidden_firing import revealed
-from amfast.notify.log.log_keys import key_of_owed
 from amfast.notify.log.receiver_data import listed_in, listed_text, with_texts
 from amfast.notify.log.writer import is_later, signature
-from amfast.notify.relapses import recovered_ns
+from tests.support.cases import case_of, set_notes
 from tests.support.deliveries import KEY, Team, hashes, team_with
 from tests.support.flushes import HOUR_NS
 
@@ -84,28 +83,26 @@ def test_a_word_among_the_hidden_alerts_that_is_no_hash_costs_only_itself(word):
 # Debts
 
 
-@pytest.mark.parametrize(("send_resolved", "owed"), [(True, {7}), (False, set())])
-def test_recipients_who_alone_have_got_an_alert_are_owed_its_resolution(team, send_resolved, owed):
-    team.nflog.note_sent_to_some(
-        KEY, entry_at(1, b"")._replace(firing=(7,)), None, send_resolved=send_resolved
-    )
-    assert team.nflog.pending_resolved.of(KEY) == owed
+@pytest.mark.parametrize(("send_resolved", "owed"), [(True, "a"), (False, "")])
+def test_recipients_who_alone_have_got_an_alert_are_owed_its_resolution(send_resolved, owed):
+    due = decide(case_of("a", send_resolved=send_resolved)).due._replace(reached=frozenset({"ann"}))
+    record = settle(due.case.record, due, Fate.REACHED_SOME).record
+    assert settle(record, due, Fate.LEFT_WITH_SOME).record.pending == hashes(owed)
 
 
 def test_only_further_alerts_count_as_a_new_debt(team):
     for owed, additions in (("a", 1), ("a", 1), ("ab", 2), ("b", 2)):
-        team.nflog.unannounced.keep(KEY, hashes(owed), None)
-        assert team.nflog.unannounced.additions == additions
+        set_notes(team.nflog, KEY, owed=hashes(owed))
+        assert team.nflog.debts_added == additions
 
 
 def test_a_debt_lasts_until_a_day_after_the_next_flush_although_another_is_paid(team):
-    pending = team.nflog.pending_resolved
-    pending.keep(KEY, hashes("ab"), team.clock.us_at(7 * DAY_S))
+    set_notes(team.nflog, KEY, pending=hashes("ab"), next_us=team.clock.us_at(7 * DAY_S))
     team.hear_from_peer("", "b")
     for days, owed in ((7.5, "a"), (1, "")):
         team.pass_s(days * DAY_S)
         team.nflog.collect_garbage()
-        assert pending.of(KEY) == hashes(owed)
+        assert team.nflog.record_of(KEY).pending == hashes(owed)
 
 
 @pytest.mark.parametrize(
@@ -118,25 +115,27 @@ def test_a_group_takes_over_what_a_stopped_node_owed_unless_that_is_outdated_or_
     team.deliver("d")
     team.pass_s(10)
     stopped = team.new_log("stopped")
-    stopped.unannounced.keep(KEY, hashes("ab"), None)
-    stopped.pending_resolved.keep(KEY, hashes("c"), None)
-    hand_over(stopped)
+    set_notes(stopped, KEY, owed=hashes("ab"))
+    set_notes(stopped, KEY, pending=hashes("c"))
+    stopped.hand_over()
     team.nflog.merge(stopped.marshal())
     team.pass_s(10)
     if since_the_stop == "a message":
         team.hear_from_peer("d")
     elif since_the_stop == "new incidents":
         team.began_s = team.clock.elapsed_s
-    take_handed_over(team.nflog, KEY, *team.flush("-a d", silenced="b c"))
-    assert team.nflog.unannounced.of(KEY) == hashes(unannounced)
-    assert team.nflog.pending_resolved.of(KEY) == hashes(pending)
+    team.context.outbox.inheritance.take_debts(KEY, *team.flush("-a d", silenced="b c"))
+    assert team.nflog.record_of(KEY).owed == hashes(unannounced)
+    assert team.nflog.record_of(KEY).pending == hashes(pending)
 
 
 @NO_NUMBERS
 def test_the_first_flush_sends_what_was_handed_over_beside_a_word_that_is_no_hash(team, word):
     (owed,) = hashes("a")
     team.pass_s(10)
-    team.nflog.record(key_of_owed(KEY), (), (), HOUR_NS, with_texts(b"", {"unannounced": f"{word} {owed}"}))
+    team.nflog.record(
+        key_of_hand_over(KEY), (), (), HOUR_NS, with_texts(b"", {"unannounced": f"{word} {owed}"})
+    )
     team.run(team.pipeline(*team.flush("-a", number=1)))
     assert team.pager.messages == ["a", "-a"]
 
@@ -158,24 +157,25 @@ def test_a_recovery_is_known_for_as_long_as_prometheus_may_send_it_again(team, h
     sent_ns = recover_a(team)
     team.clock.skew_ns = int(hours * HOUR_NS)
     team.nflog.collect_garbage()
-    assert recovered_ns(team.nflog, KEY, hashes("a")) == (sent_ns if is_known else {})
+    assert team.nflog.record_of(KEY).recovered_ns(hashes("a")) == (sent_ns if is_known else {})
 
 
 def test_a_recovery_is_forgotten_when_its_alert_is_sent_as_firing(team):
     recover_a(team)
     for alerts in ("a b", "b c", "b c"):
         team.deliver(alerts)
-    assert recovered_ns(team.nflog, KEY, hashes("a")) == {}
+    assert team.nflog.record_of(KEY).recovered_ns(hashes("a")) == {}
 
 
 def test_a_restart_tells_recoveries_from_the_debts_of_a_receiver_whose_name_is_a_number(team):
     sent_ns = recover_a(team)
     key_of_number = (b"{}:{}", "911", "webhook", 0)
-    team.nflog.pending_resolved.keep(key_of_number, hashes("c"), None)
+    set_notes(team.nflog, key_of_number, pending=hashes("c"))
     restarted = team.new_log()
-    restarted.restore_pending(list(team.nflog.pending_rows()), team.clock.now_ns())
-    assert recovered_ns(restarted, KEY, hashes("a")) == sent_ns
-    assert restarted.pending_resolved == {key_of_number: hashes("c")}
+    restarted.restore_rows(list(team.nflog.rows()), team.clock.now_ns())
+    assert restarted.record_of(KEY).recovered_ns(hashes("a")) == sent_ns
+    pending = {key: record.pending for key, record in restarted.records_with_notes() if record.pending}
+    assert pending == {key_of_number: hashes("c")}
 
 
 # Heartbeats

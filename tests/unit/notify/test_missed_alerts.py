@@ -3,23 +3,23 @@
 import pytest
 
 from amfast.model.notification import ESCALATION_LABEL
+from amfast.model.outcome_words import NEVER_ARRIVED, NEVER_CONFIRMED, WAITED_FOR_TURN
 from amfast.model.pace import Pace, Rate
-from amfast.notify.log.log_keys import key_of_lost
-from amfast.notify.missed import (
-    NEVER_ARRIVED,
-    NEVER_CONFIRMED,
-    WAITED_FOR_TURN,
-    note_ended,
-    recent_loss,
-    still_owed,
-)
+from amfast.notify.decision.case import Partner
+from amfast.notify.decision.rules import after_flush
+from amfast.notify.health.losses import recent_loss
+from amfast.notify.log.formats import key_of_lost
+from amfast.notify.log.record import NO_RECORD
+from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
+from tests.support.cases import set_notes
 from tests.support.flushes import flush_at
 from tests.support.nodes import Nodes
 from tests.support.one_integration import (
     DOWN,
     DROPPED,
+    GROUP,
     HANGS,
     ONE_IN_100_S,
     REFUSED,
@@ -125,11 +125,12 @@ def test_an_alert_that_ends_in_a_long_outage_is_reported_as_lost_and_left_to_the
     caplog, answer, loss
 ):
     with OneIntegration() as node:
-        spans = {}
-        node.delivery.on_lost = lambda _flush, missed: spans.update(missed.spans)
+        debts = []
+        node.delivery.stand_ins = [Delivery(DeliveryTarget(node, logged_as="fallback"), node.context)]
+        node.delivery.on_fallback_debts = lambda case: debts.extend(case.fallback_debts)
         outlast(node, answer)
         assert (node.texts, losses(node)) == ([], [loss])
-        assert spans == dict.fromkeys(hashes(A), (A.starts_at.ns, at(15).ns))
+        assert debts == [hashes(A)]
         assert ("as far as the node knows" in caplog.text) == loss.startswith(NEVER_CONFIRMED)
 
 
@@ -291,8 +292,8 @@ def test_a_wait_leaves_owed_what_really_fired_at_the_flush_unless_it_is_an_escal
 ):
     with OneIntegration() as node:
         before, after = PlainAlerts((A,), at(0).ns), PlainAlerts((ended(A, ends_s),), at(10).ns)
-        note_ended(node.nflog, node.key, flush_at(at(10).ns, route_labels=labels), before, after)
-        assert (node.key in node.nflog.unannounced) == is_owed
+        node.delivery.note_wait(flush_at(at(10).ns, group_key=GROUP, route_labels=labels), before, after)
+        assert (node.key in node.nflog.owing) == is_owed
 
 
 @pytest.mark.parametrize(
@@ -322,7 +323,7 @@ def test_an_alert_that_ends_while_the_cluster_settles_is_sent_afterwards():
 
 def test_a_page_that_was_owed_before_a_restart_opens_its_incident_and_closes_it():
     with OneIntegration("pagerduty") as node:
-        node.nflog.unannounced.keep(node.key, hashes(A), None)
+        set_notes(node.nflog, node.key, owed=hashes(A))
         node.flush(ended(A, 0), until_s=5)
         assert node.texts == ["a", "-a"]
 
@@ -342,14 +343,16 @@ def test_a_muted_alert_stays_owed_in_a_quiet_time_or_to_a_fallback_if_it_had_end
     with OneIntegration() as node:
         node.answer(REFUSED)
         node.flush(A, until_s=1)
-        flush = flush_at(at(1).ns, muted=tuple(hashes(A)), **mute)
-        assert bool(still_owed(node.nflog, node.key, flush, has_fallback=has_fallback)) == is_owed
+        flush = flush_at(at(1).ns, group_key=GROUP, muted=tuple(hashes(A)), **mute)
+        case = node.delivery.case(flush, PlainAlerts((), at(1).ns))
+        stand_ins = [Partner(case.role._replace(is_fallback=True), NO_RECORD)] if has_fallback else []
+        assert bool(after_flush(case._replace(stand_ins=stand_ins)).owed) == is_owed
 
 
 def test_a_fallback_is_tried_for_longer_as_nobody_stands_behind_it():
     with OneIntegration("pagerduty", logged_as="fallback") as node:
         node.answer(DOWN)
-        node.flush(ended(A, 0.1), fallback_for="pager", until_s=3000)
+        node.flush(ended(A, 0.1), fallback_for="pager", is_fallback_due=True, until_s=3000)
         node.answer(None)
         node.until(3100)
         assert node.texts == ["a"]

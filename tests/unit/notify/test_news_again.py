@@ -5,9 +5,8 @@ import pytest
 from amfast._ext.codec.pb import decode_entries
 from amfast.model.notification import NotifyError
 from amfast.model.timestamp import NS
-from amfast.notify.acknowledged import reminders
-from amfast.notify.dedup import ALL_RESOLVED, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
-from amfast.notify.relapses import unlogged_ends
+from amfast.notify.decision.due import ALL_RESOLVED, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
+from amfast.notify.decision.terms import new_incidents, reminders
 from tests.support.alerts import alert, at
 from tests.support.deliveries import ESCALATION, KEY, Team, hashes, team_with
 from tests.support.flush_alerts import OneGroup
@@ -33,9 +32,9 @@ def test_a_new_incident_whose_last_was_never_resolved_pages_with_resolutions_or_
     with team_with(
         send_resolved=send_resolved, fallback_resolves=send_resolved, is_on_call=lambda _labels: is_on_call
     ) as team:
-        for _ in range(2):
+        for is_due in (True, False):
             team.deliver("a")
-            team.deliver("a", to=team.stand_in)
+            team.deliver("a", to=team.stand_in, is_fallback_due=is_due)
             begin_next_incident(team)
         assert (team.pager.messages, team.sms.messages) == (["a"] * to_pager, ["a"] * to_fallback)
         assert not team.pager.notifications[-1].known_firing
@@ -44,18 +43,21 @@ def test_a_new_incident_whose_last_was_never_resolved_pages_with_resolutions_or_
 def test_a_late_alert_with_an_old_start_is_a_new_incident_only_to_a_fallback():
     with team_with(fallback_resolves=True) as team:
         team.deliver("a")
+        team.hear_from_peer("a", key=team.stand_in.key_of("{}:{}", "team"))
         group = OneGroup()
         group.post(alert(i="a", ends=20))
         group.post(alert(i="a"), now_ns=at(1000).ns)
-        alerts, entry = group.snapshot(at(1010).ns).alerts(), team.nflog.peek(KEY)
-        assert team.first.new_incidents(alerts, entry) == hashes("")
-        assert team.stand_in.new_incidents(alerts, entry) == hashes("a")
+        flush, alerts = team.flush()[0], group.snapshot(at(1010).ns).alerts()
+        assert new_incidents(team.first.case(flush, alerts), alerts) == hashes("")
+        assert new_incidents(team.stand_in.case(flush, alerts), alerts) == hashes("a")
 
 
 def test_an_alert_that_is_news_again_beside_a_known_one_continues_the_incident_of_their_group():
     with team_with(fallback_resolves=False) as team:
         team.deliver("a b", to=team.stand_in)
-        team.deliver("a b", to=team.stand_in, fired_again=hashes("a"))
+        team.deliver("a b")
+        team.deliver("-a b")
+        team.deliver("a b", to=team.stand_in)
         assert team.sms.notifications[-1].reason == MORE_FIRING
 
 
@@ -71,7 +73,9 @@ def test_in_its_first_minutes_a_process_takes_no_alert_for_a_new_incident():
 def test_a_fallback_without_resolutions_gets_again_what_has_fired_again_at_the_pager():
     with team_with(fallback_resolves=False) as team:
         team.deliver("a", to=team.stand_in)
-        team.deliver("a", to=team.stand_in, fired_again=hashes("a"))
+        team.deliver("a")
+        team.deliver("-a")
+        team.deliver("a", to=team.stand_in)
         assert team.sms.messages == ["a", "a"]
 
 
@@ -150,7 +154,7 @@ def test_a_fallback_leaves_an_acknowledged_relapse_to_a_pager_that_has_got_the_r
         for delivery in (team.first, team.stand_in):
             team.deliver("a", to=delivery)
             team.deliver("-a", to=delivery)
-        team.deliver(acknowledged="a", to=team.stand_in)
+        team.deliver(acknowledged="a", to=team.stand_in, is_fallback_due=False)
         assert team.sms.messages == ["a", "-a"]
 
 
@@ -172,10 +176,14 @@ def test_a_short_silence_beside_an_acknowledged_alert_makes_no_copy():
 # Renamed groups
 
 
+def begin_renamed_group(team: Team, passed: str = "", *, acknowledged: str) -> None:
+    team.run(team.pipeline(*team.flush(passed, acknowledged=acknowledged, group_key=RENAMED, number=1)))
+
+
 def test_a_renamed_group_resolves_an_acknowledged_alert_that_the_old_one_has_notified():
     with team_with() as team:
         team.deliver("a")
-        team.deliver(acknowledged="-a", group_key=RENAMED, number=1)
+        begin_renamed_group(team, acknowledged="-a")
         assert team.pager.messages == ["a", "-a"]
 
 
@@ -184,7 +192,7 @@ def test_a_renamed_group_pages_for_the_relapse_of_an_alert_that_the_last_entry_n
         team.deliver("a")
         team.deliver(acknowledged="-a")
         team.deliver("b")
-        team.deliver(acknowledged="a", group_key=RENAMED, number=1)
+        begin_renamed_group(team, acknowledged="a")
         assert team.pager.messages == ["a", "-a", "b", "a"]
 
 
@@ -192,7 +200,7 @@ def test_a_group_that_has_its_own_entry_inherits_nothing():
     with team_with() as team:
         team.deliver("a")
         team.deliver("b", group_key=RENAMED)
-        team.deliver("b", acknowledged="-a", group_key=RENAMED, number=1)
+        begin_renamed_group(team, "b", acknowledged="-a")
         assert team.pager.messages == ["a", "b"]
 
 
@@ -200,8 +208,8 @@ def test_a_renamed_group_that_has_inherited_relapses_keeps_them_when_it_begins_a
     with team_with() as team:
         team.deliver("a b")
         team.deliver("-a -b")
-        team.deliver(acknowledged="-a -b", group_key=RENAMED, number=1)
-        team.deliver(acknowledged="-a", group_key=RENAMED, number=1)
+        begin_renamed_group(team, acknowledged="-a -b")
+        begin_renamed_group(team, acknowledged="-a")
         team.deliver(acknowledged="b", group_key=RENAMED, number=2)
         assert team.pager.messages == ["a b", "-a -b", "b"]
 
@@ -247,9 +255,9 @@ def test_such_an_end_says_nothing_of_an_entry_that_lacks_the_alert():
     with team_with() as team:
         team.deliver("a")
         lose_the_answer(team, "-a")
-        entry = team.nflog.peek(KEY)
-        assert unlogged_ends(team.nflog, entry) == hashes("a")
-        assert unlogged_ends(team.nflog, entry._replace(firing=())) == hashes("")
+        record = team.nflog.record_of(KEY)
+        assert record.unlogged_ends == hashes("a")
+        assert record._replace(entry=record.entry._replace(firing=())).unlogged_ends == hashes("")
 
 
 @pytest.mark.parametrize(
@@ -273,8 +281,8 @@ def test_only_alertmanager_is_corrected_and_only_if_it_calls_a_group_with_an_ack
 
 def due_after(team: Team, logged: str, text: str, reason: str, **fields) -> Due:
     team.deliver(logged)
-    alerts = team.alerts(text)
-    return Due(KEY, team.nflog.peek(KEY), alerts, alerts.firing, alerts.resolved, reason, alerts, **fields)
+    flush, alerts = team.flush(text)
+    return Due(team.first.case(flush, alerts), alerts.firing, alerts.resolved, reason, alerts, **fields)
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination, Pace
 from amfast.notify.queue import rate_log
 from tests.support.alerts import alert, at
+from tests.support.cases import set_notes
 from tests.support.one_integration import (
     DOWN,
     DROPPED,
@@ -126,7 +127,7 @@ def test_a_node_that_has_become_the_first_does_not_keep_its_old_peer_wait():
 
 def test_what_was_owed_before_a_restart_goes_before_what_has_come_just_earlier():
     with OneIntegration(pace=ONE_IN_100_S) as node:
-        node.nflog.unannounced.keep(node.key, hashes(A), None)
+        set_notes(node.nflog, node.key, owed=hashes(A))
         node.flush(B, group="first", until_s=1)
         node.flush(C, group="second", until_s=2)
         node.flush(A, until_s=250)

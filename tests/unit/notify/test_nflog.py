@@ -8,10 +8,11 @@ from hypothesis import strategies as st
 
 from amfast._ext.codec.pb import EntryFields, decode_entries, encode_entry
 from amfast.notify.log import nflog
-from amfast.notify.log.hidden_firing import revealed
+from amfast.notify.log.formats import revealed
 from amfast.notify.log.nflog import NotificationLog, without_known
 from amfast.notify.log.receiver_data import LISTED, texts_in, with_texts
 from amfast.runtime.slices import exhaust
+from tests.support.cases import set_notes
 from tests.support.notification_log import HOUR_NS, KEY, build
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -177,12 +178,12 @@ def test_an_omitted_alert_is_known_until_it_is_named_again_or_a_flush_has_seen_i
         there.on_change = here.merge
         there.record(KEY, {1, 2, 3}, set(), HOUR_NS)
         there.record(KEY, {3}, {1}, HOUR_NS)
-        assert here.omitted(KEY) == there.omitted(KEY) == {2}
+        assert here.record_of(KEY).omitted == there.record_of(KEY).omitted == {2}
         there.record(KEY, {3}, {1, 2}, HOUR_NS)
-        assert here.omitted(KEY) == there.omitted(KEY) == set()
+        assert here.record_of(KEY).omitted == there.record_of(KEY).omitted == set()
         there.record(KEY, set(), set(), HOUR_NS)
-        here.forget_omitted(KEY)
-        assert (here.omitted(KEY), there.omitted(KEY)) == (set(), {3})
+        set_notes(here, KEY, left_out=())
+        assert (here.record_of(KEY).omitted, there.record_of(KEY).omitted) == (set(), {3})
 
     run_virtual(main)
 
@@ -193,12 +194,12 @@ def test_alerts_omitted_by_peers_take_no_more_room_than_one_entry_and_go_with_it
         there.on_change = here.merge
         for at in range(0, 1000, 10):
             there.record(KEY, range(at, at + 10), set(), HOUR_NS)
-        assert here.omitted(KEY) == set(range(980, 990))
+        assert here.record_of(KEY).omitted == set(range(980, 990))
         await clock.sleep(2 * 3600 + 1)
         assert here.collect_garbage() == 0
         await clock.sleep(3600)
         assert here.collect_garbage() == 1
-        assert here.omitted(KEY) == set()
+        assert here.record_of(KEY).omitted == set()
 
     run_virtual(main)
 
@@ -406,10 +407,10 @@ def test_a_restart_keeps_an_unannounced_alert_unless_it_was_notified_after_the_s
 ) -> None:
     async def main(clock: VirtualClock) -> None:
         before, restarted = build(clock), build(clock)
-        before.unannounced.keep(KEY, frozenset({1, 2}), None)
+        set_notes(before, KEY, owed=frozenset({1, 2}))
         notified_ns = restarted.record(KEY, (), {1}, HOUR_NS)
-        restarted.restore_pending(list(before.pending_rows()), notified_ns + saved_after_ns)
-        assert restarted.unannounced.of(KEY) == owed
+        restarted.restore_rows(list(before.rows()), notified_ns + saved_after_ns)
+        assert restarted.record_of(KEY).owed == owed
 
     run_virtual(main)
 

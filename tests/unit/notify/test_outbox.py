@@ -217,7 +217,7 @@ def test_what_a_peer_has_delivered_while_an_attempt_hung_is_not_owed() -> None:
         delivered, owed = due.firing
         first.log.record(KEY, {delivered}, (), HOUR_NS)
         second.outbox.note(flush_at(clock.now_ns()), due)
-        assert second.log.unannounced.of(KEY) == {owed}
+        assert second.log.record_of(KEY).owed == {owed}
 
     run_virtual(main)
 
@@ -226,8 +226,10 @@ def test_an_alert_that_fires_again_is_owed_although_the_last_message_had_it_as_r
     async def main(clock: VirtualClock) -> None:
         member, due = Member(clock, "first"), due_with("critical")
         member.log.record(KEY, (), due.firing, HOUR_NS)
-        member.outbox.note(flush_at(clock.now_ns()), due._replace(entry=member.log.peek(KEY)))
-        assert member.log.unannounced.of(KEY) == set(due.firing)
+        member.outbox.note(
+            flush_at(clock.now_ns()), due._replace(case=due.case.noting(member.log.record_of(KEY)))
+        )
+        assert member.log.record_of(KEY).owed == set(due.firing)
 
     run_virtual(main)
 
@@ -239,7 +241,8 @@ def test_the_page_of_a_peer_ends_a_wait_and_is_told_to_the_fallback() -> None:
         second.outbox.on_peer_page = {"team": paged.append}
         due = due_with("critical")
         for receiver in ("team", "sms"):
-            second.outbox.note(flush_at(clock.now_ns()), due._replace(key=KEY._replace(receiver=receiver)))
+            case = due.case._replace(key=KEY._replace(receiver=receiver))
+            second.outbox.note(flush_at(clock.now_ns()), due._replace(case=case))
         first.log.record(KEY, due.firing, (), HOUR_NS)
         assert paged == ["{}:{}"]
         assert [key.receiver for key in second.outbox.waiting] == ["sms"]

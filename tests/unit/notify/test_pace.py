@@ -260,7 +260,7 @@ def test_a_group_that_resolves_while_it_waits_is_announced_once_and_last(
             assert last == ["[FIRING:1] g45g", *["[RESOLVED] g45g"] * (integration == SLACK_RESOLVED)]
             for node in cluster.nodes:
                 assert node.metric("alertmanager_dispatcher_aggregation_groups") == 45
-                assert (node.context.outbox.waiting, node.nflog.unannounced) == ({}, {})
+                assert (node.context.outbox.waiting, node.nflog.owing) == ({}, {})
 
     run_virtual(main)
 

@@ -13,7 +13,6 @@ from amfast.config.receivers.email import EmailConfig
 from amfast.daemon import app
 from amfast.model.notification import NotifyError
 from amfast.notify.log.log_keys import LogKey
-from amfast.notify.partial import last_partial
 from amfast.receivers.mail.client import Format, Mail
 from amfast.receivers.mail.errors import UnconfirmedError, refusal
 from tests.support.nodes import Nodes
@@ -168,9 +167,9 @@ def test_a_partial_notification_of_a_group_that_is_gone_is_forgotten_in_the_end(
         boxes.full.add(BOB)
         nodes.reload()
         resolve(nodes, ONE)
-        assert last_partial(log, KEY) is not None
+        assert log.record_of(KEY).partial is not None
         nodes.pass_s(86_400)
-        assert last_partial(log, KEY) is None
+        assert log.record_of(KEY).partial is None
 
 
 def spread(nodes: Nodes, hosts: int) -> None:

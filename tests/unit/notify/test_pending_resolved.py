@@ -8,12 +8,12 @@ import pytest
 
 from amfast.events import AlertResolved, Event, Recording
 from amfast.notify.log.log_keys import LogKey
-from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.pending_resolved import KEPT_US, PendingResolved
+from amfast.notify.log.nflog import ABANDONED_US, NotificationLog
 from tests.support.alert_restarts import CONFIG as CONFIG_OF_LIVES
 from tests.support.alert_restarts import Life, People
 from tests.support.alert_side import AlertSide, post, route_to
 from tests.support.alerts import alert
+from tests.support.cases import set_notes
 from tests.support.pipelines import FakeIntegration, Node
 from tests.support.virtual import VirtualClock, run_virtual
 
@@ -64,7 +64,7 @@ def test_a_resolution_is_notified_after_the_silence_even_if_the_log_has_forgotte
         assert [names for _, names in whole.notified] == [["1"], ["1"]]
         assert whole.webhook.sent[1][1] == "all alerts resolved"
         assert not whole.side.dispatcher._groups, "and then the group goes"
-        assert len(whole.node.nflog.pending_resolved) == 0
+        assert not any(record.pending for _, record in whole.node.nflog.records_with_notes())
 
     run_virtual(main)
 
@@ -124,8 +124,8 @@ def test_a_resolution_that_was_notified_while_the_node_was_away_is_no_longer_pen
     async def main(clock: VirtualClock) -> None:
         log, key = NotificationLog(clock=clock, retention_ns=10**15), LogKey(b"{}:{}", "team", "webhook", 0)
         log.record(key, {1}, {2}, 10**15)
-        log.restore_pending([["{}:{}", "team", "webhook", 0, [1, 2, 3]]], clock.now_ns() - 1)
-        assert log.pending_resolved.of(key) == {3}
+        log.restore_rows([["{}:{}", "team", "webhook", 0, [1, 2, 3]]], clock.now_ns() - 1)
+        assert log.record_of(key).pending == {3}
 
     run_virtual(main)
 
@@ -248,27 +248,27 @@ def test_a_restart_forgets_no_pending_resolution(tmp_path: Path) -> None:
 
 def test_pending_resolutions_of_a_group_that_is_no_longer_flushed_are_forgotten_after_a_day() -> None:
     async def main(clock: VirtualClock) -> None:
-        pending_resolved = PendingResolved(clock)
+        log = NotificationLog(clock=clock, retention_ns=10**15)
         key = LogKey(b"{}:{}", "d", "webhook", 0)
-        pending_resolved.keep(key, frozenset({1, 2}), clock.monotonic_us() + 5_000_000)
-        await clock.sleep(KEPT_US / 1e6 + 4)
-        list(pending_resolved.collecting())
-        assert pending_resolved.of(key) == {1, 2}
+        set_notes(log, key, pending={1, 2}, next_us=clock.monotonic_us() + 5_000_000)
+        await clock.sleep(ABANDONED_US / 1e6 + 4)
+        log.collect_garbage()
+        assert log.record_of(key).pending == {1, 2}
         await clock.sleep(2)
-        list(pending_resolved.collecting())
-        assert len(pending_resolved) == len(pending_resolved._until_us) == 0
+        log.collect_garbage()
+        assert len(list(log.records_with_notes())) == len(log._next_flush_us) == 0
 
     run_virtual(main)
 
 
 def test_pending_resolutions_are_read_as_they_were_written_and_one_bad_row_costs_that_row() -> None:
     async def main(clock: VirtualClock) -> None:
-        before, after = PendingResolved(clock), PendingResolved(clock)
+        before, after = (NotificationLog(clock=clock, retention_ns=10**15) for _ in range(2))
         keys = [LogKey('{}:{team="ü"}'.encode(), "d", "webhook", index) for index in range(2)]
         for key in keys:
-            before.keep(key, frozenset({1, 2**64 - 1}), None)
+            set_notes(before, key, pending={1, 2**64 - 1})
         with pytest.raises(ValueError, match="no list of pending resolutions"):
-            after.restore([["x"], *before.rows()])
-        assert [after.of(key) for key in keys] == [{1, 2**64 - 1}] * 2
+            after.restore_rows([["x"], *before.rows()], clock.now_ns())
+        assert [after.record_of(key).pending for key in keys] == [{1, 2**64 - 1}] * 2
 
     run_virtual(main)

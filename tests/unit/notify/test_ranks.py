@@ -6,10 +6,12 @@ import pytest
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Pace
-from amfast.notify.dedup import REPEAT, SOME_RESOLVED, Due
+from amfast.notify.decision.due import REPEAT, SOME_RESOLVED, Due
+from amfast.notify.log.record import Record
 from amfast.notify.queue.urgency import News, news_of, order_in_line, ranking
 from amfast.runtime.slices import completed
 from tests.support.alerts import alert
+from tests.support.cases import case_of
 from tests.support.flush_alerts import flushed_alerts
 from tests.support.virtual import VirtualClock, run_virtual
 from tests.unit.notify.turns import KEY, Sender, due_with
@@ -48,8 +50,9 @@ def test_an_alert_that_ended_in_line_goes_last_unless_its_message_has_more_to_sa
     firing, missed, other = alerts.hashes
     notified = (firing, other) if was_other_notified else (firing,)
     entry = EntryFields(*KEY, 1, notified, (), b"", b"", 2)
-    due = Due(KEY, entry, alerts, (firing,), (missed, other), SOME_RESOLVED, alerts)
-    assert news_of(due._replace(missed=frozenset({missed}), is_repeat_due=is_repeat_due))[0] is news
+    case = case_of(record=Record(entry))._replace(alerts=alerts, missed=frozenset({missed}))
+    due = Due(case, (firing,), (missed, other), SOME_RESOLVED, alerts)
+    assert news_of(due._replace(is_repeat_due=is_repeat_due))[0] is news
 
 
 def test_the_best_rank_and_the_longest_wait_take_turns() -> None:

@@ -3,7 +3,6 @@
 import pytest
 
 from amfast.model.notification import Notification
-from amfast.notify.partial import last_partial
 from tests.support.one_integration import (
     DOWN,
     ONE_IN_100_S,
@@ -75,4 +74,4 @@ def test_a_mail_that_nobody_has_got_is_not_logged_as_partial():
     with MailToTwo() as node:
         node.full.add("ann")
         node.flush(A, until_s=1)
-        assert last_partial(node.nflog, node.key) is None
+        assert node.nflog.record_of(node.key).partial is None

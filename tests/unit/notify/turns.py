@@ -6,11 +6,12 @@ import asyncio
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
-from amfast.notify.dedup import FIRST, Due
+from amfast.notify.decision.due import FIRST, Due
 from amfast.notify.log.log_keys import LogKey
 from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
 from amfast.notify.queue.line import Ticket
 from tests.support.alerts import alert
+from tests.support.cases import case_of
 from tests.support.flush_alerts import flushed_alerts
 from tests.support.virtual import VirtualClock
 
@@ -79,4 +80,4 @@ KEY = LogKey(b"{}:{}", "team", "webhook", 0)
 def due_with(*severities: str) -> Due:
     """The first notification of a group with an alert for each severity."""
     alerts = flushed_alerts(*(alert(job=str(job), severity=name) for job, name in enumerate(severities)))
-    return Due(KEY, None, alerts, tuple(alerts.hashes), (), FIRST, alerts)
+    return Due(case_of()._replace(alerts=alerts), tuple(alerts.hashes), (), FIRST, alerts)

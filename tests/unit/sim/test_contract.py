@@ -14,8 +14,9 @@ import pytest
 from amfast.cluster.peer import Peer
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.model.errors import AmfastError
+from amfast.notify.decision import rules
+from amfast.notify.decision.due import MORE_FIRING
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.sending import delivery
 from amfast.notify.sending.fallback_clock import FallbackClock
 from amfast.sharing.policy import Policy
 from amfast.sim import __main__ as command
@@ -113,12 +114,7 @@ def test_a_task_that_fails_while_nobody_looks_is_noticed():
 
 
 def test_a_broken_dedup_is_noticed(monkeypatch):
-    right = delivery.reason_to_notify
-    monkeypatch.setattr(
-        delivery,
-        "reason_to_notify",
-        lambda *given, **named: right(*given, **named | {"repeat_interval_ns": -1}),
-    )
+    monkeypatch.setattr(rules, "REASONS", [row for row in rules.REASONS if rules.Why.UNCHANGED not in row])
     assert "allowed are 0" in found("calm", 101)
 
 
@@ -150,13 +146,8 @@ def test_a_log_that_is_not_gossiped_is_noticed(monkeypatch):
 
 
 def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
-    right = delivery.reason_to_notify
-
-    def wrong(*given, **named):
-        reason = right(*given, **named)
-        return None if reason == "new alerts added" else reason
-
-    monkeypatch.setattr(delivery, "reason_to_notify", wrong)
+    silent = [(applies, why, None if word == MORE_FIRING else word) for applies, why, word in rules.REASONS]
+    monkeypatch.setattr(rules, "REASONS", silent)
     assert "was not notified that" in found("calm", 101)
 
 
@@ -167,7 +158,7 @@ def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
 
 
 def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed(monkeypatch):
-    monkeypatch.setattr(NotificationLog, "keep_pending", lambda *_: None)
+    monkeypatch.setattr(rules, "_muted_alerts_stay_open", lambda case: case)
     quick = Promises(2, 5, 30, 3600, 3, answer_s=2, evaluation_s=15)
     texts = [text for seed in (3, 5, 7) for text in run("calm", seed, promises=quick).violation_texts]
     assert re.search("was not notified that .* is over", " ".join(texts))

@@ -8,9 +8,8 @@ import pytest
 
 from amfast.dispatch.flush import Background
 from amfast.dispatch.group import Group
-from amfast.notify.alert_choice import choose_alerts
+from amfast.notify.decision import rules, terms
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.sending import delivery
 from amfast.notify.view.ages import Reading
 from amfast.oncall import incident_ends, series
 from amfast.sim.contract.promises import Promises
@@ -27,15 +26,11 @@ def _all_notified(_self, _flush, alerts):
     return Background(alerts, frozenset(alerts.hashes), frozenset(), 0, {})
 
 
-def _all_chosen_for_lead(ledger, key, flush, alerts, entry):
-    return alerts if flush.is_escalation else choose_alerts(ledger, key, flush, alerts, entry)
-
-
 BROKEN = {
     "escalates .* before": (1, Reading, "advanced", _twice_the_age),
     "has not escalated": (1, Group, "flush_by", lambda *_: None),
     "of which the lead was not notified": (4, Pipeline, "_background", _all_notified),
-    "has not paged for": (11, delivery, "reminders", lambda _flush, _notified_ns: frozenset()),
+    "has not paged for": (11, terms, "reminders", lambda _flush, _notified_ns: frozenset()),
     "has not ended": (8, incident_ends, "LINGER_S", 3000),
     "was ended while": (1, incident_ends.IncidentEnds, "_is_quiet", lambda *_: True),
     "has not made the successor": (1, series.Series, "_continue", lambda *_: None),
@@ -50,5 +45,6 @@ def test_a_broken_promise_is_noticed(violation, monkeypatch):
     monkeypatch.setattr(*patch)
     if _all_notified in patch:
         # The deliveries also hold back the resolution of an alert that was too young, as the stage does.
-        monkeypatch.setattr(delivery, "choose_alerts", _all_chosen_for_lead)
+        others = [rule for rule in rules.CHOICE if rule is not rules._drop_unknown_to_lead]
+        monkeypatch.setattr(rules, "CHOICE", others)
     assert re.search(violation, "\n".join(run("oncall", seed, promises=PROMISES).violation_texts))

@@ -1,0 +1,689 @@
+"""The rules of delivery: :func:`decide` says what is due, and :func:`settle` takes in the answer.
+
+Both are pure. They get a case (``case.py``) and give a new record (``log/record.py``). Begin with the four tables at
+the end of this file: each row is a function above, which says in its first line what the rule is.
+
+1. ``CHOICE`` says which alerts a message would have.
+2. ``NEWS_AGAIN`` says which of them are new, although the last message had them as firing.
+3. ``REASONS`` says whether the message is sent, and why. The first row that applies decides.
+4. ``FATES`` says what is noted of a message that has not arrived.
+
+Alertmanager has only the third table: see docs/development/alertmanager/notify.md, Deduplication.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from enum import Enum, StrEnum, auto
+from typing import Final, NamedTuple
+
+from amfast.dispatch.flush import FLUSH_TIME_MIN_S, MARGIN_US
+from amfast.model.flush_alerts import Alerts
+from amfast.model.news import only, without
+from amfast.model.notification import WITH_ONE_INCIDENT
+from amfast.model.timestamp import NS
+from amfast.notify.decision import terms
+from amfast.notify.decision.case import Case, Partner
+from amfast.notify.decision.due import ALL_RESOLVED, FIRST, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
+from amfast.notify.log.formats import READING_STEP_NS
+from amfast.notify.log.receiver_data import acknowledged_ns, all_listed_ns, surely_firing_in
+from amfast.notify.log.record import NO_HASHES, Hashes, Lost, Partial, Record, latest
+
+LOOK_AGAIN_US: Final = 10_000_000
+"""After a start, a group in which only doubted alerts fire is flushed this often, to see whether they are repeated."""
+FALLBACK_KEPT_NS: Final = 15 * 86_400 * NS
+"""A fallback's entries are kept as if this were the repeat interval, as no repeat renews them until the resolution."""
+_WAIT_MAX_NS: Final = 86_400 * NS
+
+
+class Why(StrEnum):
+    """The reason of a decision."""
+
+    NEW = "an alert fires that the receiver does not know"
+    OVER = "what the receiver knows is over"
+    PARTLY_OVER = "an alert has ended while others fire"
+    REMINDER = "an acknowledgement has ended"
+    REPEAT = "the repeat interval is over"
+    # Nothing is sent for these.
+    MUTED = "all alerts are muted"
+    FALLBACK_RESTS = "the fallback is not due"
+    NOTHING_OPEN = "nothing fires, and nothing has ended that the receiver knows"
+    UNCHANGED = "nothing has changed"
+    AWAITS_SENDER = "no alert of the repeat has been received since the start"
+
+
+class Fate(Enum):
+    """What has become of a message."""
+
+    ARRIVED = auto()
+    WAITS = auto()
+    UNANSWERED = auto()
+    AMBIGUOUS = auto()
+    TOO_LARGE = auto()
+    REACHED_SOME = auto()
+    LEFT_WITH_SOME = auto()
+
+
+class Decision(NamedTuple):
+    """``case`` has the new record. Without ``due``, nothing is sent."""
+
+    why: Why
+    case: Case
+    due: Due | None = None
+
+
+class Settled(NamedTuple):
+    """The new notes. For a message that has arrived, also how its entry is to be written."""
+
+    record: Record
+    interval_ns: int = 0
+    hides_firing: bool = False
+    """See :func:`amfast.notify.log.formats.hidden`."""
+
+
+def decide(case: Case) -> Decision:
+    """Say what is due for an integration of a receiver, or of its fallback."""
+    if case.role.is_fallback:
+        if not case.flush.fallback_for:
+            return Decision(Why.FALLBACK_RESTS, _muted_alerts_stay_open(case))
+        case = _whole_group(case) if case.flush.is_fallback_due else _what_it_knows(case)
+    case = _muted_alerts_stay_open(case)
+    if not case.alerts and not has_muted_news(case):
+        return Decision(Why.MUTED, case)
+    for choose in CHOICE:
+        case = choose(case)
+    draft = _draft(case)
+    for applies, why, reason in REASONS:
+        if applies(draft):
+            if reason is None:
+                return Decision(why, _without_message(draft, why))
+            return Decision(why, case, _due(draft, reason))
+    raise AssertionError("the last row of REASONS always applies")
+
+
+def settle(record: Record, due: Due, fate: Fate) -> Settled:
+    """Take in what has become of a message. ``record`` is the present one, as a peer may have delivered meanwhile."""
+    if fate is Fate.ARRIVED:
+        return _arrived(record, due)
+    for note in FATES[fate]:
+        record = note(record, due)
+    return Settled(record)
+
+
+# Muted alerts
+
+
+def _muted_alerts_stay_open(case: Case) -> Case:
+    """A receiver that may have got an alert as firing gets its resolution, even if the alert is muted by then."""
+    flush, record = case.flush, case.record
+    if not case.role.send_resolved or not (flush.muted or record.pending):
+        return case
+    # The mute ends the attempts, one of which may have opened an incident. Those of a relapse go on.
+    maybe_told = record.maybe_fired and record.maybe_fired - terms.relapses(case)
+    muted = (record.told | maybe_told).intersection(flush.muted)
+    in_group = record.pending if flush.is_escalation else record.pending.intersection(case.alerts.hashes)
+    return case.noting(record._replace(pending=muted | in_group))
+
+
+def has_muted_news(case: Case) -> bool:
+    """Whether a muted alert has resolved or relapsed, which may matter although none has passed the stages."""
+    acknowledged = case.flush.acknowledged
+    if acknowledged is not None and (acknowledged.firing != acknowledged.hashes or terms.relapses(case)):
+        return True
+    return _has_muted_resolution(case)
+
+
+def _has_muted_resolution(case: Case) -> bool:
+    """Without ``send_resolved`` the entry has to forget a muted alert that ends, or its next outage pages nobody."""
+    resolved = () if case.role.send_resolved else case.flush.muted_resolved
+    return bool(resolved) and not frozenset(resolved).isdisjoint(case.record.firing)
+
+
+def _still_owed(case: Case) -> Hashes:
+    """An alert that is silenced or inhibited while it waits is owed to nobody.
+
+    A quiet time only puts it off. It was due before that began, and nobody has chosen not to hear of it. Where there
+    is a fallback, the same holds for a mute that begins after its end, unless that is an acknowledgement.
+    """
+    flush = case.flush
+    if flush.is_quiet_time:
+        return case.record.owed
+    put_off = flush.muted_after_end if case.stand_ins or case.role.is_fallback else NO_HASHES
+    if flush.acknowledged is not None:
+        put_off -= flush.acknowledged.hashes
+    return case.record.owed - (frozenset(flush.muted) - put_off)
+
+
+# What a fallback gets
+
+
+def has_news_for_fallback(case: Case) -> bool:
+    """Whether an alert that the fallback knows has ended or relapsed. It hears of that even if it is not due."""
+    known = (case.record.told - case.flush.unconfirmed) | case.record.owed
+    has_ended = not known.isdisjoint(case.alerts.resolved)
+    return has_ended or has_muted_news(case) or bool(terms.resolved_only_at_fallback(case))
+
+
+def _what_it_knows(case: Case) -> Case:
+    """A fallback that is not due gets only the alerts that it knows, or is still owed.
+
+    While the receiver fails, it also gets the firing ones that the receiver lacks. A resolution alone could read as the
+    end of the whole group, and a second message would follow within seconds.
+    """
+    firing = frozenset(case.alerts.firing)
+    paged = firing.intersection(*[first.record.firing for first in case.firsts])
+    record = case.record.not_owing(paged)
+    hashes = record.told_or_owed | terms.resolved_only_at_fallback(case)
+    if record.firing and any(first.is_failing for first in case.firsts):
+        hashes |= firing - paged
+    return case._replace(record=record, alerts=only(case.alerts, hashes))
+
+
+def _whole_group(case: Case) -> Case:
+    """A fallback that is due gets the whole group, but for delivered resolutions of alerts that it never had."""
+    record = case.record
+    for first in case.firsts:
+        ended = first.record.owed.intersection(case.alerts.resolved)
+        record = record.owing(_debts(case.of(first), Partner(case.role, record), ended))
+    delivered = frozenset(case.alerts.resolved) - record.told_or_owed
+    for first in case.firsts:
+        delivered = terms.ended_before(case.alerts, first.record.recovered_ns(delivered))
+    return case.noting(record).without(delivered)
+
+
+def _debts(first: Case, stand_in: Partner, lost: Hashes) -> Hashes:
+    """A fallback is owed the alerts that have ended before they arrived, unless it has heard of that outage."""
+    record = stand_in.record
+    owed = lost - record.told_or_owed
+    if not stand_in.role.send_resolved:
+        # Its entry keeps an alert as firing after the end, and says nothing of a later outage.
+        signs_ns = latest(terms.incidents_ns(first.alerts, lost), first.record.recovered_ns(lost))
+        owed |= terms.later_than(signs_ns, record.at_ns).intersection(record.firing) - record.owed
+    sent_ns = record.recovered_ns(owed)
+    ends = terms.ends_ns(first.alerts, sent_ns).items()
+    return owed.difference(
+        alert_hash
+        for alert_hash, end_ns in ends
+        if sent_ns[alert_hash] >= min(first.waiting_since_ns, end_ns)
+    )
+
+
+# Which alerts a message has
+
+
+def _add_acknowledged(case: Case) -> Case:
+    """An acknowledged alert stays in the messages, or its group could seem resolved while somebody works on it.
+
+    A lead or a fallback gets only those that it knows, since the others must not escalate.
+    """
+    if (acknowledged := case.flush.acknowledged) is None:
+        return case
+    known = terms.relapses(case).union(case.record.told if case.role.send_resolved else case.record.firing)
+    if case.is_first_to_hear:
+        known |= acknowledged.firing
+    if not (added := known & acknowledged.hashes):
+        return case
+    return case._replace(alerts=only(acknowledged.among, added.union(case.alerts.hashes)))
+
+
+def _hold_doubted(case: Case) -> Case:
+    """An alert from disk that may have resolved waits for its sender's repeat (``view/restored_alerts.py``)."""
+    restored, record, alerts = case.node.restored, case.record, case.alerts
+    if not restored.downtimes:
+        return case
+    trusted, has_lapsed = restored.trusted(
+        alerts, record.entry, record.pending, lists_all=case.is_first_to_hear
+    )
+    if len(trusted) < len(alerts):
+        doubted = frozenset(alerts.hashes).difference(trusted.hashes)
+        if case.role.send_resolved:
+            record = record.with_pending(doubted.intersection(alerts.firing, record.firing))
+        if case.is_first_to_hear:
+            record = record.owing(restored.overtaken(alerts).difference(record.told, record.resolved))
+        case = case._replace(alerts=trusted, record=record, doubted=doubted)
+    if (has_lapsed or case.doubted) and (left_us := (restored.doubted_until_ns - case.now_ns) // 1000) > 0:
+        # Once something is notified, further flushes out of turn would page for every change of the group.
+        wait_us = left_us if trusted.firing and not has_lapsed else min(left_us, LOOK_AGAIN_US)
+        return case._replace(look_again_us=wait_us + MARGIN_US)
+    return case
+
+
+def _hold_maybe_inhibited(case: Case) -> Case:
+    """After a start, a new alert waits for one that may inhibit it. It is owed meanwhile (``view/cold_start.py``)."""
+    if not case.flush.maybe_inhibited:
+        return case
+    held = case.flush.maybe_inhibited.difference(case.record.firing)
+    if case.is_first_to_hear:
+        case = case.noting(case.record.owing(held - case.record.omitted))
+    return case.without(held)
+
+
+def _hold_unconfirmed(case: Case) -> Case:
+    """An alert that has run out unconfirmed is no news, unless it is owed (``view/unconfirmed.py``).
+
+    As with Alertmanager, the real resolution of another alert may then close the group's incident. If that stayed open,
+    the group's next outage would ring nobody.
+    """
+    if not case.flush.unconfirmed:
+        return case
+    record, alerts = case.record, case.alerts
+    unchanged = frozenset(alerts.firing).intersection(record.firing)
+    unchanged |= frozenset(alerts.resolved).intersection(record.resolved)
+    held = (case.flush.unconfirmed & case.doubted.union(alerts.hashes)) - record.owed - unchanged
+    if case.role.send_resolved:
+        case = case.noting(record.with_pending(held & record.told))
+    return case.without(held)
+
+
+def _drop_unknown_to_lead(case: Case) -> Case:
+    """A lead gets no resolution of an alert that has escalated only to another of its integrations."""
+    if not (case.alerts.resolved and case.flush.is_escalation):
+        return case
+    return case.without(
+        frozenset(case.alerts.resolved).difference(case.record.told_or_owed, case.record.resolved)
+    )
+
+
+def _drop_old_resolutions(case: Case) -> Case:
+    """With ``only_changes``, a resolution is sent once, however often Prometheus repeats it."""
+    return case.without(terms.old_resolutions(case.record, case.alerts)) if case.role.only_changes else case
+
+
+def _announce_or_give_up(case: Case) -> Case:
+    """An owed alert that has ended is *missed*: it is sent as firing all the same, unless it is given up as *lost*.
+
+    The fallback gets the lost ones. An attempt without an answer may have opened an incident, so that is still closed.
+    """
+    record = case.record
+    if not record.owed:
+        return case
+    owed = _still_owed(case)
+    ended = owed.intersection(case.alerts.resolved)
+    lost = _lost_already(case, ended)
+    if given_up := _to_give_up(case, ended - lost):
+        lost |= given_up
+        is_refused = case.delay is None or case.delay.outage is None or not case.delay.outage.retry
+        earlier = record.refused.intersection(case.alerts.resolved) if is_refused else NO_HASHES
+        record = record._replace(lost=Lost(lost | earlier, case.now_ns, is_refused))
+    record = record._replace(owed=owed - lost).with_pending(lost & record.maybe_fired)
+    case = case._replace(record=record, missed=ended - lost, given_up=given_up)
+    if lost and not case.role.is_fallback:
+        return case._replace(fallback_debts=[_debts(case, stand_in, lost) for stand_in in case.stand_ins])
+    return case
+
+
+def _lost_already(case: Case, ended: Hashes) -> Hashes:
+    """A peer may have given alerts up during this wait, or the last process after it had saved them as owed."""
+    if (lost := case.record.lost) is None:
+        return NO_HASHES
+    if lost.at_ns >= case.waiting_since_ns:
+        return ended & lost.hashes
+    if case.delay is None:
+        return terms.ended_before(case.alerts, dict.fromkeys(ended & lost.hashes, lost.at_ns))
+    return NO_HASHES
+
+
+def _to_give_up(case: Case, ended: Hashes) -> Hashes:
+    """Nobody wants a backlog after a long outage, so an ended alert is tried only as long as Alertmanager would.
+
+    That may have flushed it just before its end, and retries for as long as a flush of its last node may take. Say
+    ``group_interval`` is 5 minutes, Slack is down from 10:00, and an alert fires from 10:01 to 10:03. If an attempt
+    fails after 10:08, the alert is lost. Each node adds its own peer wait, so that only the first reports the loss.
+    A message that only stands in line is tried for a day, and so is that of a fallback, which has nobody behind it.
+    """
+    if (delay := case.delay) is None:
+        return NO_HASHES
+    if case.now_ns - delay.since_ns > _WAIT_MAX_NS:
+        return ended
+    if delay.outage is None or case.role.is_fallback:
+        return NO_HASHES
+    if not delay.outage.retry:
+        return ended
+    retried_ns = int((max(case.flush.interval_us / 1e6, FLUSH_TIME_MIN_S) + delay.peer_waits_s) * NS)
+    limit_ns = delay.failed_ns - retried_ns
+    # A sender may date the end back, so the time does not count from before the wait.
+    surely_over = ended - case.flush.unconfirmed if delay.since_ns < limit_ns else NO_HASHES
+    return terms.ended_before(case.alerts, dict.fromkeys(surely_over, limit_ns))
+
+
+def _drop_refused(case: Case) -> Case:
+    """The lost alerts for which the service has refused a message are left out, or it would refuse the next one too."""
+    if case.record.lost is None:
+        return case
+    return case.without(case.record.refused.intersection(case.alerts.resolved) - case.record.told_or_owed)
+
+
+# Which alerts of the last message are new again
+
+
+def begun_anew(case: Case) -> Hashes:
+    """A new incident is news. Alertmanager leaves it to the next repeat.
+
+    Without ``send_resolved`` that is an everyday case, so it stays so unless somebody is on call for the alert, or
+    Alertmanager's entry would lack it.
+    """
+    if case.role.send_resolved:
+        return terms.new_incidents(case, case.alerts)
+    if case.role.is_fallback or case.record.entry is None:
+        return NO_HASHES
+    on_call = terms.new_incidents(case, case.alerts, case.node.is_on_call)
+    return on_call | _back_after_late_page(case) | _back_among_copies(case)
+
+
+def _back_after_late_page(case: Case) -> Hashes:
+    """Alertmanager's entry may lack an alert that was over when it was announced."""
+    entry = case.record.entry
+    if entry is None or not entry.receiver_data or case.node.is_of_go_member(entry):
+        return NO_HASHES
+    return frozenset(case.alerts.firing).intersection(entry.firing) - surely_firing_in(entry)
+
+
+def _back_among_copies(case: Case) -> Hashes:
+    """Alertmanager has no copies from members. If only those have kept firing, it has cleared its entry."""
+    alerts, record = case.alerts, case.record
+    earlier = alerts.begun_before(record.at_ns + 1)
+    if len(earlier) == len(alerts) or (is_shared_copy := case.node.is_shared_copy) is None:
+        return NO_HASHES
+    firing, anew = frozenset(alerts.firing), frozenset(alerts.without(earlier).firing)
+    if anew == firing or anew.isdisjoint(record.firing):
+        return NO_HASHES
+    posted = firing.intersection(
+        alert_hash
+        for position, alert_hash in enumerate(alerts.hashes)
+        if not is_shared_copy(alerts.stored_at(position))
+    )
+    return posted.intersection(record.firing) if posted <= anew else NO_HASHES
+
+
+def _ended_since(case: Case) -> Hashes:
+    """An alert is news after an end that the entry does not show, such as a resolution that got no answer."""
+    if case.role.is_fallback and not case.role.send_resolved:
+        return terms.over_for_fallback(case)
+    return case.record.unlogged_ends if case.record.ended_ns else NO_HASHES
+
+
+def _resolved_at_fallback(case: Case) -> Hashes:
+    """An alert is news after the fallback has got its resolution, and stays so while it waits."""
+    if not (case.stand_ins and terms.corrects_fallback(case)):
+        return NO_HASHES
+    return case.record.owed.union(terms.to_correct(case, case.alerts.firing))
+
+
+# Whether the message is sent
+
+
+class _DraftMessage(NamedTuple):
+    """The message as it would be, beside the last one."""
+
+    case: Case
+    shown: Alerts
+    """The alerts, with the missed ones as firing."""
+    resolved: tuple[int, ...]
+    known: Hashes
+    """The alerts that the last message had as firing, and that have not been over since."""
+    unanswered: Collection[int]
+    """The firing alerts on which nobody works, or which have relapsed."""
+    returned: Hashes
+    reminders: Hashes
+    is_repeat_due: bool
+
+
+def _draft(case: Case) -> _DraftMessage:
+    flush, entry = case.flush, case.record.entry
+    shown = case.alerts.as_firing(case.missed) if case.missed else case.alerts
+    unanswered: Collection[int] = shown.firing
+    resolved = shown.resolved
+    if not shown.firing and _has_muted_resolution(case):
+        resolved += flush.muted_resolved
+    if flush.acknowledged is not None:
+        unanswered = frozenset(unanswered) - (flush.acknowledged.hashes - terms.relapses(case))
+    returned, reminders = case.missed, NO_HASHES
+    if entry is None:
+        return _DraftMessage(
+            case, shown, resolved, NO_HASHES, unanswered, returned, reminders, is_repeat_due=False
+        )
+    known = frozenset(entry.firing)
+    for find in NEWS_AGAIN:
+        if again := find(case):
+            returned |= again.intersection(known, shown.firing)
+    if flush.acknowledged is not None:
+        # The entry is written after the answer, and an acknowledgement may have ended since its message was made.
+        made_before_ns = entry.timestamp_ns - min(all_listed_ns(entry), acknowledged_ns(entry))
+        reminders = terms.reminders(flush, flush.now_ns - case.age_ns - made_before_ns)
+    is_repeat_due = terms.listed_ago_ns(case) > (0 if reminders else flush.repeat_interval_ns)
+    known = known - returned if returned else known
+    return _DraftMessage(case, shown, resolved, known, unanswered, returned, reminders, is_repeat_due)
+
+
+def _begins(draft: _DraftMessage) -> bool:
+    """An alert fires, and the receiver knows of none."""
+    return bool(draft.unanswered) and not draft.known
+
+
+def _grows(draft: _DraftMessage) -> bool:
+    """A further alert fires."""
+    return not draft.known.issuperset(draft.unanswered)
+
+
+def _is_over(draft: _DraftMessage) -> bool:
+    """Nothing fires, and an alert that the receiver knows has ended.
+
+    Alertmanager accepts any resolved alert here. A node that lacks the alerts which its peers have notified would then
+    clear the entry, and their resolution would never be sent. Without ``send_resolved`` only the entry is written.
+    """
+    if draft.shown.firing or not draft.resolved:
+        return False
+    if not draft.case.role.send_resolved:
+        return bool(draft.known)
+    return not (draft.known | draft.case.record.omitted).isdisjoint(draft.resolved)
+
+
+def _shrinks(draft: _DraftMessage) -> bool:
+    """An alert has ended while others fire, and no message has said so.
+
+    Behind a load balancer a repeated resolution reaches some nodes only, so the entry of a peer may lack it.
+    """
+    if not (draft.resolved and draft.shown.firing and draft.case.role.send_resolved):
+        return False
+    record = draft.case.record
+    unlisted = frozenset(draft.resolved).difference(record.resolved)
+    if record.entry is None:
+        unlisted &= record.omitted
+    return bool(unlisted and unlisted - terms.ended_before(draft.shown, record.recovered_ns(unlisted)))
+
+
+def _has_nothing_open(draft: _DraftMessage) -> bool:
+    """Nothing fires."""
+    return not draft.shown.firing
+
+
+def _is_unchanged(draft: _DraftMessage) -> bool:
+    """No repeat is due. Only an alert on which nobody works is worth one."""
+    return not (draft.is_repeat_due and draft.unanswered)
+
+
+def _awaits_sender(draft: _DraftMessage) -> bool:
+    """All alerts of the repeat come from disk, and may be over."""
+    return draft.case.node.restored.await_senders(draft.case.alerts)
+
+
+def _reminds(draft: _DraftMessage) -> bool:
+    """An acknowledgement has ended, and its alert still fires."""
+    return bool(draft.reminders)
+
+
+def _due(draft: _DraftMessage, reason: str) -> Due:
+    case, sent = draft.case, draft.shown
+    if draft.resolved and not case.role.send_resolved:
+        sent = sent.still_firing()
+    elif case.flush.lingering:
+        # The new entry keeps them all the same, or a resolution that is posted again would be sent again.
+        sent = without(sent, case.flush.lingering.intersection(sent.resolved, case.record.resolved)) or sent
+    firing = draft.shown.firing
+    return Due(
+        case, firing, draft.resolved, reason, sent, draft.is_repeat_due, draft.returned, draft.reminders
+    )
+
+
+def _without_message(draft: _DraftMessage, why: Why) -> Case:
+    case = draft.case
+    record, acknowledged = case.record, case.flush.acknowledged
+    if why is Why.AWAITS_SENDER:
+        if case.now_ns >= case.node.restored.doubted_until_ns:
+            return case
+        return case._replace(look_again_us=min(case.look_again_us or LOOK_AGAIN_US, LOOK_AGAIN_US))
+    if record.left_out:
+        record = record._replace(left_out=NO_HASHES)
+    has_unsent_ends = draft.resolved and not (
+        case.role.send_resolved or case.role.is_fallback or case.is_outdated
+    )
+    if has_unsent_ends and acknowledged is not None and acknowledged.hashes.issuperset(draft.shown.firing):
+        # To Alertmanager all that fires is silenced. It clears the entry, and so notifies the others' next outage.
+        ended = frozenset(record.firing) - acknowledged.hashes - record.unlogged_ends
+        record = record.with_ends(ended, max(case.flush.now_ns, record.at_ns) + READING_STEP_NS)
+    return case.noting(record)
+
+
+# What is noted of a message
+
+
+def _arrived(record: Record, due: Due) -> Settled:
+    case = due.case.noting(record)
+    flush, role = case.flush, case.role
+    if due.case.record.entry is not None and role.send_resolved and flush.is_escalation:
+        # After a crash the group may lack a notified alert. Its resolution would count as never notified.
+        record = record.with_pending(frozenset(due.case.record.firing).difference(due.firing, due.resolved))
+    if case.stand_ins and (sent_ns := terms.to_correct(case, due.firing)):
+        # The entry forgets these alerts when they end. The note must not be rounded to before the resolution.
+        corrected_ns = {alert_hash: at_ns + READING_STEP_NS for alert_hash, at_ns in sent_ns.items()}
+        record = record._replace(corrected_ns={**record.corrected_ns, **corrected_ns})
+    corrects_go = False
+    if (acknowledged := flush.acknowledged) is not None and role.send_resolved:
+        recovered = acknowledged.hashes.intersection(due.resolved).difference(due.case.record.resolved)
+        record = record.with_ends(recovered, flush.now_ns)
+        corrects_go = bool(terms.overlooked(case)) and (acknowledged.firing | record.omitted).issuperset(
+            due.firing
+        )
+    if record.left_out:
+        record = record._replace(left_out=NO_HASHES)
+    return Settled(
+        record, max(flush.repeat_interval_ns, FALLBACK_KEPT_NS if role.is_fallback else 0), corrects_go
+    )
+
+
+def _owe_new_alerts(record: Record, due: Due) -> Record:
+    """The new alerts are owed, unless a peer has delivered them meanwhile."""
+    new = due.newly_firing() - record.owed - due.missed
+    return record.owing(new if record.entry is due.entry else new.difference(record.firing))
+
+
+def _may_have_opened(record: Record, due: Due) -> Record:
+    """An incident may be open, which has to be closed. People in a chat want no backlog of such resolutions."""
+    role = due.case.role
+    if not (role.send_resolved and (role.kind == "webhook" or role.kind in WITH_ONE_INCIDENT)):
+        return record
+    return record._replace(maybe_fired=record.maybe_fired | due.newly_firing())
+
+
+def _may_have_closed(record: Record, due: Due) -> Record:
+    """The last word may be "resolved", so a relapse has to be sent. A copy does less harm."""
+    if not due.case.role.send_resolved:
+        return record
+    before = record._replace(entry=due.entry)
+    ended = frozenset(before.firing).intersection(due.resolved)
+    if ended <= before.unlogged_ends:
+        return record
+    # The time is that of the entry, so that the next one is later whichever node's clock it has.
+    return record.with_ends(ended | before.unlogged_ends, before.at_ns + READING_STEP_NS)
+
+
+def _lose_unknown_resolutions(record: Record, due: Due) -> Record:
+    """Alerts that began and ended between two flushes are given up, or their storm would block the group for ever."""
+    if not (unknown := frozenset(due.resolved).difference(due.case.record.firing)):
+        return record
+    hashes = unknown | record.refused.intersection(due.alerts.resolved)
+    return record._replace(lost=Lost(hashes, due.case.now_ns, is_refused=True))
+
+
+def _note_recipients(record: Record, due: Due) -> Record:
+    """Those who have got a mail get no copy of it from a later flush, a peer or the next process."""
+    before, alerts = record.partial, due.sent_alerts
+    is_known = before and before.recipients >= due.reached and terms.covers(before, due.case.flush, alerts)
+    if is_known or record.entry is not due.entry:
+        return record
+    partial = Partial(due.reached, alerts.firing, alerts.resolved, due.case.now_ns, record.at_ns)
+    return record._replace(last_partial=partial)
+
+
+def _follow_recipients(record: Record, due: Due) -> Record:
+    """Those who have got a mail hear of every change from there, also of one that leads back to the entry."""
+    if (partial := record.partial) is None:
+        return record
+    if record.entry is not None:
+        record = record.crossed(partial, record.entry)
+    return record.with_pending(partial.firing) if due.case.role.send_resolved else record
+
+
+# What is noted without a message
+
+
+def after_wait(case: Case, before: Alerts) -> Record:
+    """An alert that ends while its flush waits is owed, unless somebody has notified it or it was to escalate."""
+    flush, record = case.flush, case.record
+    ended = frozenset(case.alerts.resolved).intersection(before.firing)
+    if not ended or flush.is_escalation or (case.role.is_fallback and not flush.is_fallback_due):
+        return record
+    # A peer may have sent the resolution too by now. An alert from disk may have been over long before the flush.
+    sent_ns = record.recovered_ns(ended)
+    ends = terms.ends_ns(case.alerts, ended - record.told).items()
+    return record.owing(
+        [alert_hash for alert_hash, end_ns in ends if sent_ns.get(alert_hash, 0) < before.now_ns <= end_ns]
+    )
+
+
+def after_flush(case: Case) -> Record:
+    """When nothing is left to send, the notes on the attempts end, so that the same alerts can be news to all again."""
+    record = case.record._replace(owed=_still_owed(case), maybe_fired=NO_HASHES)
+    return record._replace(last_partial=None) if record.partial and case.alerts else record
+
+
+# The tables
+
+CHOICE: Final[Sequence[Callable[[Case], Case]]] = (
+    _add_acknowledged,
+    _hold_doubted,
+    _hold_maybe_inhibited,
+    _hold_unconfirmed,
+    _drop_unknown_to_lead,
+    _drop_old_resolutions,
+    _announce_or_give_up,
+    _drop_refused,
+)
+
+NEWS_AGAIN: Final[Sequence[Callable[[Case], Hashes]]] = (
+    begun_anew,
+    _ended_since,
+    _resolved_at_fallback,
+)
+
+REASONS: Final[Sequence[tuple[Callable[[_DraftMessage], bool], Why, str | None]]] = (
+    # The last column is Alertmanager's word, which templates get. Without one, nothing is sent.
+    (_begins, Why.NEW, FIRST),
+    (_grows, Why.NEW, MORE_FIRING),
+    (_is_over, Why.OVER, ALL_RESOLVED),
+    (_shrinks, Why.PARTLY_OVER, SOME_RESOLVED),
+    (_has_nothing_open, Why.NOTHING_OPEN, None),
+    (_is_unchanged, Why.UNCHANGED, None),
+    (_awaits_sender, Why.AWAITS_SENDER, None),
+    (_reminds, Why.REMINDER, REPEAT),
+    (lambda _draft: True, Why.REPEAT, REPEAT),
+)
+
+FATES: Final[Mapping[Fate, Sequence[Callable[[Record, Due], Record]]]] = {
+    Fate.WAITS: [_owe_new_alerts],
+    Fate.UNANSWERED: [_may_have_opened, _may_have_closed],
+    Fate.AMBIGUOUS: [_may_have_closed],
+    Fate.TOO_LARGE: [_lose_unknown_resolutions],
+    Fate.REACHED_SOME: [_note_recipients],
+    Fate.LEFT_WITH_SOME: [_follow_recipients],
+}

@@ -1,0 +1,194 @@
+"""The terms in which the rules speak of alerts, such as *relapse* and *new incident*."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable
+
+from amfast.dispatch.flush import Acknowledged, Flush
+from amfast.model.flush_alerts import Alerts
+from amfast.model.labels import Labels
+from amfast.model.news import only
+from amfast.notify.decision.case import Case
+from amfast.notify.log.receiver_data import all_listed_ns
+from amfast.notify.log.record import NO_HASHES, Hashes, Partial, Record, Times, among, latest
+
+
+def ends_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:
+    """When some resolved alerts have ended."""
+    if not hashes:
+        return {}
+    ended = only(alerts, hashes)
+    return {alert_hash: alert.ends_at_ns for alert_hash, alert in zip(ended.hashes, ended, strict=True)}
+
+
+def incidents_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:
+    """When the present incidents of some alerts began."""
+    if not hashes:
+        return {}
+    chosen = only(alerts, hashes)
+    return dict(zip(chosen.hashes, chosen.incidents_ns(0, len(chosen)), strict=True))
+
+
+def later_than(times_ns: Times, limit_ns: int) -> Hashes:
+    """The alerts whose time is after a limit."""
+    return frozenset(alert_hash for alert_hash, at_ns in times_ns.items() if at_ns > limit_ns)
+
+
+def ended_before(alerts: Alerts, times_ns: Times) -> Hashes:
+    """The resolved alerts that have not fired since their times."""
+    ends = ends_ns(alerts, times_ns).items()
+    return frozenset(alert_hash for alert_hash, end_ns in ends if end_ns < times_ns[alert_hash])
+
+
+def old_resolutions(record: Record, alerts: Alerts) -> Hashes:
+    """The resolutions that Prometheus sends again for 15 minutes after they were notified."""
+    unknown = frozenset(alerts.resolved) - record.told_or_owed
+    return ended_before(alerts, dict.fromkeys(unknown, record.at_ns)) if record.entry else NO_HASHES
+
+
+def reminders(flush: Flush, notified_ns: int) -> Hashes:
+    """The firing alerts whose acknowledgement has ended since a time. Nobody works on them, so they are news again."""
+    if flush.acknowledged is None:
+        return NO_HASHES
+    return later_than(flush.acknowledged.ends_ns, notified_ns).difference(flush.muted)
+
+
+def listed_ago_ns(case: Case) -> int:
+    """The age of the last message that listed all alerts, from which the repeat interval counts."""
+    entry = case.record.entry
+    if entry is None or not entry.receiver_data:
+        return case.age_ns
+    return case.age_ns + entry.timestamp_ns - all_listed_ns(entry)
+
+
+def covers(partial: Partial, flush: Flush, alerts: Alerts) -> bool:
+    """Whether some alerts are neither a change nor a repeat to those who have got a mail."""
+    acknowledged = NO_HASHES if flush.acknowledged is None else flush.acknowledged.hashes
+    firing = frozenset(alerts.firing)
+    if firing - acknowledged and abs(flush.now_ns - partial.at_ns) > flush.repeat_interval_ns:
+        return False
+    # Without send_resolved, no mail has shown the end of an alert's last incident.
+    if firing & reminders(flush, partial.at_ns) or later_than(incidents_ns(alerts, firing), partial.at_ns):
+        return False
+    return firing.issubset(partial.firing) and set(partial.resolved).issuperset(alerts.resolved)
+
+
+def new_incidents(case: Case, alerts: Alerts, is_wanted: Callable[[Labels], bool] = bool) -> Hashes:
+    """The alerts of a new incident that the entry still has as firing, because no resolution was sent.
+
+    A node that senders reach late takes old alerts for new incidents, so their starts have to be later too. Only a
+    fallback goes by the incident alone: there a copy is better than an outage hidden by a start that is used again.
+    """
+    if (entry := case.record.entry) is None:
+        return NO_HASHES
+    earlier = [] if case.role.is_fallback else alerts.begun_before(entry.timestamp_ns + 1)
+    if len(earlier) == len(alerts):
+        return NO_HASHES
+    node = case.node
+    later = only(alerts.without(earlier).still_firing(), frozenset(entry.firing))
+    return frozenset(
+        alert_hash
+        for alert_hash, began_ns, alert in zip(
+            later.hashes, later.incidents_ns(0, len(later)), later, strict=True
+        )
+        if node.restored.is_new_incident(began_ns, alert.starts_at.ns, entry.timestamp_ns, node.started_ns)
+        and is_wanted(alert.labels)
+    )
+
+
+def relapses(case: Case) -> Hashes:
+    """The acknowledged alerts that fire, although "resolved" may be the last word that people have of them.
+
+    For a lead or a fallback, a resolution counts only if it was sent during the alert's present incident.
+    """
+    if (acknowledged := case.flush.acknowledged) is None:
+        return NO_HASHES
+    record = case.record
+    undelivered = NO_HASHES
+    if case.role.is_fallback and case.flush.is_fallback_due:
+        undelivered = undelivered.union(*[relapses(case.of(first)) for first in case.firsts])
+    hashes = (undelivered & acknowledged.firing) - record.told
+    if not case.role.send_resolved:
+        corrections = _within_incidents(acknowledged, to_correct(case, acknowledged.firing))
+        return hashes.union(corrections, undelivered and undelivered & over_for_fallback(case))
+    maybe_resolved = record.unlogged_ends.union(() if record.partial is None else record.partial.resolved)
+    sent_ns = record.recovered_ns(acknowledged.firing)
+    hashes = hashes.union(
+        overlooked(case),
+        acknowledged.firing & maybe_resolved,
+        sent_ns if case.is_first_to_hear else _within_incidents(acknowledged, sent_ns),
+    )
+    if case.role.is_fallback and case.firsts:
+        return hashes - _left_to_firsts(case, among(sent_ns, hashes - undelivered))
+    return hashes
+
+
+def _within_incidents(acknowledged: Acknowledged, sent_ns: Times) -> list[int]:
+    incidents = incidents_ns(acknowledged.among, sent_ns).items()
+    return [alert_hash for alert_hash, began_ns in incidents if began_ns <= sent_ns[alert_hash]]
+
+
+def _left_to_firsts(case: Case, sent_ns: Times) -> Hashes:
+    """The relapses that a fallback need not get, because each first integration has got them or will try to.
+
+    If such an attempt fails, the fallback gets the relapse like any other alert.
+    """
+    hashes = frozenset(sent_ns)
+    for first in case.firsts:
+        if first.role.send_resolved:
+            paged = hashes.intersection(first.record.firing) - later_than(sent_ns, first.record.at_ns - 1)
+            hashes = paged.union(first.record.recovered_ns(hashes))
+    return hashes
+
+
+def overlooked(case: Case) -> Hashes:
+    """The acknowledged alerts that fire on, although a Go member has just called their whole group resolved."""
+    entry, acknowledged = case.record.entry, case.flush.acknowledged
+    if acknowledged is None or entry is None or entry.firing or not case.node.is_of_go_member(entry):
+        return NO_HASHES
+    return acknowledged.firing & case.record.omitted
+
+
+def corrects_fallback(case: Case) -> bool:
+    """Whether the integration gets no resolutions, and its fallback does.
+
+    "Resolved" is then the latest word that people have, so the integration gets the next relapse, once. If the fallback
+    got it instead, it would be owed the next resolution, and so on without end.
+    """
+    if case.role.send_resolved or case.role.is_fallback:
+        return False
+    return any(stand_in.role.send_resolved for stand_in in case.stand_ins)
+
+
+def to_correct(case: Case, firing: Iterable[int]) -> dict[int, int]:
+    """When the fallback got each of these alerts as resolved, unless the integration has got it as firing since."""
+    if not corrects_fallback(case):
+        return {}
+    record = case.record
+    sent_ns = latest(
+        *[each.record.recovered_ns(firing) for each in case.stand_ins if each.role.send_resolved]
+    )
+    paged_ns = latest(record.corrected_ns, dict.fromkeys(sent_ns.keys() & record.firing, record.at_ns))
+    return {alert_hash: at_ns for alert_hash, at_ns in sent_ns.items() if at_ns > paged_ns.get(alert_hash, 0)}
+
+
+def over_for_fallback(case: Case) -> Hashes:
+    """For a fallback without ``send_resolved`` that is due, the alerts that have been over since it got them."""
+    if case.record.entry is None or not case.flush.is_fallback_due:
+        return NO_HASHES
+    alerts = case.alerts if case.flush.acknowledged is None else case.flush.acknowledged.among
+    sent_ns = latest(
+        *[first.record.recovered_ns(alerts.firing) for first in case.firsts if first.role.send_resolved]
+    )
+    return new_incidents(case, alerts) | later_than(sent_ns, case.record.at_ns)
+
+
+def resolved_only_at_fallback(case: Case) -> Hashes:
+    """The alerts that fire again after their resolution has reached this fallback, and not a first integration.
+
+    That one still has them as firing. It makes no attempt, so no failure brings them to the fallback.
+    """
+    if not case.role.send_resolved or not (sent_ns := case.record.recovered_ns(case.alerts.firing)):
+        return NO_HASHES
+    records = [first.record for first in case.firsts if first.role.send_resolved]
+    return NO_HASHES.union(*[later_than(among(sent_ns, record.firing), record.at_ns) for record in records])

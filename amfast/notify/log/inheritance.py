@@ -1,0 +1,123 @@
+"""Lets a group's first flush take over the notes that were made for its alerts under another key.
+
+A reload that changes a route's matchers or ``group_by`` gives groups new keys. The integration is the same, though, and
+so is what it has heard of each alert. And a rollout may replace all nodes with their disks, so a node that stops leaves
+its debts to the peers, in one entry for all groups.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from typing import Final
+
+from amfast.dispatch.flush import Flush
+from amfast.model.flush_alerts import Alerts
+from amfast.notify.log.formats import handed_over_in, key_of_hand_over
+from amfast.notify.log.log_keys import IntegrationName, Key
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.record import Hashes, Record, among, latest
+from amfast.runtime.clock import Clock
+
+_HEARD_KEPT_S: Final = 60.0
+"""The first flushes within this time share one pass over the notification log."""
+
+
+@dataclass(slots=True)
+class _Heard:
+    """What one integration has got, in any group. Times are wall times, by the hashes of alerts."""
+
+    firing_ns: dict[int, int] = field(default_factory=dict)
+    resolved_ns: dict[int, int] = field(default_factory=dict)
+    pending: set[int] = field(default_factory=set)
+
+
+class Inheritance:
+    """What the groups of earlier configurations and of stopped nodes have left."""
+
+    def __init__(self, clock: Clock, nflog: NotificationLog) -> None:
+        self._clock = clock
+        self._nflog = nflog
+        self._reloaded_ns = 0
+        self.owed: dict[IntegrationName, set[int]] = {}
+        """The alerts from before the reload that no new group has taken over yet."""
+        self._heard: dict[IntegrationName, _Heard] | None = None
+
+    def on_reload(self, renamed: Mapping[IntegrationName, IntegrationName]) -> None:
+        """Note what waits to be announced. ``renamed`` has the new keys of integrations whose receiver was renamed."""
+        self.owed = {}
+        self._heard = None
+        self._reloaded_ns = self._clock.now_ns()
+        for key in self._nflog.owing:
+            self.owed.setdefault(renamed.get(key[1:], key[1:]), set()).update(self._nflog.record_of(key).owed)
+
+    def take_debts(self, key: Key, flush: Flush, unmuted: Alerts) -> None:
+        """Owe what a stopped node, or a group from before the reload, has owed for the alerts of a flush."""
+        handed_over, owed_before = self._nflog.peek(key_of_hand_over(key)), self.owed.get(key[1:])
+        if handed_over is None and not owed_before:
+            return
+        record = self._nflog.record_of(key)
+        inheritable = _inheritable(flush, unmuted, record)
+        dealt_with_ns = max(record.at_ns, 0 if record.lost is None else record.lost.at_ns)
+        if handed_over is not None and dealt_with_ns <= handed_over.timestamp_ns:
+            notes = handed_over_in(handed_over.receiver_data)
+            older = _begun_before(flush.muted_among or unmuted, handed_over.timestamp_ns)
+            record = record.owing(older.intersection(notes.owed, inheritable))
+            # This group may have sent a resolution that another one of the integration still owes.
+            record = record.with_pending((older & notes.pending).difference(record.resolved))
+        if owed_before:
+            record = record.owing(owed_before.intersection(inheritable).difference(record.resolved))
+            owed_before.difference_update(unmuted.hashes, flush.muted)
+        self._nflog.keep(key, record, flush)
+
+    def take_older(self, key: Key, flush: Flush, alerts: Alerts) -> None:
+        """Do as :meth:`take_heard` does, for the alerts that were there before the reload."""
+        self.take_heard(key, flush, _begun_before(alerts, self._reloaded_ns))
+
+    def take_heard(self, key: Key, flush: Flush, hashes: Hashes) -> None:
+        """Owe the resolutions of those alerts that were last sent as firing, and the relapses of the others.
+
+        That is needed where the new group is not notified anyway: for acknowledged alerts, and for a fallback.
+        """
+        record = self._nflog.record_of(key)
+        if not hashes or record.entry is not None or (heard := self._all_heard().get(key[1:])) is None:
+            return
+        ended_ns = {
+            alert_hash: at_ns
+            for alert_hash, at_ns in among(heard.resolved_ns, hashes).items()
+            if at_ns > heard.firing_ns.get(alert_hash, 0)
+        }
+        told = among(heard.firing_ns, hashes).keys() - ended_ns.keys() | (hashes & heard.pending)
+        if ended_ns and not record.ended_ns:
+            record = record._replace(ended_ns=ended_ns)
+        self._nflog.keep(key, record.with_pending(told), flush)
+
+    def _all_heard(self) -> dict[IntegrationName, _Heard]:
+        if self._heard is not None:
+            return self._heard
+        self._heard = defaultdict(_Heard)
+        self._clock.call_later(_HEARD_KEPT_S, self._forget_heard)
+        for entry in sorted(self._nflog.entries(), key=lambda entry: entry.timestamp_ns):
+            heard = self._heard[entry[1:4]]
+            heard.firing_ns.update(dict.fromkeys(entry.firing, entry.timestamp_ns))
+            heard.resolved_ns.update(dict.fromkeys(entry.resolved, entry.timestamp_ns))
+        for key, record in self._nflog.records_with_notes():
+            heard = self._heard[key[1:]]
+            heard.pending.update(record.pending)
+            heard.resolved_ns.update(latest(record.ended_ns, among(heard.resolved_ns, record.ended_ns)))
+        return self._heard
+
+    def _forget_heard(self) -> None:
+        self._heard = None
+
+
+def _inheritable(flush: Flush, unmuted: Alerts, record: Record) -> Collection[int]:
+    """The alerts that a new group may be owed. A muted one is owed to nobody, unless the mute only puts it off."""
+    if flush.is_quiet_time:
+        return flush.muted
+    return frozenset(unmuted.firing).difference(record.firing).union(unmuted.resolved, flush.muted_after_end)
+
+
+def _begun_before(alerts: Alerts, time_ns: int) -> Hashes:
+    return frozenset(map(alerts.hashes.__getitem__, alerts.begun_before(time_ns)))

@@ -1,0 +1,202 @@
+"""The record: what one integration has got of one group, and what it is owed.
+
+Alertmanager's entry has only the last *message*, and amfast's promises need the last word on each *alert*. So a record
+has *notes* beside the entry, for the alerts of which that says too little. A steady group has none.
+
+For example, db1 is paged at 10:00 and silenced, which makes it ``pending``. At 10:05 a message has only db2, and so has
+the entry. Then db1 ends under the silence. Because of the note its group keeps it, and sends its resolution afterwards.
+
+Alerts are named by their hashes. A note that is a plain set holds until a later entry lists its alert, so it does not
+depend on the clocks of the nodes. ``formats.py`` says where each note is stored.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+from types import MappingProxyType
+from typing import Final, NamedTuple
+
+from amfast._ext.codec.pb import EntryFields
+from amfast.model.timestamp import NS
+from amfast.notify.log.receiver_data import announced_in
+
+Hashes = frozenset[int]
+Times = Mapping[int, int]
+"""Wall times, by the hashes of alerts."""
+NO_HASHES: Final[Hashes] = frozenset()
+NO_TIMES: Final[Times] = MappingProxyType({})
+RESOLVED_KEPT_NS: Final = 1500 * NS
+"""This covers the 15 minutes in which Prometheus sends a resolution again, and the wait for the flush after them."""
+_MESSAGES_MAX: Final = 30
+"""The resolutions of so many messages are remembered."""
+
+
+class Lost(NamedTuple):
+    """The alerts that were last given up, after they had ended without arriving."""
+
+    hashes: Hashes
+    at_ns: int
+    is_refused: bool
+    """Whether the service has refused their message for good, as for its size."""
+
+
+class Partial(NamedTuple):
+    """A mail that some recipients have got, while others are refused. The entry is written only when all have it.
+
+    Say Bob's mailbox is full. At 0 s Ann gets the mail, and Bob is tried again and again. At 40 s another alert joins
+    the group. The retries have it, but go to Bob alone: Ann gets it with the flush at 300 s, as if nobody were refused.
+    """
+
+    recipients: frozenset[str]
+    firing: tuple[int, ...]
+    resolved: tuple[int, ...]
+    at_ns: int
+    follows_ns: int
+    """The timestamp of the entry when the mail was sent. If that has changed, all were notified since."""
+
+
+class Record(NamedTuple):
+    """The entry of the notification log, and the notes."""
+
+    entry: EntryFields | None = None
+    left_out: Hashes = NO_HASHES
+    """They were sent as firing, and the entry lacks them. The next flush finds out whether that matters."""
+    pending: Hashes = NO_HASHES
+    """They may have been sent as firing, and are muted or doubted. Their group keeps them for their resolution."""
+    owed: Hashes = NO_HASHES
+    """Their first message was due, and has had to wait. It stays due when they end."""
+    maybe_fired: Hashes = NO_HASHES
+    """An attempt of the message that waits has had them as firing, and has got no answer."""
+    resolved_ns: Times = NO_TIMES
+    """When a message before the entry's had them as resolved."""
+    ended_ns: Times = NO_TIMES
+    """The ends that peers have to know too: those of acknowledged alerts, and those that the entry does not show."""
+    corrected_ns: Times = NO_TIMES
+    """When the fallback had got them as resolved, if this integration has got them as firing since."""
+    lost: Lost | None = None
+    last_partial: Partial | None = None
+
+    # What the integration has got
+
+    @property
+    def firing(self) -> tuple[int, ...]:
+        """The alerts that the last message had as firing."""
+        return () if self.entry is None else self.entry.firing
+
+    @property
+    def resolved(self) -> tuple[int, ...]:
+        """The alerts that the last message had as resolved."""
+        return () if self.entry is None else self.entry.resolved
+
+    @property
+    def at_ns(self) -> int:
+        """The time of the last message; 0 if there was none."""
+        return 0 if self.entry is None else self.entry.timestamp_ns
+
+    @property
+    def omitted(self) -> Hashes:
+        """The alerts that were sent as firing, although the entry need not have them."""
+        return self.left_out | self.pending
+
+    @property
+    def told(self) -> Hashes:
+        """The alerts whose last word is "firing"."""
+        return self.left_out.union(self.pending, self.firing)
+
+    @property
+    def told_or_owed(self) -> Hashes:
+        return self.left_out.union(self.pending, self.owed, self.firing)
+
+    @property
+    def unlogged_ends(self) -> Hashes:
+        """The alerts that the entry has as firing, although an end was noted since that was not sent or confirmed."""
+        later = frozenset(alert_hash for alert_hash, at_ns in self.ended_ns.items() if at_ns > self.at_ns)
+        return later and later.intersection(self.firing)
+
+    @property
+    def refused(self) -> Hashes:
+        """The lost alerts for which the service would refuse any further message too."""
+        return self.lost.hashes if self.lost is not None and self.lost.is_refused else NO_HASHES
+
+    @property
+    def partial(self) -> Partial | None:
+        """What some recipients have got since all were last notified."""
+        partial = self.last_partial
+        return partial if partial is not None and partial.follows_ns == self.at_ns else None
+
+    def recovered_ns(self, hashes: Iterable[int]) -> dict[int, int]:
+        """When the integration has last got each of these alerts as resolved, unless it has got it as firing since."""
+        closed = frozenset(hashes) - self.told
+        last = dict.fromkeys(closed.intersection(self.resolved), self.at_ns)
+        return latest(last, among(self.resolved_ns, closed), among(self.ended_ns, closed))
+
+    # Changes
+
+    def owing(self, hashes: Collection[int]) -> Record:
+        return self._replace(owed=self.owed.union(hashes)) if hashes else self
+
+    def not_owing(self, hashes: Iterable[int]) -> Record:
+        return self._replace(owed=self.owed.difference(hashes)) if self.owed else self
+
+    def with_pending(self, hashes: Collection[int]) -> Record:
+        return self._replace(pending=self.pending.union(hashes)) if hashes else self
+
+    def with_ends(self, hashes: Collection[int], at_ns: int) -> Record:
+        return self._replace(ended_ns={**self.ended_ns, **dict.fromkeys(hashes, at_ns)}) if hashes else self
+
+    def merge(self, entry: EntryFields, now_ns: int, *, is_of_go_member: bool = False) -> Record:
+        """Take a later entry. It ends the notes on its alerts, and what only the old entry said becomes notes.
+
+        Those take no more memory than the old entries did, whatever peers send.
+        """
+        listed = frozenset(entry.firing + entry.resolved)
+        owed, resolved_ns = self.owed, self.resolved_ns
+        if owed:
+            # A peer whose flush has found an alert over lists it as resolved, even if nobody has announced it.
+            owed = owed.difference(entry.firing if is_of_go_member else announced_in(entry))
+        if self.resolved not in ((), entry.resolved) and self.at_ns > now_ns - RESOLVED_KEPT_NS:
+            resolved_ns = _of_last_messages({**resolved_ns, **dict.fromkeys(self.resolved, self.at_ns)})
+        if resolved_ns and not resolved_ns.keys().isdisjoint(entry.firing):
+            resolved_ns = among(resolved_ns, resolved_ns.keys() - entry.firing)
+        return self._replace(
+            entry=entry,
+            left_out=frozenset(self.firing) - listed or self.left_out - listed or NO_HASHES,
+            pending=self.pending and self.pending - listed,
+            owed=owed,
+            maybe_fired=NO_HASHES,
+            resolved_ns=resolved_ns,
+        )
+
+    def crossed(self, first: EntryFields | Partial, second: EntryFields) -> Record:
+        """Make news of the alerts on which two messages disagree, as nobody knows which the receiver has got last."""
+        doubtful = frozenset(first.firing).intersection(second.resolved)
+        doubtful |= frozenset(first.resolved).intersection(second.firing)
+        if self.entry is None or not doubtful:
+            return self
+        entry = self.entry._replace(
+            firing=tuple(alert_hash for alert_hash in self.firing if alert_hash not in doubtful),
+            resolved=tuple(alert_hash for alert_hash in self.resolved if alert_hash not in doubtful),
+        )
+        return self._replace(entry=entry, left_out=self.left_out | doubtful)
+
+
+NO_RECORD: Final = Record()
+
+
+def latest(*sources: Times) -> dict[int, int]:
+    """The latest time that any source has for each alert."""
+    times_ns: dict[int, int] = {}
+    for source in sources:
+        for alert_hash, at_ns in source.items():
+            times_ns[alert_hash] = max(at_ns, times_ns.get(alert_hash, 0))
+    return times_ns
+
+
+def among(times_ns: Times, hashes: Iterable[int]) -> Times:
+    """The times of those alerts that have one."""
+    return times_ns and {alert_hash: times_ns[alert_hash] for alert_hash in hashes if alert_hash in times_ns}
+
+
+def _of_last_messages(resolved_ns: Times) -> Times:
+    oldest_ns = sorted(set(resolved_ns.values()))[-_MESSAGES_MAX:][0]
+    return {alert_hash: at_ns for alert_hash, at_ns in resolved_ns.items() if at_ns >= oldest_ns}

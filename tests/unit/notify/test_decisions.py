@@ -1,0 +1,94 @@
+"""Each decision names its reason, and the rules change nothing that they are given."""
+
+import pytest
+
+from amfast.dispatch.flush import Acknowledged
+from amfast.model.timestamp import NS
+from amfast.notify.decision.case import Case, Delay, Partner
+from amfast.notify.decision.rules import Fate, Why, decide, settle
+from amfast.notify.view.restored_alerts import RestoredAlerts
+from tests.support.alerts import alert
+from tests.support.cases import NODE, NOW_NS, alerts_of, case_of, told
+from tests.support.deliveries import hashes
+from tests.support.flush_alerts import OneGroup
+from tests.support.flushes import HOUR_NS
+from tests.support.one_integration import REFUSED
+
+RELEASED = Acknowledged(alerts_of("a"), hashes(""), hashes(""), dict.fromkeys(hashes("a"), NOW_NS - NS))
+
+
+def repeat_from_disk() -> Case:
+    before = OneGroup()
+    before.post(alert(i="a", starts=0, ends=100_220), now_ns=NOW_NS - 20 * NS)
+    return case_of(record=told("a", 2 * HOUR_NS))._replace(
+        alerts=before.begin_anew(NOW_NS).snapshot(NOW_NS).alerts(),
+        node=NODE._replace(restored=RestoredAlerts([(NOW_NS - 10 * NS, NOW_NS)])),
+    )
+
+
+def beside_fallback(case: Case, fallback_has: str) -> Case:
+    role = case.role._replace(is_fallback=True, send_resolved=True)
+    return case._replace(stand_ins=[Partner(role, told(fallback_has, NS))])
+
+
+SENT = {
+    Why.NEW: case_of("a"),
+    Why.OVER: case_of("-a", told("a")),
+    Why.PARTLY_OVER: case_of("a -b", told("a b")),
+    Why.REMINDER: case_of("a", told("a"), acknowledged=RELEASED),
+    Why.REPEAT: case_of("a", told("a", 2 * HOUR_NS)),
+}
+BY_REASON = SENT | {
+    Why.MUTED: case_of("", told("a"), muted=tuple(hashes("a"))),
+    Why.FALLBACK_RESTS: case_of("a", is_fallback=True),
+    Why.NOTHING_OPEN: case_of("-a"),
+    Why.UNCHANGED: case_of("a", told("a")),
+    Why.AWAITS_SENDER: repeat_from_disk(),
+}
+WITH_NOTES = {
+    "missed": case_of("-b -c -d", told("a", owed="b", pending="c", left_out="d")),
+    "lost": beside_fallback(case_of("a -b", told("", owed="ab", maybe_fired="b")), "")._replace(
+        delay=Delay(NOW_NS - NS, REFUSED, NOW_NS, 0)
+    ),
+    "corrected": beside_fallback(case_of("a", told("a"), send_resolved=False), "-a"),
+    "acknowledged": case_of(
+        "", told("a"), acknowledged=Acknowledged(alerts_of("-a"), hashes("a"), hashes(""), {})
+    ),
+}
+CASES = BY_REASON | WITH_NOTES
+
+
+def with_changeable_times(case: Case) -> Case:
+    """The log holds times in plain dictionaries, to which a rule could write."""
+    return case.noting(case.record._replace(resolved_ns={1: 1}, ended_ns={2: 2}, corrected_ns={3: 3}))
+
+
+def state_of(case: Case) -> str:
+    return repr((case, list(case.alerts), case.flush.group.flush_by_us))
+
+
+@pytest.mark.parametrize("why", Why)
+def test_each_reason_is_given_in_some_case(why):
+    decision = decide(BY_REASON[why])
+    assert (decision.why, decision.due is not None) == (why, why in SENT)
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_deciding_changes_nothing_in_the_case(name):
+    case = with_changeable_times(CASES[name])
+    before = state_of(case)
+    first, second = decide(case), decide(case)
+    assert state_of(case) == before
+    assert (first.why, first.case.record) == (second.why, second.case.record)
+
+
+@pytest.mark.parametrize("name", SENT | WITH_NOTES)
+def test_settling_changes_nothing_in_the_record_or_the_message(name):
+    due = decide(with_changeable_times(CASES[name])).due._replace(reached=frozenset({"ann"}))
+    record = due.case.record
+    for answer in Fate:
+        before = repr((record, due)), state_of(due.case)
+        first, second = settle(record, due, answer), settle(record, due, answer)
+        assert (repr((record, due)), state_of(due.case)) == before
+        assert first == second
+        record = first.record
