@@ -19,6 +19,7 @@ from amfast.answers.member_settings import with_settings
 from amfast.answers.missing_files import MissingFiles
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import NOTHING, Form, Question, Topic, Unanswered
+from amfast.config.integration_digests import service_digest
 from amfast.model.cluster_health import (
     NO_SHARING_FLAG,
     SHARING_IS_OFF,
@@ -28,15 +29,9 @@ from amfast.model.cluster_health import (
     MemberHealth,
     Report,
 )
-from amfast.model.labels import format_labels
 from amfast.model.metric import Measured
 from amfast.model.timestamp import NS
-from amfast.notify.health.failing import named_integrations, untried_outage
-from amfast.notify.health.failure_log import SetAside
-from amfast.notify.health.losses import recent_loss
-from amfast.notify.log.log_keys import IntegrationName
-from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.sending.delivery import Delivery
+from amfast.notify.reading.health import IntegrationHealth
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import Signal
 from amfast.runtime.slices import RunInThread
@@ -49,7 +44,6 @@ ASKED_MAX: Final = 64
 LISTED_MAX: Final = 50
 """A report lists at most this many failing integrations, and as many absent peers and warnings."""
 _ERROR_CHARS_MAX: Final = 300
-_LABELS_CHARS_MAX: Final = 150
 _WARNING_CHARS_MAX: Final = 400
 _REPORT_BYTES_MAX: Final = 512 << 10
 _UNREADABLE: Final = "its report cannot be read"
@@ -155,6 +149,8 @@ class Health:
         missing_files = await self.missing_files.look()
         peer = self._peer
         now_us = self._clock.monotonic_us()
+        receivers = self._in_force.config.receivers
+        integrations = [health for receiver in receivers for health in self._in_force.health(receiver.name)]
         absent = []
         if peer is not None:
             absent = sorted(peer.absent(), key=lambda absentee: not absentee.is_missing)
@@ -177,7 +173,7 @@ class Health:
                 )
                 for absentee in absent[:LISTED_MAX]
             ),
-            failing_integrations=_of_each_service(list(self._failing_integrations())),
+            failing_integrations=_of_each_service(list(_failing(integrations, self._clock.now_ns()))),
             failing_files=tuple(
                 _FILES[family.name]
                 for part in self._disks
@@ -192,14 +188,13 @@ class Health:
                     *self._sender_warnings(),
                     *self._of_access(),
                     *of_gossip,
-                    *self._losses(),
-                    *self._untried(),
+                    *_doubts(integrations),
                     *self._in_force.warnings,
                 ]
             ),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
-            flaws=_shortened(list(self._flaws())),
+            flaws=_shortened(list(_flaws(integrations))),
             templates=(self._in_force.templates_digest or "none",),
             missing_files=_shortened([*missing_files, *self._access.wrong_files(), *wrong_peer_files]),
             locked_out=_shortened(self._access.locked_out()),
@@ -226,65 +221,35 @@ class Health:
                 "set --cluster.tls-config with client_auth_type: RequireAndVerifyClientCert and client_ca_file"
             )
 
-    def _losses(self) -> Iterator[str]:
-        in_force = self._in_force
-        for receiver in in_force.config.receivers:
-            for name, _, _ in named_integrations(receiver.name, in_force.integrations(receiver.name)):
-                if loss := recent_loss(in_force.nflog, name, self._clock.now_ns()):
-                    yield (
-                        f"{receiver.name}/{name[1]}[{name[2]}] may have lost a notification in the last day: alerts of "
-                        f"{loss.group[:_LABELS_CHARS_MAX]} ended, and a node gave up. The error was: {loss.error}"
-                    )
 
-    def _untried(self) -> Iterator[str]:
-        in_force = self._in_force
-        failing = self._in_force.failing()
-        for receiver in filter(in_force.is_used, (receiver.name for receiver in in_force.config.receivers)):
-            for delivery in in_force.deliveries(receiver):
-                name = receiver, delivery.integration.kind, delivery.integration.index
-                if name in failing:
-                    continue
-                for words, error in _undelivered(in_force.nflog, name, delivery):
-                    yield (
-                        f"{receiver}/{name[1]}[{name[2]}] {words}; "
-                        f"amfast-tool receivers retest {receiver} tries it. The error was: {error}"
-                    )
-
-    def _flaws(self) -> Iterator[str]:
-        for receiver in self._in_force.config.receivers:
-            for (_, kind, index), _, attempts in named_integrations(
-                receiver.name, self._in_force.integrations(receiver.name)
-            ):
-                if attempts.flaw:
-                    name = f"{receiver.name}/{kind}[{index}]"
-                    yield f"the last notification to {name} worked only in part: {attempts.flaw}"
-
-    def _failing_integrations(self) -> Iterator[FailingIntegration]:
-        for (receiver, kind, index), failure in self._in_force.failing().items():
-            for_ms = max(self._clock.now_ns() - failure.since_ns, 0) // 1_000_000
-            error = failure.error[:_ERROR_CHARS_MAX]
-            service = self._in_force.service_of((receiver, kind, index))
-            yield FailingIntegration(receiver, f"{kind}[{index}]", error, for_ms, service)
+def _doubts(integrations: Sequence[IntegrationHealth]) -> Iterator[str]:
+    for integration in integrations:
+        if integration.loss is not None:
+            group, error = integration.loss
+            yield (
+                f"{integration} may have lost a notification in the last day: alerts of "
+                f"{group} ended, and a node gave up. The error was: {error}"
+            )
+    for integration in integrations:
+        for words, error in integration.unproven:
+            retest = f"amfast-tool receivers retest {integration.receiver}"
+            yield f"{integration} {words}; {retest} tries it. The error was: {error}"
 
 
-def _undelivered(
-    nflog: NotificationLog, name: IntegrationName, delivery: Delivery
-) -> Iterator[tuple[str, str]]:
-    """The failures of an integration that have ended without proof: the words for each, and its error."""
-    if outage := untried_outage(nflog, name, delivery.attempts):
-        if outage.set_aside is SetAside.CUT_OFF:
-            why = "a node could reach neither it nor its peers"
-        else:
-            why = "it failed with other settings"
-        yield f"has delivered nothing since {why}", outage.error
-    if doubt := delivery.attempts.doubt:
-        yield doubt.words, doubt.outage.error
-    if not delivery.failed_addresses:
-        return
-    if addresses := delivery.failed_addresses.listed():
-        labels = format_labels(addresses[0].labels)[:_LABELS_CHARS_MAX]
-        more = f", nor at {len(addresses) - 1} more" if addresses[1:] else ""
-        yield f"has had no success at the address for {labels} since that failed{more}", addresses[0].error
+def _flaws(integrations: Sequence[IntegrationHealth]) -> Iterator[str]:
+    for integration in integrations:
+        if integration.flaw:
+            yield f"the last notification to {integration} worked only in part: {integration.flaw}"
+
+
+def _failing(integrations: Sequence[IntegrationHealth], now_ns: int) -> Iterator[FailingIntegration]:
+    for integration in integrations:
+        if integration.failure is not None:
+            since_ns, error, _ = integration.failure
+            name = f"{integration.config.kind}[{integration.position}]"
+            for_ms = max(now_ns - since_ns, 0) // 1_000_000
+            service = service_digest(integration.config)
+            yield FailingIntegration(integration.receiver, name, error[:_ERROR_CHARS_MAX], for_ms, service)
 
 
 def _of_each_service(failing: Sequence[FailingIntegration]) -> tuple[FailingIntegration, ...]:

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Protocol
 
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
-from amfast.notify.health.attempts import TrackedIntegration
-from amfast.notify.health.failing import Failing
-from amfast.notify.log.log_keys import IntegrationName
-from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.sending.delivery import Delivery
+from amfast.notify.reading.health import IntegrationHealth
 
 
 class InForce(Protocol):
@@ -34,17 +30,8 @@ class InForce(Protocol):
     @property
     def delay_left_us(self) -> int: ...
 
-    def integrations(self, receiver: str, /) -> Sequence[TrackedIntegration]: ...
-
-    @property
-    def nflog(self) -> NotificationLog: ...
-
-    def deliveries(self, receiver: str, /) -> Sequence[Delivery]: ...
+    def health(self, receiver: str, /) -> Iterator[IntegrationHealth]: ...
 
     def is_used(self, receiver: str, /) -> bool: ...
-
-    def service_of(self, name: IntegrationName, /) -> str: ...
-
-    def failing(self) -> dict[IntegrationName, Failing]: ...
 
     async def backlogs(self) -> Sequence[tuple[str, str, int]]: ...

@@ -20,7 +20,6 @@ from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.model.metric import Family, single
-from amfast.notify.health.failing import named_integrations
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds, Signal
 from amfast.runtime.slices import RunInThread
@@ -100,10 +99,9 @@ class MissingFiles:
         for receiver in in_force.config.receivers:
             if not in_force.is_used(receiver.name):
                 continue
-            integrations = named_integrations(receiver.name, in_force.integrations(receiver.name))
-            for (_, kind, index), config, _ in integrations:
-                for path in _files_of(config, receiver):
-                    yield path, _Need(f"{receiver.name}/{kind}[{index}]", path == _password_file(config))
+            for integration in in_force.health(receiver.name):
+                for path in _files_of(integration.config, receiver):
+                    yield path, _Need(str(integration), path == _password_file(integration.config))
 
 
 def _files_of(config: IntegrationConfig, receiver: Receiver) -> Iterator[str]:

@@ -8,17 +8,14 @@ from dataclasses import replace
 from typing import Final
 
 from amfast.answers.in_force import InForce
-from amfast.answers.peer_notifications import PeerNotifications
 from amfast.cluster.peer import Peer
 from amfast.config.secret_digests import digests
 from amfast.dispatch.route import Route
 from amfast.matching.budget import Budget
 from amfast.model.labels import Labels
 from amfast.model.timestamp import Time
-from amfast.notify.health.attempts import Attempt, Attempts
-from amfast.notify.health.failing import failing, named_integrations
-from amfast.notify.log.log_keys import IntegrationName
-from amfast.runtime.clock import Clock
+from amfast.notify.reading.health import IntegrationHealth
+from amfast.notify.reading.peer_notifications import PeerNotifications
 from amfast.sharing.sharing import Sharing
 from amfast.web.ports import ClusterStatus, IntegrationStatus, RouteStatus
 
@@ -31,7 +28,6 @@ class StatusQueries:
         in_force: InForce,
         peer: Peer | None,
         uptime: Time,
-        clock: Clock,
         logged: PeerNotifications | None = None,
         sharing: Sharing | None = None,
     ) -> None:
@@ -42,7 +38,6 @@ class StatusQueries:
         self._uptime = uptime
         self._digests: dict[int, asyncio.Future[dict[str, str]]] = {}
         """This has at most one entry, under the hash of the configuration that was last asked for."""
-        self._clock = clock
 
     @property
     def uptime(self) -> Time:
@@ -70,45 +65,33 @@ class StatusQueries:
         return [(receiver.name, dict(receiver.labels)) for receiver in self._in_force.config.receivers]
 
     def integrations(self, receiver: str) -> Iterator[IntegrationStatus]:
-        for name, config, attempts in named_integrations(receiver, self._in_force.integrations(receiver)):
-            yield self._with_attempt(IntegrationStatus(*name[1:], config.send_resolved), name, attempts)
+        return map(self._status, self._in_force.health(receiver))
 
-    def _with_attempt(
-        self, status: IntegrationStatus, name: IntegrationName, attempts: Attempts
-    ) -> IntegrationStatus:
-        """Add this node's attempt, unless the notification log has a later delivery by another node."""
-        now_us = self._clock.monotonic_us()
-        logged = self._logged
-        since_ns = self._clock.now_ns() - now_us * 1000  # Monotonic time was 0 at this wall time.
-
-        def wall_ns(monotonic_us: int | None) -> int | None:
-            return None if monotonic_us is None else since_ns + monotonic_us * 1000
-
-        is_used = self._in_force.is_used(name[0])
-        failure = None
-        if is_used:
-            failure = failing(self._in_force.nflog, name, attempts, self._clock)
-        failed_attempt = failure.attempt if failure else None
-        shown = failed_attempt or attempts.last or Attempt()
-        if failure is not None:
-            status = replace(status, is_failing=True, failing_since_ns=failure.since_ns)
-            if not shown.trouble(now_us):
+    def _status(self, health: IntegrationHealth) -> IntegrationStatus:
+        """Show this node's attempt, unless the notification log has a later one by another node."""
+        status = IntegrationStatus(health.config.kind, health.position, health.config.send_resolved)
+        attempt = health.attempt
+        if health.failure is not None:
+            since_ns, error, node = health.failure
+            status = replace(status, is_failing=True, failing_since_ns=since_ns)
+            if attempt is None or not attempt.error:
                 # The attempt was one of another node, or of an earlier process.
-                logged_as = replace(status, node=failure.node or None, is_from_log=True)
-                return replace(logged_as, attempted_at_ns=failure.since_ns, error=failure.error)
-        latest = None
-        if logged is not None and not failure:
-            latest = logged.latest(name)
-        if latest is not None and latest.at_ns > (wall_ns(shown.began_us) or 0):
-            return replace(status, attempted_at_ns=latest.at_ns, node=latest.name or None, is_from_log=True)
-        shows_flaw = not failure and shown.took_us is not None
+                return replace(
+                    status, attempted_at_ns=since_ns, error=error, node=node or None, is_from_log=True
+                )
+        elif self._logged is not None:
+            node, at_ns = self._logged.latest((health.receiver, status.name, status.index)) or ("", 0)
+            if at_ns > (attempt.began_at_ns if attempt else 0):
+                return replace(status, attempted_at_ns=at_ns, node=node or None, is_from_log=True)
+        if attempt is None:
+            return status
         return replace(
             status,
-            attempted_at_ns=wall_ns(shown.began_us),
-            took_ns=None if shown.took_us is None else shown.took_us * 1000,
-            error=shown.trouble(now_us),
-            next_at_ns=None if shown.is_abandoned(now_us) else wall_ns(shown.next_us),
-            warning=attempts.flaw if shows_flaw else "",
+            attempted_at_ns=attempt.began_at_ns,
+            took_ns=attempt.took_ns,
+            error=attempt.error,
+            next_at_ns=attempt.next_at_ns,
+            warning="" if health.failure or attempt.took_ns is None else health.flaw,
         )
 
     def routes(self, labels: Labels, budget: Budget | None) -> RouteStatus:

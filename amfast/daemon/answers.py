@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from amfast import __version__
-from amfast._ext.codec.pb import EntryFields
 from amfast.answers.cluster_answers import ClusterAnswers
 from amfast.answers.members import ClusterMembers, private
-from amfast.answers.peer_notifications import PeerNotifications
 from amfast.cluster.peer import Peer
 from amfast.cluster.questions import BYTES
 from amfast.daemon.coordinator import Coordinator
@@ -18,7 +16,7 @@ from amfast.history.history import History
 from amfast.history.query import NoHistory
 from amfast.matching.search_thread import SearchThread
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.log.writer import Writer, writer_of
+from amfast.notify.reading.peer_notifications import PeerNotifications
 from amfast.runtime.clock import Clock
 from amfast.web.ports import Explain, StatusReader
 
@@ -63,7 +61,8 @@ class AnsweringParts:
 
     def begin(self, coordinator: Coordinator) -> Iterator[None]:
         """Return the steps that have waited for the first configuration."""
-        return iter(()) if self.logged is None else self.logged.begin(coordinator)
+        if self.logged is not None:
+            yield from self.logged.begin(lambda: (coordinator.config, coordinator.routes))
 
     def for_cluster(
         self, explain: Explain, status: StatusReader, thread: SearchThread
@@ -73,12 +72,12 @@ class AnsweringParts:
             return None
         return ClusterAnswers(self.members, explain, status, thread, self._clock)
 
-    def writer(self, entry: EntryFields) -> Writer:
-        """Return when an entry of the log was written, and by whom unless this node is the only one."""
-        writer = writer_of(entry) if self.logged is None else self.logged.writer(entry)
-        if self.members is None or (self.members.is_alone and writer.name == self.members.name):
-            return writer._replace(name="")
-        return writer
+    def shown_node(self, signed: str, at_ns: int) -> str:
+        """The node to name for a message, given the name in its entry; empty if this node is the only one."""
+        if self.members is None:
+            return ""
+        name = signed or self.members.unsigned_writer(at_ns)
+        return "" if self.members.is_alone and name == self.members.name else name
 
 
 async def _switched_off(_request: bytes) -> bytes:

@@ -49,6 +49,7 @@ from amfast.daemon.own_alerts import Watchers
 from amfast.daemon.past_mutes import PastMutes
 from amfast.daemon.retest import Retests
 from amfast.daemon.web_access import WebAccess
+from amfast.dispatch.flush import STAGGER
 from amfast.dispatch.group import Group
 from amfast.events import Event, Recording, Started, Stopped
 from amfast.explain import explainer
@@ -425,12 +426,11 @@ class App:
             routing=self._queries,
             inhibitor=lambda: self._queries.mutes.inhibitor,
             silences=self._silences,
-            nflog=self._nflog,
             intervals=intervals,
             peer=self._peer,
-            wait_s=self._cluster_wait_s(),
+            wait_s=self._cluster_wait_s() * (1 + STAGGER),
             thread=self._explain_thread,
-            writer=self._answers.writer,
+            shown_node=self._answers.shown_node,
             history=None if history is None else history.answer,
             has_history=self._answers.history is not None,
             loaded_ns=0 if self._coordinator is None else self._coordinator.loaded_ns,
@@ -600,9 +600,7 @@ class App:
             external_url=url,
             page_title=self._options.web_page_title,
         )
-        status = StatusQueries(
-            coordinator, self._peer, uptime, self._clock, self._answers.logged, sharing=self.sharing
-        )
+        status = StatusQueries(coordinator, self._peer, uptime, self._answers.logged, sharing=self.sharing)
         ports = Ports(
             alerts=self._store,
             reader=self._queries,

@@ -45,13 +45,14 @@ from amfast.notify.health.outage_changes import excuse_unreached, follow_configu
 from amfast.notify.log.log_keys import IntegrationName, key_of_integration
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.reading.backlogs import backlogs
+from amfast.notify.reading.health import IntegrationHealth, health_of
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from amfast.notify.sending.fallback import FallbackSettings
 from amfast.notify.sending.outgoing import Outgoing
 from amfast.notify.traced import TracedPipeline
 from amfast.notify.view.stages import Stage
 from amfast.queries.alert_queries import AlertQueries
-from amfast.queries.backlogs import backlogs
 from amfast.receivers.destinations import address_of, destination_of
 from amfast.receivers.factory import build
 from amfast.receivers.mail.client import MailClient
@@ -204,6 +205,12 @@ class Coordinator:
             return ()
         pipeline = self._in_force.pipelines.get(receiver)
         return () if pipeline is None else pipeline.deliveries
+
+    def health(self, receiver: str) -> Iterator[IntegrationHealth]:
+        """How each integration of a receiver is doing."""
+        deliveries = {delivery.attempts: delivery for delivery in self.deliveries(receiver)}
+        for name, config, attempts in named_integrations(receiver, self.integrations(receiver)):
+            yield health_of(self._parts.context, name, config, attempts, deliveries.get(attempts))
 
     def failing(self) -> dict[IntegrationName, Failing]:
         """The integrations that are failing, in the order of the configuration.
@@ -588,8 +595,10 @@ class Coordinator:
                 self._parts.log.warning(text, extra={"attrs": attrs})
 
     async def backlogs(self) -> Sequence[tuple[str, str, int]]:
-        """See :func:`amfast.queries.backlogs.backlogs`."""
-        return await backlogs(self._parts.context.outbox, self._parts.queries.mutes, self._parts.clock)
+        """See :func:`amfast.notify.reading.backlogs.backlogs`."""
+        mutes = self._parts.queries.mutes
+        is_muted = partial(mutes.is_muted, deadline_us=mutes.search_deadline_us())
+        return await backlogs(self._parts.context.outbox, is_muted, self._parts.clock)
 
     def metrics(self) -> Iterator[Family]:
         yield single(

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import AsyncIterator, Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from typing import Literal, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
 from amfast.dispatch.route import Route
 from amfast.model.labels import Labels
-from amfast.notify.last_words import LastWord
-from amfast.notify.pipeline import Pipeline
+from amfast.notify.reading.readers import ReceiverReader
 from amfast.oncall.acknowledgements import CancelledNotifications
 from amfast.queries.alert_queries import AlertQueries
 from amfast.runtime.clock import Clock
+
+LastWord = Literal["firing", "resolved", "fired", "muted"]
+"""An integration without ``send_resolved`` knows only that an alert has fired. A muted one was notified before."""
 
 
 class _Routed(NamedTuple):
@@ -22,9 +24,22 @@ class _Routed(NamedTuple):
 
     route: Route
     group_key: str
-    receiver: str
-    pipeline: Pipeline
+    receiver: ReceiverReader
     hashes: set[int]
+
+    def last_words(self, began_ns: Mapping[int, int]) -> Iterator[tuple[LastWord, frozenset[int]]]:
+        """What people take the alerts for. One that was last sent as firing seems to fire on, in any incident."""
+        for integration in (*self.receiver.integrations, *self.receiver.stand_ins):
+            for receipt in integration.receipts(self.group_key, self.hashes):
+                yield "muted", receipt.muted
+                if receipt.at_ns is not None:
+                    word: LastWord = "firing" if receipt.fires else "resolved"
+                    alerts = receipt.alerts if receipt.fires else integration.told(receipt, began_ns, {})
+                    yield word if integration.send_resolved else "fired", alerts - receipt.muted
+
+    def heard(self, alerts: Mapping[int, tuple[Labels, int]]) -> set[int]:
+        began_ns = {hashed: alerts[hashed][1] for hashed in self.hashes}
+        return set[int]().union(*(hashes for _, hashes in self.last_words(began_ns)))
 
 
 class HeardAlerts:
@@ -41,22 +56,23 @@ class HeardAlerts:
         heard: dict[str, set[int]] = defaultdict(set)
         owed: dict[str, set[int]] = defaultdict(set)
         deliverable: set[int] = set()
-        starts = {}
+        began_ns, starts_ns = dict.fromkeys(by_hash, 0), {}
         for hashed, labels in by_hash.items():
-            alert = self._incidents.alert(label_fingerprint(labels))
-            if alert is None:
-                starts[hashed] = (0, 0)
-            else:
-                starts[hashed] = (alert.incident_began_ns, alert.starts_at_ns)
+            if (alert := self._incidents.alert(label_fingerprint(labels))) is not None:
+                began_ns[hashed], starts_ns[hashed] = alert.incident_began_ns, alert.starts_at_ns
             await self._clock.pause()
-        async for _, group_key, receiver, pipeline, hashes in self._by_group(by_hash):
-            heard[receiver].update(
-                pipeline.told_of(group_key, receiver, {hashed: starts[hashed] for hashed in hashes})
-            )
-            if pipeline.deliveries:
+        async for _, group_key, receiver, hashes in self._by_group(by_hash):
+            for integration in (*receiver.integrations, *receiver.stand_ins):
+                is_first = not receiver.min_age_ns and integration in receiver.integrations
+                for receipt in integration.receipts(group_key, hashes):
+                    heard[receiver.name] |= integration.told(receipt, began_ns, starts_ns)
+                    if is_first and integration.send_resolved and not receipt.fires:
+                        # After a resolution it gets the next incident although that is acknowledged.
+                        heard[receiver.name] |= receipt.alerts
+            if receiver.integrations:
                 deliverable.update(hashes)
-                if not pipeline.min_age_ns:
-                    owed[receiver].update(hashes)
+                if not receiver.min_age_ns:
+                    owed[receiver.name].update(hashes)
         notified = set[int]().union(*heard.values())
         cancelled = deliverable - notified
         return CancelledNotifications(
@@ -72,13 +88,13 @@ class HeardAlerts:
         Also gives the hashes of those that a receiver with a ``min_age`` has last got as firing.
         """
         last_words: dict[int, set[LastWord]] = defaultdict(set)
-        escalated = set()
-        async for _, group_key, receiver, pipeline, hashes in self._by_group(alerts):
-            incidents_ns = {hashed: began_ns[hashed] for hashed in hashes}
-            for hashed, word in pipeline.last_words(group_key, receiver, incidents_ns):
-                last_words[hashed].add(word)
-                if word == "firing" and pipeline.min_age_ns:
-                    escalated.add(hashed)
+        escalated: set[int] = set()
+        async for routed in self._by_group(alerts):
+            for word, hashes in routed.last_words(began_ns):
+                for hashed in hashes:
+                    last_words[hashed].add(word)
+                if word == "firing" and routed.receiver.min_age_ns:
+                    escalated |= hashes
         return last_words, escalated
 
     async def unpaged(self, alerts: Mapping[int, tuple[Labels, int]]) -> set[int]:
@@ -91,15 +107,13 @@ class HeardAlerts:
         watched: set[int] = set()
         paged: set[int] = set()
         labels_by_hash = {hashed: labels for hashed, (labels, _) in alerts.items()}
-        async for route, group_key, receiver, pipeline, hashes in self._by_group(labels_by_hash):
-            if pipeline.min_age_ns or not pipeline.deliveries:
+        async for routed in self._by_group(labels_by_hash):
+            route, _, receiver, hashes = routed
+            if receiver.min_age_ns or not receiver.integrations:
                 continue
             if not intervals.muting(route.active_time_intervals, route.mute_time_intervals, now_ns):
                 watched |= hashes
-            if pipeline.is_failing(receiver):
-                paged |= hashes
-            began_ns = {hashed: alerts[hashed][1] for hashed in hashes}
-            paged.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
+            paged |= hashes if receiver.is_failing else routed.heard(alerts)
         return watched - paged
 
     async def handed_over(self, alerts: Mapping[int, tuple[Labels, int]], change_ns: int) -> set[int]:
@@ -111,10 +125,10 @@ class HeardAlerts:
             return set(alerts)
         called = set[int]()
         labels_by_hash = {hashed: labels for hashed, (labels, _) in alerts.items()}
-        async for route, group_key, receiver, pipeline, hashes in self._by_group(labels_by_hash):
-            if pipeline.min_age_ns and (route.active_time_intervals or route.mute_time_intervals):
-                began_ns = {hashed: alerts[hashed][1] for hashed in hashes}
-                called.update(hashed for hashed, _ in pipeline.last_words(group_key, receiver, began_ns))
+        async for routed in self._by_group(labels_by_hash):
+            route = routed.route
+            if routed.receiver.min_age_ns and (route.active_time_intervals or route.mute_time_intervals):
+                called |= routed.heard(alerts)
         return called
 
     async def _by_group(self, alerts: Mapping[int, Labels]) -> AsyncIterator[_Routed]:
@@ -128,8 +142,6 @@ class HeardAlerts:
                 by_group[route, route.group_values(labels)].add(hashed)
             await self._clock.pause()
         for (route, values), hashes in by_group.items():
-            if isinstance(pipeline := dispatcher.pipeline_of(route), Pipeline):
-                group_key = route.group_key(route.group_labels(values))
-                receiver = route.options.receiver
-                yield _Routed(route, group_key, receiver, pipeline, hashes)
+            receiver = ReceiverReader(dispatcher.pipeline_of(route), route.options.receiver)
+            yield _Routed(route, route.group_key(route.group_labels(values)), receiver, hashes)
             await self._clock.pause()

@@ -22,7 +22,6 @@ from amfast.model.own_alerts import HEARTBEAT_MISSING, USUAL_HEARTBEATS
 from amfast.model.permission import ALL_GRANTS, Grants
 from amfast.model.silence import SilenceRefused
 from amfast.model.timestamp import NS
-from amfast.notify.pipeline import Pipeline
 from amfast.oncall.acknowledgements import (
     ALERTS_MAX,
     AT_MOST_NS,
@@ -340,12 +339,8 @@ class OnCall:
             if takes_receivers is not None and not takes_receivers((route.options.receiver,))
         }
         muted -= unselected
-        pipelines = {route: dispatcher.pipeline_of(route) for route in set(routes) - muted - unselected}
-        heard = {
-            route
-            for route, pipeline in pipelines.items()
-            if isinstance(pipeline, Pipeline) and pipeline.deliveries
-        }
+        others = set(routes) - muted - unselected
+        heard = {route for route in others if dispatcher.pipeline_of(route).has_receivers}
         audible = []
         for labels in alerts:
             matching = dispatcher.root.match(labels)

@@ -13,8 +13,6 @@ from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS
-from amfast.notify.log.log_keys import LogKey
-from amfast.notify.sending.fallback import notified_and_owner
 
 
 class AlertFacts(NamedTuple):
@@ -122,8 +120,3 @@ def known_end_ns(alert: StoredAlert | None, past: ex.LastFiring | None) -> int |
     if is_earlier or has_missed_repeats or has_fired_since or is_resolved_later:
         return recorded_ns
     return alert.ends_at_ns
-
-
-def name_in_history(key: LogKey) -> tuple[str, str]:
-    """How the history names the integration of an entry of the log."""
-    return notified_and_owner(key.receiver)[0], f"{key.integration}[{key.idx}]"

@@ -6,11 +6,11 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from amfast.explain.explanation import ExplainedAttempt
 from amfast.explain.sentences import attempt_elsewhere
 from amfast.explain.wording import UNANSWERED, denial_of, doubt_of, moment
 from amfast.matching.matcher import Matcher
 from amfast.model.timestamp import NS, parse_rfc3339
+from amfast.notify.reading.health import SeenAttempt
 
 _EARLIER_NS: Final = 60 * NS
 """Another node's time of a notification is named if it is earlier by more than this."""
@@ -146,7 +146,7 @@ def _attempts(alert: Any, node: str, peer_alert: Any) -> Iterator[str]:  # noqa:
             text and parse_rfc3339(text).ns for text in (attempt["startedAt"], attempt["next"])
         )
         yield attempt_elsewhere(
-            node, full_name, ExplainedAttempt(began_ns, attempt["underWay"], attempt["error"], next_ns)
+            node, full_name, SeenAttempt(began_ns, attempt["underWay"], attempt["error"], next_ns)
         )
 
 

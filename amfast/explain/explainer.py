@@ -6,16 +6,14 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from heapq import nsmallest
-from typing import Final, NamedTuple, Protocol, Self
+from typing import Final, Protocol
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.alerts.table import StoredAlert
-from amfast._ext.codec.pb import EntryFields
 from amfast.alerts.store import AlertStore
 from amfast.cluster.peer import Peer
 from amfast.config.types import Intervals
 from amfast.dispatch.dispatcher import Dispatcher
-from amfast.dispatch.flush import STAGGER, FlushPipeline, PagerTimers
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.explain import explanation as ex
@@ -30,18 +28,14 @@ from amfast.explain.alert_facts import (
     last_arrival_ns,
     may_have_been_late,
     may_have_moved,
-    name_in_history,
     was_only_attempted,
     would_be_recorded,
 )
 from amfast.explain.evidence import AskHistory, Evidence, Inquiry
 from amfast.explain.expired_silences import ExpiredSilences
 from amfast.explain.explanation_json import as_json
-from amfast.explain.fallback import failure_of, fallback_of
-from amfast.explain.forecast import Forecast, due_us
 from amfast.explain.intervals import muting_intervals
 from amfast.explain.near import near_labels
-from amfast.explain.other_time import as_of, first_notification_ns
 from amfast.explain.past import add_unrecorded_silences, may_have_fired_ns
 from amfast.explain.why_not import with_doubt_about_late_page, with_doubt_about_start
 from amfast.explain.wording import ARRIVAL_NS, UNANSWERED
@@ -58,15 +52,10 @@ from amfast.model.timestamp import NS
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
 from amfast.mute.silences import Silences
-from amfast.notify.health.attempts import Attempt
-from amfast.notify.log.log_keys import LogKey
-from amfast.notify.log.nflog import COLLISION_NS, NotificationLog
-from amfast.notify.log.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
-from amfast.notify.log.writer import Writer
-from amfast.notify.pipeline import Pipeline
-from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.sending.delivery import Delivery
-from amfast.notify.sending.outgoing import Outgoing
+from amfast.notify.reading.forecast import Forecast, NextNotification
+from amfast.notify.reading.other_time import as_of, first_notification_ns
+from amfast.notify.reading.readers import IntegrationReader, ReceiverReader
+from amfast.notify.reading.receipts import Receipt
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
 
@@ -97,15 +86,14 @@ class ExplainerParts:
     routing: Routing
     inhibitor: Callable[[], Inhibitor]
     silences: Silences
-    nflog: NotificationLog
     intervals: Intervals
     peer: Peer | None
     """The node's membership of the cluster; None if clustering is off."""
     wait_s: float
     """How long this node waits for the others to notify first."""
     thread: SearchThread
-    writer: Callable[[EntryFields], Writer]
-    """Gives the time of an entry of the log, and the node to name for it."""
+    shown_node: Callable[[str, int], str]
+    """Gives the node to name for a message, by the name and the time that the log has."""
     history: AskHistory | None
     has_history: bool
     """This is true without ``history`` if another member asks, which reads the history itself."""
@@ -229,7 +217,6 @@ class _Explainer:
         """The sum of the sizes of the groups, for each forecast after a group's first."""
         self._supposed_silences = 0
         self._intervals = IntervalsByName(parts.intervals)
-        self._log: dict[LogKey, _Logged] = {}
         self._expired = ExpiredSilences(parts.silences, parts.thread, parts.clock)
 
     @property
@@ -400,7 +387,7 @@ class _Explainer:
         if peer is None:
             return None
         before = tuple(ex.ExplainedMember(*member) for member in peer.members()[: peer.position()])
-        return ex.Turn(peer.name, before, int(self._parts.wait_s * (1 + STAGGER) * 1e9), peer.is_settled)
+        return ex.Turn(peer.name, before, int(self._parts.wait_s * 1e9), peer.is_settled)
 
     def _silences(self, stored: Sequence[Silence]) -> Iterator[ex.ExplainedSilence]:
         now_ns = self._now_ns
@@ -420,17 +407,17 @@ class _Explainer:
             )
 
     async def _would_notify_ns(
-        self, about: AlertFacts, route: Route, pager: PagerTimers, pipeline: FlushPipeline
+        self, about: AlertFacts, dispatcher: Dispatcher, route: Route, routes: Sequence[Route]
     ) -> int | None:
-        if self._at_ns is None or not isinstance(pipeline, Pipeline) or not pipeline.deliveries:
+        if self._at_ns is None or not (pipeline := dispatcher.pipeline_of(route)).has_receivers:
             return None
         self._supposed_silences += len(about.stored)
         return await first_notification_ns(
             about.labels,
             route,
-            pipeline,
+            ReceiverReader(pipeline, route.options.receiver),
             self._parts.clock,
-            pager=pager,
+            pager=dispatcher.pager_of(route, routes, self._at_ns),
             silences=about.stored,
             intervals=self._intervals,
             at_ns=self._at_ns,
@@ -453,15 +440,14 @@ class _Explainer:
             lambda budget: tuple(_refusals(dispatcher.root, route, about.labels, budget))
         )
         group = dispatcher.group_of(route, about.labels)
-        pipeline = dispatcher.pipeline_of(route)
-        deliveries = pipeline.deliveries if isinstance(pipeline, Pipeline) else ()
+        receiver = ReceiverReader(dispatcher.pipeline_of(route), route.options.receiver)
         options = route.options
         values = route.group_values(about.labels)
-        coming: Sequence[ex.NextNotification | None] = [None] * len(deliveries)
+        coming: Sequence[NextNotification | None] = [None] * len(receiver.integrations)
         has_alert = is_restored = False
         held_until_us = foreseen_until_ns = gap = None
-        if about.is_there and group is not None and isinstance(pipeline, Pipeline) and deliveries:
-            forecast = self._forecast(about, group, pipeline)
+        if about.is_there and group is not None and receiver.integrations:
+            forecast = self._forecast(about, group, receiver)
             coming = await forecast.next_notifications(about.hash)
             dry_run = forecast.dry_run
             if None in coming:
@@ -487,7 +473,7 @@ class _Explainer:
             group_wait_ns=options.group_wait_ns,
             group_interval_ns=options.group_interval_ns,
             repeat_interval_ns=options.repeat_interval_ns,
-            min_age_ns=pipeline.min_age_ns,
+            min_age_ns=receiver.min_age_ns,
             is_there=group is not None,
             has_alert=has_alert,
             is_restored=is_restored,
@@ -496,55 +482,61 @@ class _Explainer:
             held_until_ns=self._wall_ns(held_until_us),
             flushed_at_ns=None if group is None else self._wall_ns(group.flushed_us),
             is_flushing=group is not None and group.is_flushing,
-            due_at_ns=None if group is None else self._wall_ns(due_us(group, self._parts.nflog)),
+            due_at_ns=None if group is None else self._wall_ns(receiver.due_us(group)),
             intervals=tuple(muting_intervals(route, self._intervals, self._at_ns or about.now_ns)),
-            would_notify_ns=await self._would_notify_ns(
-                about, route, dispatcher.pager_of(route, routes, self._at_ns), pipeline
-            ),
+            would_notify_ns=await self._would_notify_ns(about, dispatcher, route, routes),
             integrations=tuple(
-                self._integration(about, route, pipeline, delivery, next_notification, has_alert=has_alert)
-                for delivery, next_notification in zip(deliveries, coming, strict=True)
-                if isinstance(pipeline, Pipeline)
+                self._integration(about, route, integration, next_notification, has_alert=has_alert)
+                for integration, next_notification in zip(receiver.integrations, coming, strict=True)
             ),
-            fallback=self._fallback(about, pipeline, route.group_key(labels), regular_ns),
+            fallback=self._fallback(about, receiver, route.group_key(labels), regular_ns),
         )
 
     def _fallback(
-        self, about: AlertFacts, pipeline: FlushPipeline, group_key: str, regular_ns: int | None
+        self, about: AlertFacts, receiver: ReceiverReader, group_key: str, regular_ns: int | None
     ) -> ex.ExplainedFallback | None:
-        if not isinstance(pipeline, Pipeline):
+        if not receiver.fallback:
             return None
-        return fallback_of(
-            pipeline, group_key, regular_ns, partial(self._last_of_fallback, about), self._attempt
+        stand_ins = tuple(
+            ex.ExplainedIntegration(
+                kind=stand_in.kind,
+                index=stand_in.index,
+                send_resolved=stand_in.send_resolved,
+                last=self._last_of_fallback(about, stand_in, group_key),
+                next=None,
+                attempt=stand_in.progress(group_key).attempt,
+                is_refusing=False,
+                failure=stand_in.failure,
+            )
+            for stand_in in receiver.stand_ins
         )
+        is_told = all(stand_in.last and stand_in.last.fires for stand_in in stand_ins)
+        times_ns = receiver.fallback_times_ns(group_key, None if is_told else regular_ns)
+        return ex.ExplainedFallback(receiver.fallback, receiver.fallback_after_ns, *times_ns, stand_ins)
 
-    def _forecast(self, about: AlertFacts, group: Group, pipeline: Pipeline) -> Forecast:
+    def _forecast(self, about: AlertFacts, group: Group, receiver: ReceiverReader) -> Forecast:
         key = group, tuple(silence.id for silence in about.silences)
         if key not in self._forecasts:
             if any(group is earlier_group for earlier_group, _ in self._forecasts):
                 self._forecast_again += len(group.rows)
-            self._forecasts[key] = Forecast(group, pipeline, self._parts.clock, self._now_ns, about.hash)
+            self._forecasts[key] = Forecast(group, receiver, self._parts.clock, self._now_ns, about.hash)
         return self._forecasts[key]
 
     def _integration(
         self,
         about: AlertFacts,
         route: Route,
-        pipeline: Pipeline,
-        delivery: Delivery,
-        coming: ex.NextNotification | None,
+        integration: IntegrationReader,
+        coming: NextNotification | None,
         *,
         has_alert: bool,
     ) -> ex.ExplainedIntegration:
-        integration = delivery.integration
         group_key = route.group_key(route.group_labels(route.group_values(about.labels)))
-        key = LogKey(*delivery.key_of(group_key, route.options.receiver))
-        outgoing = delivery.outgoing(key)
-        queue = _queue_of(outgoing)
-        last = self._last(about, key, integration.send_resolved)
-        if last is not None and last.at_ns is not None and last.at_ns < delivery.attempts.changed_ns:
+        progress = integration.progress(group_key)
+        last = self._last(about, integration, group_key)
+        if last is not None and last.at_ns is not None and last.at_ns < integration.changed_ns:
             last = replace(last, is_of_other_settings=True)
-        name = name_in_history(key)
+        name = integration.receiver, integration.name
         past = about.past or ex.LastFiring()
         is_unrecorded = (about.is_there or about.past is not None) and name not in past.notified
         doubt = ""
@@ -560,103 +552,88 @@ class _Explainer:
             integration.send_resolved and is_of_earlier_incident(about, name, last)
         )
         if is_unrecorded:
-            is_on_its_way = outgoing is not None or delivery.attempts.of(group_key) is not None
-            is_followed = (
-                has_alert and integration.send_resolved and not (is_on_its_way or delivery.role.only_changes)
-            )
+            lists_all = integration.send_resolved and not integration.only_changes
+            is_followed = has_alert and lists_all and not progress.is_on_its_way
             has_resolution = last is not None and about.is_over
             # The log does not have an attempt that has ended without an answer.
-            may_have_arrived = about.is_over and delivery.attempts.unanswered_ns > (about.since_ns or 0)
-            is_proof = self._log_is_proof(about, key, route, pipeline, is_followed=is_followed)
+            may_have_arrived = about.is_over and integration.unanswered_ns > (about.since_ns or 0)
+            is_proof = self._log_is_proof(about, integration, route, group_key, is_followed=is_followed)
             if has_resolution or may_have_arrived or not is_proof:
                 doubt = about.doubt or doubt
             if about.is_over and name in past.unanswered:
                 doubt = doubt or UNANSWERED
-            if about.is_over and may_have_moved(name, past, delivery.attempts.changed_ns):
+            if about.is_over and may_have_moved(name, past, integration.changed_ns):
                 doubt = doubt or "this integration was added or moved since"
         return ex.ExplainedIntegration(
             has_missed=about.is_over and is_unrecorded and not doubt,
             doubt=doubt,
-            only_changes=delivery.role.only_changes,
-            changed_ns=delivery.attempts.changed_ns,
-            failure=failure_of(route.options.receiver, delivery, pipeline),
+            only_changes=integration.only_changes,
+            changed_ns=integration.changed_ns,
+            failure=integration.failure,
             kind=integration.kind,
             index=integration.index,
             send_resolved=integration.send_resolved,
             last=last,
             next=coming,
-            attempt=self._attempt(delivery.attempts.of(group_key), self._logged(key).writer.at_ns),
-            has_waited=about.hash in self._parts.nflog.record_of(key).owed
-            and not (about.doubt and delivery.attempts.failed_ns > (about.since_ns or 0)),
-            is_refusing=queue is not None and queue.is_dead,
-            is_waiting=queue is not None and not queue.is_dead,
-            paused_until_ns=self._paused_until_ns(queue),
+            attempt=progress.attempt,
+            has_waited=about.hash in progress.owed
+            and not (about.doubt and integration.failed_ns > (about.since_ns or 0)),
+            is_refusing=progress.is_refused,
+            is_waiting=progress.is_paced,
+            paused_until_ns=progress.paused_until_ns,
         )
 
-    def _paused_until_ns(self, queue: DestinationQueue | None) -> int | None:
-        if queue is None or queue.paused_until_us <= self._parts.clock.monotonic_us():
-            return None
-        return self._wall_ns(queue.paused_until_us)
+    def _notification(self, receipt: Receipt) -> ex.LastNotification | None:
+        if (message := receipt.message) is None:
+            return ex.LastNotification(fires=True, at_ns=None) if receipt.fires and receipt.is_sure else None
+        node = self._parts.shown_node(message.node, message.at_ns)
+        is_unlisted = receipt.fires and message.changes is not None and not receipt.alerts <= message.changes
+        return ex.LastNotification(
+            receipt.fires, message.at_ns, node, message.is_cut, message.warning, is_unlisted
+        )
 
-    def _logged(self, key: LogKey) -> _Logged:
-        if key not in self._log:
-            self._log[key] = _Logged.of(self._parts, key)
-        return self._log[key]
-
-    def _last(self, about: AlertFacts, key: LogKey, send_resolved: bool) -> ex.LastNotification | None:
-        last = self._logged(key).last(about.hash, send_resolved=send_resolved)
+    def _last(
+        self, about: AlertFacts, integration: IntegrationReader, group_key: str
+    ) -> ex.LastNotification | None:
+        last = next(map(self._notification, integration.receipts(group_key, [about.hash])), None)
         if last and last.at_ns and not last.fires and about.firing_ns and last.at_ns < last_arrival_ns(about):
             return None  # That was the resolution of an earlier firing.
-        if last and last.at_ns is None and about.hash in self._parts.nflog.record_of(key).owed:
-            # A resolution may be owed only because an attempt without an answer may have arrived.
-            last = None
         if about.past is None:
             return last
-        return self._by_history(about, about.past, key, last)
+        return self._by_history(about, about.past, (integration.receiver, integration.name), last)
 
     def _by_history(
-        self, about: AlertFacts, past: ex.LastFiring, key: LogKey, last: ex.LastNotification | None
+        self, about: AlertFacts, past: ex.LastFiring, name: tuple[str, str], last: ex.LastNotification | None
     ) -> ex.LastNotification | None:
         """Correct the last notification of the log by what the history has of the messages."""
-        if (
-            last
-            and not last.fires
-            and name_in_history(key) not in past.resolved
-            and would_be_recorded(about, last)
-        ):
+        if last and not last.fires and name not in past.resolved and would_be_recorded(about, last):
             return None  # An entry of the log keeps the resolutions that its message has left out as known.
-        if (
-            last
-            and last.at_ns is None
-            and not about.is_over
-            and was_only_attempted(past, name_in_history(key))
-        ):
+        if last and last.at_ns is None and not about.is_over and was_only_attempted(past, name):
             last = None
         if last and last.has_only_changes:
             incidents = filter(None, (past, past.previous))
             listed = (
-                (incident.notified_earlier | incident.notified_last).get(name_in_history(key))
-                for incident in incidents
+                (incident.notified_earlier | incident.notified_last).get(name) for incident in incidents
             )
             return next(filter(None, listed), last)
         if (last is None or last.at_ns is None) and not about.is_over:
-            return past.notified_last.get(name_in_history(key), last)
-        resolution = past.resolved.get(name_in_history(key))
+            return past.notified_last.get(name, last)
+        resolution = past.resolved.get(name)
         if last and not last.fires and resolution and (resolution.at_ns or 0) + NS < (last.at_ns or 0):
             return resolution
         return last
 
     def _last_of_fallback(
-        self, about: AlertFacts, key: LogKey, send_resolved: bool
+        self, about: AlertFacts, stand_in: IntegrationReader, group_key: str
     ) -> ex.LastNotification | None:
         """Without ``send_resolved``, only the history shows whether the end of an alert was sent or merely logged."""
-        last = self._last(about, key, send_resolved)
+        last = self._last(about, stand_in, group_key)
         if last is not None or about.past is None or not about.is_over:
             return last
-        return about.past.told_of_end.get(name_in_history(key))
+        return about.past.told_of_end.get((stand_in.receiver, stand_in.name))
 
     def _log_is_proof(
-        self, about: AlertFacts, key: LogKey, route: Route, pipeline: Pipeline, *, is_followed: bool
+        self, about: AlertFacts, integration: IntegrationReader, route: Route, key: str, *, is_followed: bool
     ) -> bool:
         """Whether the notification log alone shows that an integration was not notified of an alert that it lacks.
 
@@ -665,88 +642,19 @@ class _Explainer:
         """
         since_ns = about.since_ns
         peer = self._parts.peer
-        if not about.is_there or since_ns is None or since_ns < pipeline.context.started_ns:
+        if not about.is_there or since_ns is None or since_ns < integration.started_ns:
             return False
         # A member that has ended and come back may have taken the entry of its last notification with it.
         if peer is not None and (peer.absent() or (about.is_over and len(peer.members()) > 1)):
             return False
-        logged_ns = self._logged(key).writer.at_ns
-        if 0 < logged_ns < since_ns:
+        loaded_ns = self._parts.loaded_ns
+        if since_ns > integration.nothing_since_ns(key, route.options.repeat_interval_ns, loaded_ns):
             return True
-        if since_ns < self._parts.loaded_ns:
-            return False  # The group may have had another key.
-        if not logged_ns:
-            # Within this time, the entry of a notification would not have expired yet.
-            return about.now_ns - since_ns < route.options.repeat_interval_ns
         # After its end the log drops an alert, which its sender may then put into the group again.
         starts_ns, ends_ns = about.firing_ns or (since_ns, NEVER_NS)
-        return is_followed and starts_ns <= since_ns and logged_ns < ends_ns
-
-    def _attempt(self, attempt: Attempt | None, notified_ns: int = 0) -> ex.ExplainedAttempt | None:
-        if attempt is None or (began_ns := self._wall_ns(attempt.began_us)) is None:
-            return None
-        if attempt.is_abandoned(self._parts.clock.monotonic_us()):
-            return None
-        if began_ns < notified_ns <= self._now_ns + COLLISION_NS:
-            return None  # Another node has delivered what fails or hangs here.
-        is_under_way = attempt.next_us is None and attempt.took_us is None
-        may_have_arrived = is_under_way or attempt.may_have_arrived
-        return ex.ExplainedAttempt(
-            began_ns, is_under_way, attempt.error, self._wall_ns(attempt.next_us), may_have_arrived
+        return (
+            is_followed and max(starts_ns, loaded_ns) <= since_ns and 0 < integration.logged_ns(key) < ends_ns
         )
-
-
-class _Logged(NamedTuple):
-    """What the notification log says of a group and an integration."""
-
-    writer: Writer
-    firing: frozenset[int]
-    resolved: frozenset[int]
-    omitted: frozenset[int]
-    is_cut: bool = False
-    warning: str = ""
-    listed: frozenset[int] | None = None
-    """The alerts that a message of changes is known to have listed; None for another message."""
-
-    @classmethod
-    def of(cls, parts: ExplainerParts, key: LogKey) -> Self:
-        """Read an entry of the log."""
-        entry = parts.nflog.peek(key)
-        omitted = parts.nflog.record_of(key).omitted
-        if entry is None:
-            return cls(Writer("", 0), frozenset(), frozenset(), omitted)
-        texts = parts.nflog.notes_of(entry)
-        resolved = () if NO_RESOLUTIONS in texts else entry.resolved
-        listed = None
-        if ALL_LISTED_AT in texts:
-            listed = listed_in(texts) or frozenset()
-        return cls(
-            parts.writer(entry),
-            frozenset(entry.firing),
-            frozenset(resolved),
-            omitted,
-            is_cut=WAS_CUT in texts,
-            warning=texts.get(WARNING, ""),
-            listed=listed,
-        )
-
-    def last(self, alert: int, *, send_resolved: bool) -> ex.LastNotification | None:
-        """The last notification of the alert with this hash."""
-        if alert in self.firing or (alert in self.resolved and send_resolved):
-            fires = alert in self.firing
-            has_only_changes = fires and self.listed is not None and alert not in self.listed
-            notes = self.is_cut, self.warning, has_only_changes
-            return ex.LastNotification(fires, self.writer.at_ns, self.writer.name, *notes)
-        if alert in self.omitted:
-            return ex.LastNotification(fires=True, at_ns=None)
-        return None
-
-
-def _queue_of(outgoing: Outgoing | None) -> DestinationQueue | None:
-    """The queue in which a notification waits, if it does."""
-    if outgoing is None or not outgoing.is_in_line:
-        return None
-    return outgoing.queue
 
 
 def _refusals(root: Route, taker: Route, labels: Labels, budget: Budget | None) -> Iterator[ex.RefusingRoute]:

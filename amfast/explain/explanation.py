@@ -15,6 +15,8 @@ from amfast.model.labels import Labels
 from amfast.model.members import shown_name
 from amfast.model.span import Span
 from amfast.model.unannounced import WhyUnannounced
+from amfast.notify.reading.forecast import NextNotification
+from amfast.notify.reading.health import SeenAttempt
 
 State = Literal["firing", "resolved", "absent"]
 """``absent`` means that there is no such alert, or none any more."""
@@ -100,33 +102,6 @@ class LastNotification:
 
 
 @dataclass(frozen=True, slots=True)
-class NextNotification:
-    """An integration's next notification of the alert, if nothing changes until then."""
-
-    fires: bool
-    at_ns: int
-    """When this flush begins."""
-    reason: str
-    earliest_ns: int | None = None
-    """The time of the flush before. That one sends this already if it begins some milliseconds late."""
-    is_news: bool = False
-    """Whether the alert itself is a reason for it."""
-
-
-@dataclass(frozen=True, slots=True)
-class ExplainedAttempt:
-    """A notification that is being sent, or that failed."""
-
-    began_at_ns: int
-    is_under_way: bool
-    error: str
-    """The error of the last attempt that has ended; empty if there was none."""
-    next_at_ns: int | None
-    may_have_arrived: bool = False
-    """Whether this attempt or one before it has no answer, so that the service may have the message."""
-
-
-@dataclass(frozen=True, slots=True)
 class ExplainedIntegration:
     """One integration of the receiver."""
 
@@ -135,7 +110,7 @@ class ExplainedIntegration:
     send_resolved: bool
     last: LastNotification | None
     next: NextNotification | None
-    attempt: ExplainedAttempt | None
+    attempt: SeenAttempt | None
     is_refusing: bool
     """Whether it has failed for everybody lately, so that attempts wait in line."""
     is_waiting: bool = False

@@ -6,6 +6,8 @@ from amfast.explain import explanation as ex
 from amfast.explain.sentences import sentence, sentences
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
+from amfast.notify.reading.forecast import NextNotification
+from amfast.notify.reading.health import SeenAttempt
 
 
 def as_json(about: ex.Explanation) -> dict[str, object]:
@@ -121,7 +123,7 @@ def _integration(
     }
 
 
-def _attempt(attempt: ex.ExplainedAttempt) -> dict[str, object]:
+def _attempt(attempt: SeenAttempt) -> dict[str, object]:
     return {
         "error": attempt.error,
         "next": _time(attempt.next_at_ns),
@@ -141,7 +143,7 @@ def _last_notification(last: ex.LastNotification) -> dict[str, object]:
     return fields
 
 
-def _next_notification(coming: ex.NextNotification) -> dict[str, object]:
+def _next_notification(coming: NextNotification) -> dict[str, object]:
     return {
         "at": _time(coming.at_ns),
         "earliest": _time(coming.earliest_ns or coming.at_ns),

@@ -10,7 +10,6 @@ from dataclasses import replace
 from typing import Final
 
 from amfast.explain.explanation import (
-    ExplainedAttempt,
     ExplainedFallback,
     ExplainedGroup,
     ExplainedInhibition,
@@ -19,7 +18,6 @@ from amfast.explain.explanation import (
     Interval,
     LastFiring,
     LastNotification,
-    NextNotification,
     Turn,
     Unknown,
 )
@@ -33,7 +31,8 @@ from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels
 from amfast.model.silence import NO_COMMENT
 from amfast.model.timestamp import NS
-from amfast.notify.decision.due import MORE_FIRING, REPEAT, SOME_RESOLVED
+from amfast.notify.reading.forecast import NextNotification
+from amfast.notify.reading.health import SeenAttempt
 
 _CLOCKS_NS: Final = 5 * NS
 """A start that lies this little ahead comes from the sender's clock, and needs no explanation."""
@@ -368,7 +367,7 @@ def _since(
         return f"; {which} has not arrived yet: {trouble}"
     is_no_news = is_of_earlier_firing and not (integration.send_resolved or coming.is_news)
     why = f" ({NO_NEWS})" if is_no_news else ""
-    if integration.only_changes and coming.fires and not coming.is_news and coming.reason != REPEAT:
+    if integration.only_changes and coming.fires and not coming.is_news and coming.cause != "repeat":
         return f"{why}; the message at {_when(coming)} lists only what has changed in its group"
     return why + _again(coming)
 
@@ -431,15 +430,15 @@ def _again(coming: NextNotification) -> str:
     again = f", and is again at {_when(coming)}"
     if not coming.fires:
         return f", and gets its resolution at {_when(coming)}"
-    if coming.reason == REPEAT:
+    if coming.cause == "repeat":
         if coming.is_news:
             return f"{again}, as its acknowledgement is over then"
         return f"; this repeats at {_when(coming)}"
     if coming.is_news:
         return again
-    if coming.reason == MORE_FIRING:
+    if coming.cause == "firing":
         return f"{again}, with another alert of the group that is new to it"
-    return f"{again}, with the resolution of another alert" if coming.reason == SOME_RESOLVED else again
+    return f"{again}, with the resolution of another alert" if coming.cause == "resolved" else again
 
 
 def _waits(about: Explanation, group: ExplainedGroup, coming: NextNotification) -> str:
@@ -531,7 +530,7 @@ def _is_for_others(about: Explanation, group: ExplainedGroup, integration: Expla
     return group.is_flushing and integration.next is not None and integration.next.at_ns > about.now_ns
 
 
-def _attempt(attempt: ExplainedAttempt) -> str:
+def _attempt(attempt: SeenAttempt) -> str:
     if attempt.is_under_way:
         before = f" and failed before ({attempt.error})" if attempt.error else ""
         return f"has not answered since {moment(attempt.began_at_ns)}{before}"
@@ -541,7 +540,7 @@ def _attempt(attempt: ExplainedAttempt) -> str:
     return f"fails ({attempt.error}){then}"
 
 
-def attempt_elsewhere(node: str, name: str, attempt: ExplainedAttempt) -> str:
+def attempt_elsewhere(node: str, name: str, attempt: SeenAttempt) -> str:
     """Another node's attempt to notify an integration."""
     return f"At {node}, {name} {_attempt(attempt)}."
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 from itertools import filterfalse
 from typing import ClassVar, Final
@@ -17,8 +17,6 @@ from amfast.model.pace import Destination
 from amfast.notify.decision.rules import begun_anew, has_muted_news
 from amfast.notify.decision.terms import listed_ago_ns
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.health.failing import failing
-from amfast.notify.last_words import LastWord, last_words, outdated
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.log.record import latest
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Rest
@@ -198,28 +196,6 @@ class Pipeline:
                     (delivery.logged_as or receiver, integration.kind, integration.index),
                     (delivery.destination, integration.send_resolved),
                 )
-
-    def last_words(
-        self, group_key: str, receiver: str, began_ns: Mapping[int, int]
-    ) -> Iterator[tuple[int, LastWord]]:
-        """What the integrations and the fallback have last got of some incidents, each with the alert's hash."""
-        for delivery in self._all_deliveries:
-            yield from last_words(delivery, group_key, receiver, began_ns).items()
-
-    def told_of(self, group_key: str, receiver: str, starts: Mapping[int, tuple[int, int]]) -> Iterator[int]:
-        """The alerts with a last word that is not outdated."""
-        for delivery in self._all_deliveries:
-            words = last_words(delivery, group_key, receiver, dict.fromkeys(starts, 0))
-            is_first = not (self.min_age_ns or delivery.logged_as)
-            yield from words.keys() - outdated(delivery, group_key, receiver, starts, is_first=is_first)
-
-    def is_failing(self, receiver: str) -> bool:
-        """Whether one of the receiver's integrations is failing."""
-        nflog, clock = self.context.nflog, self.context.clock
-        return any(
-            failing(nflog, delivery.key_of("", receiver)[1:], delivery.attempts, clock)
-            for delivery in self.deliveries
-        )
 
     def wants_blip(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:
         if self.context.can_escalate(labels) or (self.fallback and self.fallback.stands_in(group_key)):

@@ -22,8 +22,9 @@ from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.model.severity import rank_of
 from amfast.mute.intervals import IntervalsByName
+from amfast.notify.reading.readers import deliveries_state
 from amfast.queries.alert_counts import as_json, count_alerts, count_by_silence, count_labels, label_sets
-from amfast.queries.group_delivery import GroupDeliveries, deliveries_state
+from amfast.queries.group_delivery import GroupDeliveries
 from amfast.queries.group_summary import SummarySources, summarize
 from amfast.queries.heartbeats import heartbeat_rows
 from amfast.queries.list_searches import EQUALITIES, ListSearches, condition_of

@@ -95,7 +95,7 @@ def summarize(
     stories = Stories(summary, sources.dispatcher, sources.deliveries)
     candidates: Iterable[tuple[Group, IncidentRow | None]] = ((group, None) for group in groups.values())
     if page.as_incidents:
-        candidates = (yield from incident_rows(summary, groups, stories.pipeline_of)).items()
+        candidates = (yield from incident_rows(summary, groups, stories.receiver_of)).items()
     heap = yield from _heap_of_rows(summary, states.severities, candidates, page, stories)
     count = len(heap)
     rows = yield from _first_rows(heap, page, stories)

@@ -20,7 +20,7 @@ from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.listing.summary import SummaryWriter
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
-from amfast.notify.pipeline import Pipeline
+from amfast.notify.reading.readers import ReceiverReader
 from amfast.runtime.slices import STEP_ITEMS
 
 
@@ -33,7 +33,9 @@ class IncidentRow(NamedTuple):
 
 
 def incident_rows(
-    summary: SummaryWriter, groups: Mapping[GroupRows, Group], pipeline_of: Callable[[Route], Pipeline | None]
+    summary: SummaryWriter,
+    groups: Mapping[GroupRows, Group],
+    receiver_of: Callable[[Route], ReceiverReader | None],
 ) -> Generator[None, None, dict[Group, IncidentRow]]:
     """Give each spot a row, in steps."""
 
@@ -48,10 +50,10 @@ def incident_rows(
 
         A log of everything may have a group for each alert or one for all, and a lead may serve many teams.
         """
-        pipeline = pipeline_of(route)
+        receiver = receiver_of(route)
         options = route.options
-        escalates = pipeline is not None and pipeline.min_age_ns > 0
-        return pipeline is None, escalates, options.group_by_all, "alertname" not in options.group_by
+        escalates = receiver is not None and receiver.min_age_ns > 0
+        return receiver is None, escalates, options.group_by_all, "alertname" not in options.group_by
 
     def choose(candidates: Sequence[Group]) -> Group:
         ranks = [(bool(group.rows.muted_by), drawbacks(group.route)) for group in candidates]

@@ -18,16 +18,10 @@ from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
-from amfast.notify.health.failing import failing
-from amfast.notify.health.failure_log import error_before_end, logged_outage
-from amfast.notify.last_words import last_words
-from amfast.notify.log.log_keys import key_of_integration
-from amfast.notify.log.writer import writer_of
-from amfast.notify.pipeline import Pipeline
-from amfast.notify.sending.delivery import Delivery
-from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered, why_late
+from amfast.notify.reading.readers import IntegrationReader, ReceiverReader, starts_after
+from amfast.notify.reading.receipts import Receipt
+from amfast.queries.group_delivery import ActiveAlerts, GroupDeliveries, as_undelivered
 from amfast.queries.incident_rows import IncidentRow
-from amfast.runtime.clock import Clock
 
 _GROUPS_NAMED: Final = 10
 _FORECASTS_MAX: Final = 4
@@ -55,14 +49,16 @@ class _RowAlerts(NamedTuple):
 class _ReceiverStory:
     """What one receiver has got of a row."""
 
-    pipeline: Pipeline
+    receiver: ReceiverReader
     groups: dict[Group, _RowAlerts] = field(default_factory=dict)
     notified: set[int] = field(default_factory=set)
     notified_ns: int = 0
     earlier: set[int] = field(default_factory=set)
-    """The acknowledged or escalated alerts that it has got at a time which the log no longer has."""
+    """The alerts that it has got at a time which the log no longer has."""
+    left_out: set[int] = field(default_factory=set)
+    """Those of them whose last word is that they fire."""
     fallback_ns: int = 0
-    undelivered: dict[Delivery, str] = field(default_factory=dict)
+    undelivered: dict[IntegrationReader, str] = field(default_factory=dict)
     unsent: Counter[str] = field(default_factory=Counter)
     """By integration, how many alerts were acknowledged before it had got them."""
 
@@ -79,36 +75,31 @@ class Stories:
         self._summary = summary
         self._loaded_us = dispatcher.loaded_us if dispatcher else 0
         self._deliveries = deliveries
-        pipelines = dispatcher.pipelines() if dispatcher else {}
-        self._pipelines = {
-            receiver: pipeline
-            for receiver, pipeline in pipelines.items()
-            if isinstance(pipeline, Pipeline) and pipeline.deliveries
-        }
-        self._errors: dict[Delivery, tuple[str, str]] = {}
-        """Each error, with the key of the group that has got it if that is known."""
+        self._clock = deliveries.clock
+        self._pipelines = dispatcher.pipelines() if dispatcher else {}
+        self._receivers: dict[str, ReceiverReader] = {}
+        self._starts_ns: dict[tuple[Group, int | None], dict[int, int]] = {}
         self._stories_by_row: dict[Group, dict[str, _ReceiverStory]] = {}
 
-    def pipeline_of(self, route: Route) -> Pipeline | None:
-        """A receiver without integrations has none."""
-        return self._pipelines.get(route.options.receiver)
+    def receiver_of(self, route: Route) -> ReceiverReader | None:
+        """None for a receiver without integrations."""
+        name = route.options.receiver
+        if (receiver := self._receivers.get(name)) is None and name in self._pipelines:
+            receiver = self._receivers[name] = ReceiverReader(self._pipelines[name], name)
+        return receiver if receiver and receiver.integrations else None
 
     def stage_at_worst(self, row: IncidentRow) -> IncidentStage:
         """Judge a row with active alerts by its groups alone, whose troubles may concern other rows."""
         stage = IncidentStage.UNACKNOWLEDGED
         for groups in row.spots.values():
             for group in groups:
-                if (pipeline := self._pipelines.get(group.rows.receiver)) is None:
+                if (receiver := self.receiver_of(group.route)) is None:
                     continue
-                if group.is_flushing or group.has_failed:
-                    for delivery in pipeline.deliveries:
-                        if self._error(pipeline, group, delivery) or why_late(pipeline, group, delivery):
-                            return IncidentStage.UNDELIVERED
-                if not pipeline.min_age_ns:
-                    continue
-                for delivery in pipeline.deliveries:
-                    entry = pipeline.context.nflog.peek(delivery.key_of(group.key, group.rows.receiver))
-                    if entry is not None and (entry.firing or entry.resolved):
+                is_under_way = group.is_flushing or group.has_failed
+                for integration in receiver.integrations:
+                    if is_under_way and (integration.error(group) or integration.why_late(group)):
+                        return IncidentStage.UNDELIVERED
+                    if receiver.min_age_ns and integration.has_any(group.key, or_resolved=True):
                         stage = IncidentStage.ESCALATED
         return stage
 
@@ -118,7 +109,7 @@ class Stories:
         if any(story.undelivered for story in stories):
             return IncidentStage.UNDELIVERED
         if any(
-            story.pipeline.min_age_ns and (story.notified | story.earlier) & story.active()
+            story.receiver.min_age_ns and (story.notified | story.earlier) & story.active()
             for story in stories
         ):
             return IncidentStage.ESCALATED
@@ -128,21 +119,20 @@ class Stories:
         """The field ``receivers`` of a row (docs/api.md, Incidents)."""
         receivers = []
         for name, story in (yield from self._stories(row)).items():
-            pipeline = story.pipeline
+            receiver = story.receiver
             fields: dict[str, object] = {
                 "name": name,
                 "groups": sorted(group.id for group in story.groups)[:_GROUPS_NAMED],
                 "notifiedAt": _written(story.notified_ns),
                 "notifiedEarlier": bool(story.earlier) and not story.notified_ns,
-                "lacks": len(story.active() - story.notified),
+                "lacks": len(story.active().difference(story.notified, story.left_out)),
                 "unsent": dict(story.unsent),
                 "undelivered": [as_undelivered(*failure) for failure in story.undelivered.items()],
             }
-            if pipeline.fallback is not None and story.fallback_ns:
-                fallback = pipeline.fallback.settings.receiver
-                fields["fallback"] = {"name": fallback, "notifiedAt": _written(story.fallback_ns)}
-            if pipeline.min_age_ns:
-                fields["minAge"] = format_duration(pipeline.min_age_ns)
+            if story.fallback_ns:
+                fields["fallback"] = {"name": receiver.fallback, "notifiedAt": _written(story.fallback_ns)}
+            if receiver.min_age_ns:
+                fields["minAge"] = format_duration(receiver.min_age_ns)
                 fields["escalatesAt"] = _written((yield from self._escalation_ns(story)))
             if all(mutes := [group.rows.muted_by for group in story.groups]):
                 fields["mutedBy"] = sorted(set[str]().union(*mutes))
@@ -154,8 +144,9 @@ class Stories:
             return self._stories_by_row[row.group]
         stories = self._stories_by_row[row.group] = {}
         for group, alerts in (yield from self._alerts_by_group(row)).items():
-            if (pipeline := self.pipeline_of(group.route)) is not None:
-                self._add(stories.setdefault(group.rows.receiver, _ReceiverStory(pipeline)), group, alerts)
+            if (receiver := self.receiver_of(group.route)) is not None:
+                story = stories.setdefault(receiver.name, _ReceiverStory(receiver))
+                yield from self._add(story, group, alerts)
                 yield
         return stories
 
@@ -172,111 +163,91 @@ class Stories:
             yield
         return by_group
 
-    def _add(self, story: _ReceiverStory, group: Group, alerts: _RowAlerts) -> None:
-        pipeline = story.pipeline
+    def _add(self, story: _ReceiverStory, group: Group, alerts: _RowAlerts) -> Generator[None, None, None]:
+        receiver = story.receiver
         began_ns = alerts.active | alerts.acknowledged
-        may_be_unlisted = began_ns if pipeline.min_age_ns else alerts.acknowledged
         story.groups[group] = alerts
-        for delivery in pipeline.deliveries:
-            notified, at_ns = _notified(pipeline, group, delivery, began_ns)
-            story.notified |= notified
-            if unlisted := may_be_unlisted.keys() - notified:
-                self._add_unlisted(story, group, delivery, {hashed: began_ns[hashed] for hashed in unlisted})
-            story.notified_ns = max(story.notified_ns, at_ns)
-            if alerts.active and (reason := self._why_late(pipeline, group, delivery, alerts, notified)):
-                story.undelivered[delivery] = reason
-        if pipeline.fallback:
-            for delivery in pipeline.fallback.deliveries:
-                story.fallback_ns = max(story.fallback_ns, _notified(pipeline, group, delivery, began_ns)[1])
+        for integration in receiver.integrations:
+            notified = frozenset[int]()
+            unsent = set(alerts.acknowledged)
+            for receipt in integration.receipts(group.key, began_ns):
+                told = yield from self._told(integration, group, receipt, began_ns)
+                unsent -= told
+                if not receipt.fires:
+                    story.earlier |= told if receiver.min_age_ns else told.intersection(alerts.acknowledged)
+                elif receipt.message is None:
+                    story.earlier |= told
+                    story.left_out |= told
+                elif notified := told:
+                    story.notified |= told
+                    story.notified_ns = max(story.notified_ns, receipt.message.at_ns)
+            if unsent and not receiver.min_age_ns:
+                repeat_ns = group.route.options.repeat_interval_ns
+                since_ns = integration.nothing_since_ns(group.key, repeat_ns, self._wall_ns(self._loaded_us))
+                story.unsent.update(integration.name for hashed in unsent if began_ns[hashed] > since_ns)
+            if alerts.active and (reason := self._why_late(receiver, group, integration, alerts, notified)):
+                story.undelivered[integration] = reason
+        yield from self._add_fallback(story, group, began_ns)
 
-    def _add_unlisted(
-        self, story: _ReceiverStory, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
-    ) -> None:
-        """Sort the alerts that an integration's entry lacks into those sent earlier and those never sent."""
-        pipeline = story.pipeline
-        integration = delivery.integration
-        receiver = group.rows.receiver
-        entry = pipeline.context.nflog.peek(delivery.key_of(group.key, receiver))
-        # An alert that the entry has as firing is only unlisted if that was an earlier incident.
-        firing = () if entry is None else entry.firing
-        earlier = last_words(delivery, group.key, receiver, began_ns).keys() - firing
-        story.earlier |= earlier
-        if pipeline.min_age_ns:
-            return
-        since_ns = self._unsent_since_ns(pipeline, group, delivery)
-        if unsent := [hashed for hashed in began_ns.keys() - earlier if began_ns[hashed] > since_ns]:
-            story.unsent[f"{integration.kind}[{integration.index}]"] += len(unsent)
+    def _add_fallback(
+        self, story: _ReceiverStory, group: Group, began_ns: Mapping[int, int]
+    ) -> Generator[None, None, None]:
+        for stand_in in story.receiver.stand_ins:
+            for receipt in stand_in.receipts(group.key, began_ns):
+                message = receipt.message
+                if receipt.fires and message and (yield from self._told(stand_in, group, receipt, began_ns)):
+                    story.fallback_ns = max(story.fallback_ns, message.at_ns)
 
-    def _unsent_since_ns(self, pipeline: Pipeline, group: Group, delivery: Delivery) -> int:
-        """The time since which an integration has certainly got nothing of a group."""
-        context = pipeline.context
-        key = delivery.key_of(group.key, group.rows.receiver)
-        if (entry := context.nflog.peek(key)) is not None:
-            return entry.timestamp_ns
-        # An entry may have been written under another key before a reload, or have expired after the repeat interval.
-        known_for_ns = (context.clock.monotonic_us() - self._loaded_us) * 1000
-        since_ns = context.clock.now_ns() - min(known_for_ns, group.route.options.repeat_interval_ns)
-        outage = logged_outage(context.nflog, key)
-        return since_ns if outage is None else min(since_ns, outage.since_ns)
+    def _told(
+        self, integration: IntegrationReader, group: Group, receipt: Receipt, began_ns: Mapping[int, int]
+    ) -> Generator[None, None, frozenset[int]]:
+        """The summary lacks the senders' starts, so they are read in the rare case that they matter."""
+        if receipt.is_sure and not receipt.is_before(began_ns):
+            return receipt.alerts
+        key = group, receipt.at_ns
+        if receipt.fires and receipt.at_ns and key not in self._starts_ns:
+            self._starts_ns[key] = yield from starts_after(group, receipt.at_ns, self._clock.now_ns())
+        return integration.told(receipt, began_ns, self._starts_ns.get(key, {}))
+
+    def _wall_ns(self, monotonic_us: int) -> int:
+        return self._clock.now_ns() - (self._clock.monotonic_us() - monotonic_us) * 1000
 
     def _why_late(
-        self, pipeline: Pipeline, group: Group, delivery: Delivery, alerts: _RowAlerts, notified: set[int]
+        self,
+        receiver: ReceiverReader,
+        group: Group,
+        integration: IntegrationReader,
+        alerts: _RowAlerts,
+        notified: frozenset[int],
     ) -> str:
         """Say why an integration lacks what is due for a row; empty if nothing is late."""
         if group.flushed_us is None or not (group.is_flushing or group.has_failed):
             return ""
-        reason = why_late(pipeline, group, delivery)
-        clock = pipeline.context.clock
+        reason = integration.why_late(group)
         lacking_ns = min(map(alerts.active.__getitem__, alerts.active.keys() - notified), default=None)
-        flushed_ns = _flushed_ns(clock, group.flushed_us)
+        flushed_ns = self._wall_ns(group.flushed_us)
         if lacking_ns is None:
-            nflog = pipeline.context.nflog
-            key = delivery.key_of(group.key, group.rows.receiver)
-            entry = nflog.peek(key)
-            outage = logged_outage(nflog, key)
-            sent_ns = 0 if entry is None else entry.timestamp_ns
+            sent_ns = integration.logged_ns(group.key)
             if not group.rows.muted_by and flushed_ns - sent_ns > group.route.options.repeat_interval_ns:
-                return reason or self._error(pipeline, group, delivery)
+                return reason or integration.error(group)
             # What else fails, such as the page at a deadline, may be about the alerts of another row.
             if self._is_shared(group, alerts):
                 return ""
-            has_peer_failed = (
-                outage is not None and outage.group_key == group.key and outage.since_ns > sent_ns
-            )
-            if has_peer_failed and not reason:
-                reason = self._error(pipeline, group, delivery)
+            if not reason and integration.began_to_fail_with(group.key):
+                reason = integration.error(group)
             return reason
-        due_ns = lacking_ns + pipeline.min_age_ns
+        due_ns = lacking_ns + receiver.min_age_ns
         if reason:
-            return reason if due_ns <= clock.now_ns() else ""
+            return reason if due_ns <= self._clock.now_ns() else ""
         # A node that still waits for its turn knows from the log that its peer has failed.
-        is_held = group.rows.muted_by or (pipeline.min_age_ns and not group.escalation.has_begun)
+        is_held = group.rows.muted_by or (receiver.min_age_ns and not group.escalation.has_begun)
         is_due = not is_held and due_ns <= flushed_ns
-        return self._error(pipeline, group, delivery) if is_due else ""
+        return integration.error(group) if is_due else ""
 
     def _is_shared(self, group: Group, alerts: _RowAlerts) -> bool:
         """Whether a group has active alerts besides these."""
         tally = self._summary.of_group(group.rows)
         return bool(tally and tally[0][0] > len(alerts.active))
-
-    def _error(self, pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
-        """The error of an integration that is failing at any node."""
-        if delivery not in self._errors:
-            context = pipeline.context
-            name = delivery.key_of("", group.rows.receiver)[1:]
-            failure = failing(context.nflog, name, delivery.attempts, context.clock)
-            error = failure.error if failure else ""
-            outage = logged_outage(context.nflog, key_of_integration(name))
-            failed_group = ""
-            if outage and outage.error == error:
-                failed_group = outage.group_key
-            self._errors[delivery] = error, failed_group
-        error, group_key = self._errors[delivery]
-        if not error:
-            return _error_of_peer(pipeline, group, delivery)
-        if group_key != group.key:
-            return f"it has failed for another group: {error}"
-        return error
 
     def _escalation_ns(self, story: _ReceiverStory) -> Generator[object, None, int | None]:
         """Forecast when a lead gets the first of the active alerts that it lacks."""
@@ -296,47 +267,9 @@ class Stories:
             is_whole = not story.notified and active.number == len(group.rows)
             asked_hash = None if is_whole else alert_hash
             times_ns.append(
-                (yield from self._deliveries.escalation_ns(story.pipeline, group, active, asked_hash))
+                (yield from self._deliveries.escalation_ns(story.receiver, group, active, asked_hash))
             )
         return min(filter(None, times_ns), default=None)
-
-
-def _error_of_peer(pipeline: Pipeline, group: Group, delivery: Delivery) -> str:
-    """The error that a peer has got for the present flush, although the integration takes other groups."""
-    if group.flushed_us is None:
-        return ""
-    nflog, clock = pipeline.context.nflog, pipeline.context.clock
-    key = delivery.key_of(group.key, group.rows.receiver)
-    entry = nflog.peek(key)
-    # The peer's flush may have begun up to one interval before this node's.
-    earliest_ns = _flushed_ns(clock, group.flushed_us) - group.route.options.group_interval_ns
-    sent_ns = 0 if entry is None else entry.timestamp_ns
-    return error_before_end(nflog, key, max(earliest_ns, sent_ns))
-
-
-def _flushed_ns(clock: Clock, flushed_us: int) -> int:
-    return clock.now_ns() - (clock.monotonic_us() - flushed_us) * 1000
-
-
-def _notified(
-    pipeline: Pipeline, group: Group, delivery: Delivery, began_ns: Mapping[int, int]
-) -> tuple[set[int], int]:
-    """Those of the alerts whose present incidents an integration has got, and when it last has; 0 if never."""
-    context = pipeline.context
-    key = delivery.key_of(group.key, group.rows.receiver)
-    if not began_ns or (entry := context.nflog.peek(key)) is None:
-        return set(), 0
-    notified = began_ns.keys() & entry.firing
-    if max(map(began_ns.__getitem__, notified), default=0) > entry.timestamp_ns:
-        notified = {
-            alert_hash
-            for alert_hash in notified
-            if not context.restored.is_new_incident(
-                began_ns[alert_hash], 0, entry.timestamp_ns, context.started_ns
-            )
-        }
-    at_ns = writer_of(entry).at_ns if notified else 0
-    return notified, at_ns
 
 
 def _written(time_ns: int | None) -> str:

@@ -21,6 +21,7 @@ FUNCTION_LINES_MAX = 70
 LEAVES = ("model", "runtime", "matching", "events", "_ext")
 STATION = (*LEAVES, "config")
 DRY_NODE = (*STATION, "daemon", "dispatch", "notify", "oncall", "receivers", "template")
+READER = (*STATION, "alerts", "dispatch.dispatcher", "dispatch.group", "dispatch.route", "notify.reading")
 EVERYTHING = ("",)
 ALLOWED = {
     "_ext": (),
@@ -35,6 +36,7 @@ ALLOWED = {
     "mute": STATION,
     "oncall": (*STATION, "mute"),
     "notify": (*STATION, "dispatch.flush"),
+    "notify.reading": (*STATION, "alerts.store", "dispatch", "mute"),
     "template": STATION,
     "client": STATION,
     "receivers": (*STATION, "client", "template"),
@@ -46,30 +48,23 @@ ALLOWED = {
     "storage": ("model", "runtime"),
     "logs": ("model",),
     "cli": ("model", "runtime", "matching"),
-    "explain": (
-        *STATION,
-        "alerts",
-        "dispatch",
-        "mute",
-        "notify",
-        "cluster.peer",
-        "cli.near",
-        "history.query",
-    ),
-    "queries": (*STATION, "alerts", "dispatch", "mute", "notify", "explain", "web.message", "web.ports"),
+    "explain": (*READER, "mute", "cluster.peer", "cli.near", "history.query"),
+    "queries": (*READER, "mute", "web.message", "web.ports"),
     "answers": (
         *STATION,
         "cluster",
         "dispatch.route",
         "explain.cluster",
         "history.query",
-        "notify",
+        "notify.reading",
         "sharing.policy",
         "sharing.sharing",
         "web.api.explain",
         "web.ports",
     ),
     "daemon": EVERYTHING,
+    "daemon.heard_alerts": (*READER, "oncall", "queries"),
+    "daemon.on_call": (*READER, "cluster.peer", "dispatch.flush", "oncall", "queries", "web.ports"),
     "sim": EVERYTHING,
     "replay": (*DRY_NODE, "cli.flags", "history.extent", "mute", "virtual"),
     "configtest": (*DRY_NODE, "client", "replay", "web.ports"),
@@ -227,7 +222,10 @@ def forbidden(importer: str, imported: str) -> bool:
     target = imported.removeprefix("amfast.")
     if not imported.startswith("amfast.") or part == "" or target.startswith("__"):
         return False
-    allowed = (part, *ALLOWED.get(part, ()))
+    inner = ".".join(importer.split(".")[1:3])
+    if part == "notify" and target.startswith("notify.reading"):
+        return inner != "notify.reading"
+    allowed = (part, *ALLOWED.get(inner, ALLOWED.get(part, ())))
     return not any(name in ("", target) or target.startswith(name + ".") for name in allowed)
 
 
@@ -237,6 +235,18 @@ def test_imports_point_one_way():
         for path in modules()
         for line, name in imports(path)
         if forbidden(name_of(path), name)
+    ]
+    assert wrong == []
+
+
+def test_no_reader_reaches_into_delivery_through_an_attribute():
+    readers = tuple(f"amfast.{part}" for part, allowed in ALLOWED.items() if "notify.reading" in allowed)
+    wrong = [
+        f"{path.relative_to(ROOT)}:{node.lineno} uses .{node.attr}"
+        for path in modules()
+        if name_of(path).startswith(readers)
+        for node in ast.walk(parsed(path))
+        if isinstance(node, ast.Attribute) and node.attr in ("pipeline", "context", "nflog", "outbox")
     ]
     assert wrong == []
 
@@ -296,6 +306,9 @@ def test_tls_contexts_are_made_in_one_place():
         ("amfast.config.load", "amfast.web.server.http_server", True),
         ("amfast.cli", "amfast.config.load", True),
         ("amfast.daemon.app", "amfast.cluster.node", False),
+        ("amfast.daemon.heard_alerts", "amfast.notify.pipeline", True),
+        ("amfast.queries.mutes", "amfast.notify.log.nflog", True),
+        ("amfast.notify.pipeline", "amfast.notify.reading.readers", True),
         ("amfast.brand_new", "amfast.model.alert", True),
         ("amfast.web.server.http_server", "asyncio.Task", False),
     ],

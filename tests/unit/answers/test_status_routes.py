@@ -18,7 +18,7 @@ receivers: [{name: db}, {name: web}, {name: all}]
 def test_the_routes_that_take_an_alert_are_marked_and_none_where_nobody_asks(tmp_path: Path) -> None:
     async def main(clock: VirtualClock) -> None:
         life = await Life(tmp_path, People(clock), clock, CONFIG).start()
-        status = StatusQueries(life._running, None, ZERO, clock)
+        status = StatusQueries(life._running, None, ZERO)
         for labels, taking in (({"team": "web"}, ["web", "all"]), ({"team": "x"}, ["all"]), ({}, [])):
             root = status.routes(labels, None)
             assert [one.receiver for one in (root, *root.children) if one.takes] == taking

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from amfast.explain.explanation import ExplainedGroup, ExplainedIntegration, Explanation, NextNotification
+from amfast.explain.explanation import ExplainedGroup, ExplainedIntegration, Explanation
 from amfast.explain.sentences import sentences
+from amfast.notify.reading.forecast import NextNotification
 from tests.support.nodes import Nodes
 from tests.unit.explain.questions import HOST_A, explained, without_date
 

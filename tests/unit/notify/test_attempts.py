@@ -61,7 +61,7 @@ class Shown:
         self.clock = clock
         self.server = Server(clock)
         self.node = Node(clock, http=self.server)
-        self.queries = StatusQueries(self.node.running, None, Time(0), clock)
+        self.queries = StatusQueries(self.node.running, None, Time(0))
 
     def fire(self, group: str, *answers: int, **labels: str) -> None:
         self.server.answers[group] = deque(answers)

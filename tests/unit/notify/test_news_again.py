@@ -79,23 +79,6 @@ def test_a_fallback_without_resolutions_gets_again_what_has_fired_again_at_the_p
         assert team.sms.messages == ["a", "a"]
 
 
-@pytest.mark.parametrize(
-    ("settings", "is_told"),
-    [
-        ({}, True),
-        ({"send_resolved": False}, False),
-        ({"min_age_ns": 600 * NS}, False),
-        ({"fallback_resolves": True}, False),
-    ],
-)
-def test_a_resolution_vouches_for_the_next_incident_only_where_that_is_sent_in_any_case(settings, is_told):
-    with team_with(**settings) as team:
-        for alerts in ("a", "-a"):
-            team.deliver(alerts, to=team.stand_in if team.pipeline.fallback else team.first)
-        starts = dict.fromkeys(hashes("a"), (at(1000).ns, at(1000).ns))
-        assert bool(list(team.pipeline.told_of("{}:{}", "team", starts))) == is_told
-
-
 # Acknowledgements
 
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from amfast.explain.other_time import as_of
 from amfast.model.silence import ORIGIN, REPEAT, UNTIL, MatcherSpec, Silence
 from amfast.model.timestamp import NS, Time, format_ms
+from amfast.notify.reading.other_time import as_of
 from amfast.oncall.series_edits import SeriesEdits
 from amfast.runtime.slices import completed
 from tests.support.nodes import Nodes

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator
 from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
-from amfast.answers.in_force import InForce
 from amfast.config.types import Config
 from amfast.dispatch.route import Route
 from amfast.events import ONLY_CHANGES_DETAILS, Delivered, GroupInfo, Recording, warning_details
@@ -46,7 +45,7 @@ class PeerNotifications:
         self._nflog = nflog
         self._recording = recording
         self._unsigned_writer = unsigned_writer
-        self._in_force: InForce | None = None
+        self._in_force: Callable[[], tuple[Config, Route]] | None = None
         self._early: deque[EntryFields] = deque(maxlen=EARLY_MAX)
         self._config: Config | None = None
         self._sends_resolved: dict[IntegrationName, bool] = {}
@@ -56,7 +55,7 @@ class PeerNotifications:
         self._latest: dict[IntegrationName, Writer] = {}
         nflog.peer_watchers.append(self._take)
 
-    def begin(self, in_force: InForce) -> Iterator[None]:
+    def begin(self, in_force: Callable[[], tuple[Config, Route]]) -> Iterator[None]:
         """Take in, in steps, what the log has had before the first configuration came into force."""
         self._in_force = in_force
         while self._early:
@@ -66,13 +65,6 @@ class PeerNotifications:
             for entry in entries:
                 self._note(entry)
             yield
-
-    def writer(self, entry: EntryFields) -> Writer:
-        """Return who wrote an entry and when. The name is empty if it is not known."""
-        writer = writer_of(entry)
-        if not writer.name:
-            return Writer(self._unsigned_writer(writer.at_ns), writer.at_ns)
-        return writer
 
     def latest(self, integration: IntegrationName) -> Writer | None:
         """Return who last notified an integration according to peers and files, and when."""
@@ -92,12 +84,13 @@ class PeerNotifications:
 
     def _note(self, entry: EntryFields) -> Writer | None:
         """Note the latest notification, and return its writer. Returns None if the entry stands for none."""
-        if self._in_force is not None and self._in_force.config is not self._config:
-            self._read(self._in_force.config, self._in_force.routes)
+        if self._in_force is not None and self._in_force()[0] is not self._config:
+            self._read(*self._in_force())
         integration = _integration(entry)
         if integration not in self._sends_resolved or not (entry.firing or self._sent_resolutions(entry)):
             return None
-        writer = self.writer(entry)
+        name, at_ns = writer_of(entry)
+        writer = Writer(name or self._unsigned_writer(at_ns), at_ns)
         before = self._latest.get(integration)
         if before is None or before.at_ns < writer.at_ns:
             self._latest[integration] = writer

@@ -14,9 +14,6 @@ from typing import Final
 
 from amfast.dispatch.flush import PagerTimers
 from amfast.dispatch.route import Route
-from amfast.explain.dry_run import stop_watching_peers
-from amfast.explain.forecast import Forecast
-from amfast.explain.supposed_group import StandingClock, supposed_group
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.schedule import ScheduleError, schedule_of
@@ -25,6 +22,10 @@ from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.mute.intervals import IntervalsByName
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.reading.dry_run import stop_watching_peers
+from amfast.notify.reading.forecast import Forecast
+from amfast.notify.reading.readers import ReceiverReader
+from amfast.notify.reading.supposed_group import StandingClock, supposed_group
 from amfast.notify.view.restored_alerts import NOTHING_RESTORED
 from amfast.notify.view.stages import Muters, build_stages
 from amfast.runtime.clock import Clock
@@ -108,7 +109,7 @@ class _PlannedSilences:
 async def first_notification_ns(
     labels: Labels,
     route: Route,
-    pipeline: Pipeline,
+    receiver: ReceiverReader,
     clock: Clock,
     *,
     pager: PagerTimers,
@@ -117,6 +118,7 @@ async def first_notification_ns(
     at_ns: int,
 ) -> int | None:
     """The second of the first notification of an alert that begins at ``at_ns``; None if none is found."""
+    pipeline = receiver.pipeline
     later_clock = StandingClock(clock, at_ns)
     muters = Muters(_NoInhibitions(), _PlannedSilences(silences, clock.now_ns()), intervals)
     context = replace(
@@ -132,6 +134,7 @@ async def first_notification_ns(
     integrations = [delivery.integration for delivery in pipeline.deliveries]
     later_pipeline = Pipeline(build_stages(muters), integrations, context, None, pipeline.min_age_ns)
     with supposed_group(labels, route, pager, later_pipeline, later_clock) as group:
-        forecast = Forecast(group, later_pipeline, later_clock, at_ns, flushes_max=_FLUSHES_MAX)
+        later_receiver = ReceiverReader(later_pipeline, receiver.name)
+        forecast = Forecast(group, later_receiver, later_clock, at_ns, flushes_max=_FLUSHES_MAX)
         first_ns = await forecast.first_firing_ns()
     return None if first_ns is None else first_ns // NS * NS

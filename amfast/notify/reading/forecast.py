@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from dataclasses import dataclass
+from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.group import Group
 from amfast.dispatch.group_state import GroupState
-from amfast.explain.dry_run import FLUSHES_FOR_ALL, WHOLE, Choose, DryNotification, DryRun, Scope
-from amfast.explain.explanation import NextNotification
 from amfast.model.flush_alerts import Alerts
-from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.pipeline import Pipeline
+from amfast.notify.decision.due import MORE_FIRING, REPEAT, SOME_RESOLVED
+from amfast.notify.reading.dry_run import FLUSHES_FOR_ALL, WHOLE, Choose, DryNotification, DryRun, Scope
+from amfast.notify.reading.readers import ReceiverReader
 from amfast.runtime.clock import Clock
 
 FLUSHES_MAX: Final = 16 + FLUSHES_FOR_ALL
@@ -27,6 +27,27 @@ _READINGS_NS: Final = 1_000_000
 _DRIFT_NS: Final = 10_000_000
 """The wall clock may drift this far from the monotonic one until a notification repeats. A flush may then find that it
 is already due, or not yet."""
+Cause = Literal["repeat", "firing", "resolved"]
+_CAUSES: Final[dict[str, Cause]] = {REPEAT: "repeat", MORE_FIRING: "firing", SOME_RESOLVED: "resolved"}
+
+
+@dataclass(frozen=True, slots=True)
+class NextNotification:
+    """An integration's next notification of the alert, if nothing changes until then."""
+
+    fires: bool
+    at_ns: int
+    """When this flush begins."""
+    reason: str
+    earliest_ns: int | None = None
+    """The time of the flush before. That one sends this already if it begins some milliseconds late."""
+    is_news: bool = False
+    """Whether the alert itself is a reason for it."""
+
+    @property
+    def cause(self) -> Cause | None:
+        """Why a group that fires on is sent again: it is repeated, or some alerts are newly firing or resolved."""
+        return _CAUSES.get(self.reason)
 
 
 class _Flushed(NamedTuple):
@@ -45,7 +66,7 @@ class Forecast:
     def __init__(
         self,
         group: Group,
-        pipeline: Pipeline,
+        receiver: ReceiverReader,
         clock: Clock,
         now_ns: int,
         alert_hash: int | None = None,
@@ -53,9 +74,10 @@ class Forecast:
         choose: Choose | None = None,
         flushes_max: int = FLUSHES_MAX,
     ) -> None:
+        pipeline = receiver.pipeline
         self.dry_run = DryRun(group, pipeline, clock, alert_hash, choose)
         self._group = group
-        self._due_us = due_us(group, pipeline.context.nflog)
+        self._due_us = receiver.due_us(group)
         self._shift_ns = clock.now_ns() - clock.monotonic_us() * 1000
         self._deliveries = pipeline.deliveries
         self._is_flushing = group.is_flushing
@@ -173,10 +195,3 @@ class Forecast:
                 at_us += period_us
             at_us += max(-((at_us - target_us) // period_us), 0) * period_us
         return self._shift_ns + min(at_us, watch_us or at_us) * 1000
-
-
-def due_us(group: Group, log: NotificationLog) -> int | None:
-    """The monotonic time of a group's next flush."""
-    if group.due_us is None:
-        return None
-    return group.due_us + int(group.timer.postponement_s(log.has_collision) * 1e6)

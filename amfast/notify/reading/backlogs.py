@@ -2,26 +2,29 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
+
+from amfast.model.labels import Labels
 from amfast.model.news import only
 from amfast.notify.log.log_keys import IntegrationName
 from amfast.notify.sending.outbox import Outbox, Sending
-from amfast.queries.mutes import Mutes
 from amfast.runtime.clock import Clock
 
 
-async def backlogs(outbox: Outbox, mutes: Mutes, clock: Clock) -> list[IntegrationName]:
+async def backlogs(
+    outbox: Outbox, is_muted: Callable[[Labels], Awaitable[bool]], clock: Clock
+) -> list[IntegrationName]:
     """Return the integrations at which alerts have waited long and are not muted.
 
     A notification looks at its alerts only at its turn or the next flush, so it may still have alerts that are muted.
     """
-    deadline_us = mutes.search_deadline_us()
 
     async def has_unmuted_news(sending: Sending) -> bool:
         news = only(sending.due.alerts, sending.due.newly_firing() | sending.due.reminders)
         for position in range(len(news)):
             if not sending.is_backlog:
                 return False  # It has had its turn during a pause, and its flush may have let the alerts go.
-            if not await mutes.is_muted(news.labels_at(position), deadline_us):
+            if not await is_muted(news.labels_at(position)):
                 return True
             await clock.pause()
         return False

@@ -14,11 +14,11 @@ from amfast.dispatch.group_details import GroupDetails
 from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.route import Route
 from amfast.events import Recording
-from amfast.explain.dry_run import NO_LOG, ShiftedClock
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
+from amfast.notify.reading.dry_run import NO_LOG, ShiftedClock
 from amfast.runtime.clock import Clock, Timer
 
 

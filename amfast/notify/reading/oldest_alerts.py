@@ -12,10 +12,11 @@ from dataclasses import dataclass
 from typing import Final
 
 from amfast.dispatch.flush import spacing_ns
+from amfast.dispatch.group import Group
 from amfast.model.flush_alerts import Alerts
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences
-from amfast.notify.log.log_keys import Key
+from amfast.notify.log.log_keys import key_of_readings
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.ages import Reading, read_readings, write_readings
 from amfast.runtime.clock import Clock
@@ -31,14 +32,14 @@ _Positions = dict[int, int]
 
 @dataclass(frozen=True, slots=True)
 class OldestAlerts:
-    """See :data:`amfast.explain.dry_run.Choose`. An alert that may be muted has one of the marks."""
+    """See :data:`amfast.notify.reading.dry_run.Choose`. An alert that may be muted has one of the marks."""
 
     silences: Silences
     silence_marks: int
     inhibitor: Inhibitor
     inhibition_marks: int
     min_age_ns: int
-    readings_key: Key
+    group: Group
     clock: Clock
     kept_hash: int | None = None
     """This alert is chosen in any case."""
@@ -47,7 +48,8 @@ class OldestAlerts:
         if len(alerts) <= FEW:
             return alerts
         firing = alerts.still_firing()
-        readings = read_readings(dry_log, self.readings_key)
+        readings_key = key_of_readings(self.group.key, self.group.rows.receiver)
+        readings = read_readings(dry_log, readings_key)
         omitted = list(range(len(firing)))
         positions: list[int] = []
         for alike in await self._by_mutes(firing, readings):
@@ -64,7 +66,7 @@ class OldestAlerts:
             chosen_readings = {
                 alert_hash: readings[alert_hash] for alert_hash in chosen.hashes if alert_hash in readings
             }
-            write_readings(dry_log, self.readings_key, chosen_readings)
+            write_readings(dry_log, readings_key, chosen_readings)
         return chosen
 
     async def _by_mutes(self, firing: Alerts, readings: Mapping[int, Reading]) -> list[_Positions]:

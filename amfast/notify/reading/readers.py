@@ -1,0 +1,244 @@
+"""Reads a receiver's pipeline for one request: what its integrations have got of a group, and what waits or fails."""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterable, Mapping
+from functools import cached_property
+from typing import NamedTuple
+
+from amfast.dispatch.dispatcher import Dispatcher
+from amfast.dispatch.flush import FlushPipeline
+from amfast.dispatch.group import Group
+from amfast.dispatch.snapshots import take_held_snapshot
+from amfast.notify.health.attempts import UNANSWERED_US
+from amfast.notify.health.failing import failing
+from amfast.notify.health.failure_log import (
+    clock_since_ns,
+    error_before_end,
+    failing_since_ns,
+    logged_outage,
+    outage_changes,
+)
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.nflog import COLLISION_NS
+from amfast.notify.log.writer import writer_of
+from amfast.notify.pipeline import Pipeline
+from amfast.notify.reading.health import SeenAttempt, seen_attempt
+from amfast.notify.reading.receipts import Receipt, of_present_incidents, receipts_of
+from amfast.notify.sending.delivery import Delivery
+from amfast.runtime.slices import batches
+
+
+class MessageProgress(NamedTuple):
+    """How far this node is with a group's message to an integration."""
+
+    is_on_its_way: bool
+    attempt: SeenAttempt | None
+    owed: frozenset[int]
+    """The alerts whose first notification has had to wait, and is not sent yet."""
+    is_refused: bool
+    """Whether it waits in line because its destination has failed for everybody lately."""
+    is_paced: bool
+    """Whether it waits in line for a rate or a pause."""
+    paused_until_ns: int | None
+
+
+class IntegrationReader:
+    """One integration of the receiver ``owner``, or of its fallback, whose name is then ``receiver``."""
+
+    def __init__(self, delivery: Delivery, owner: str, receiver: str) -> None:
+        self._delivery = delivery
+        self._owner = owner
+        self._nflog, self._clock = delivery.context.nflog, delivery.context.clock
+        integration, attempts = delivery.integration, delivery.attempts
+        self.receiver = receiver
+        self.kind, self.index = integration.kind, integration.index
+        self.name = f"{self.kind}[{self.index}]"
+        self.send_resolved = integration.send_resolved
+        self.only_changes = delivery.role.only_changes
+        self.started_ns = delivery.context.started_ns
+        self.changed_ns = attempts.changed_ns
+        self.failed_ns = attempts.failed_ns
+        self.unanswered_ns = attempts.unanswered_ns
+
+    def _key(self, group_key: str) -> Key:
+        return self._delivery.key_of(group_key, self._owner)
+
+    # What it has got
+
+    def receipts(self, group_key: str, hashes: Iterable[int]) -> list[Receipt]:
+        """See :func:`receipts_of`."""
+        return receipts_of(self._delivery, self._key(group_key), hashes)
+
+    def told(
+        self, receipt: Receipt, began_ns: Mapping[int, int], starts_ns: Mapping[int, int]
+    ) -> frozenset[int]:
+        """See :func:`of_present_incidents`."""
+        return of_present_incidents(self._delivery, receipt, began_ns, starts_ns)
+
+    def has_any(self, group_key: str, *, or_resolved: bool = False) -> bool:
+        """Whether its last message of a group had a firing alert."""
+        entry = self._nflog.peek(self._key(group_key))
+        return entry is not None and bool(entry.firing or (or_resolved and entry.resolved))
+
+    def logged_ns(self, group_key: str) -> int:
+        """When a group's last message was logged; 0 if the log has none."""
+        entry = self._nflog.peek(self._key(group_key))
+        return 0 if entry is None else entry.timestamp_ns
+
+    def nothing_since_ns(self, group_key: str, repeat_interval_ns: int, loaded_ns: int) -> int:
+        """Since when it has surely got nothing of a group. The configuration is in force from ``loaded_ns``."""
+        if logged_ns := self.logged_ns(group_key):
+            return logged_ns
+        # An entry may have been written under another key before a reload, or have expired after the repeat interval.
+        since_ns = max(loaded_ns, self._clock.now_ns() - repeat_interval_ns)
+        outage = logged_outage(self._nflog, self._key(group_key))
+        return since_ns if outage is None else min(since_ns, outage.since_ns)
+
+    # What waits or fails
+
+    @cached_property
+    def failure(self) -> tuple[int, str] | None:
+        """Since when it is failing at any node and for any group, and with which error."""
+        name = self.receiver, self.kind, self.index
+        failure = failing(self._nflog, name, self._delivery.attempts, self._clock)
+        return failure and (failure.since_ns, failure.error)
+
+    def progress(self, group_key: str) -> MessageProgress:
+        key = self._key(group_key)
+        now_ns, now_us = self._clock.now_ns(), self._clock.monotonic_us()
+        outgoing = self._delivery.outgoing(key)
+        queue = outgoing.queue if outgoing is not None and outgoing.is_in_line else None
+        paused_us = 0 if queue is None else queue.paused_until_us - now_us
+        attempt = self._delivery.attempts.of(group_key)
+        seen = seen_attempt(attempt, now_ns, now_us) if attempt and not attempt.is_abandoned(now_us) else None
+        entry = self._nflog.peek(key)
+        if seen and entry and seen.began_at_ns < writer_of(entry).at_ns <= now_ns + COLLISION_NS:
+            seen = None  # Another node has delivered what fails or hangs here.
+        return MessageProgress(
+            is_on_its_way=outgoing is not None or attempt is not None,
+            attempt=seen,
+            owed=self._nflog.record_of(key).owed,
+            is_refused=queue is not None and queue.is_dead,
+            is_paced=queue is not None and not queue.is_dead,
+            paused_until_ns=now_ns + paused_us * 1000 if paused_us > 0 else None,
+        )
+
+    def why_late(self, group: Group) -> str:
+        """Say why this node's notification of a group has not arrived; empty if none is late."""
+        if group.flushed_us is None or not (group.is_flushing or group.has_failed):
+            return ""
+        delivery, key, now_us = self._delivery, self._key(group.key), self._clock.monotonic_us()
+        entry = self._nflog.peek(key)
+        flushed_ago_ns = (now_us - group.flushed_us) * 1000
+        if entry is not None and self._nflog.age_ns(key, entry, self._clock.now_ns()) <= flushed_ago_ns:
+            return ""  # This node or a peer has delivered it since the flush began.
+        attempt = delivery.attempts.of(group.key)
+        if attempt is not None and attempt.began_us is not None:
+            return attempt.trouble(now_us) or ("no answer" if group.has_failed else "")
+        outgoing, waiting = delivery.outgoing(key), delivery.context.outbox.waiting.get(key)
+        is_held = outgoing and outgoing.is_in_line and waiting and now_us - waiting.since_us >= UNANSWERED_US
+        # An integration remembers only a few failing groups, so the error of another one has to do.
+        if (group.has_failed or is_held) and (latest := delivery.attempts.overdue(now_us)):
+            return latest.trouble(now_us)
+        return "it waits in line" if is_held else ""
+
+    def error(self, group: Group) -> str:
+        """The error with which it is failing, or else the one that a peer has got for a group's present flush."""
+        if self.failure is not None:
+            _, error = self.failure
+            is_own = self._outage is not None and self._outage[1:] == (group.key, error)
+            return error if is_own else f"it has failed for another group: {error}"
+        if group.flushed_us is None:
+            return ""
+        flushed_ns = self._clock.now_ns() - (self._clock.monotonic_us() - group.flushed_us) * 1000
+        # The peer's flush may have begun up to one interval before this node's.
+        earliest_ns = max(flushed_ns - group.route.options.group_interval_ns, self.logged_ns(group.key))
+        return error_before_end(self._nflog, self._key(group.key), earliest_ns)
+
+    def began_to_fail_with(self, group_key: str) -> bool:
+        """Whether its outage began with this group, and after the group's last message."""
+        since_ns, failed_key, _ = self._outage or (0, "", "")
+        return failed_key == group_key and since_ns > self.logged_ns(group_key)
+
+    @cached_property
+    def _outage(self) -> tuple[int, str, str] | None:
+        outage = logged_outage(self._nflog, self._key(""))
+        return outage and (outage.since_ns, outage.group_key, outage.error)
+
+
+class ReceiverReader:
+    """A receiver of the configuration in force. ``fallback`` is the name of its fallback, if it has one."""
+
+    def __init__(self, pipeline: FlushPipeline, name: str) -> None:
+        self.name = name
+        self.min_age_ns = pipeline.min_age_ns
+        self.integrations: list[IntegrationReader] = []
+        self.stand_ins: list[IntegrationReader] = []
+        """The integrations of its fallback."""
+        self.fallback, self.fallback_after_ns = "", 0
+        if not isinstance(pipeline, Pipeline):
+            return
+        self.pipeline = pipeline
+        """This is only for the dry runs of this folder."""
+        self.integrations = [IntegrationReader(delivery, name, name) for delivery in pipeline.deliveries]
+        if (fallback := pipeline.fallback) is not None:
+            self.fallback, self.fallback_after_ns = fallback.settings.receiver, fallback.settings.after_ns
+            self.stand_ins = [IntegrationReader(each, name, self.fallback) for each in fallback.deliveries]
+
+    @property
+    def is_failing(self) -> bool:
+        return any(integration.failure for integration in self.integrations)
+
+    def due_us(self, group: Group) -> int | None:
+        """The monotonic time of a group's next flush."""
+        if group.due_us is None:
+            return None
+        return group.due_us + int(group.timer.postponement_s(self.pipeline.context.nflog.has_collision) * 1e6)
+
+    def fallback_times_ns(self, group_key: str, flush_ns: int | None) -> tuple[int | None, int | None]:
+        """Since when a group fails, and when its fallback is due. ``flush_ns`` is when it would get further alerts."""
+        context, fallback = self.pipeline.context, self.pipeline.fallback
+        keys = [delivery.key_of(group_key, self.name) for delivery in self.pipeline.deliveries]
+        clocks_ns = [
+            (failing_ns, clock_since_ns(context.nflog, key, failing_ns))
+            for key in keys
+            if (failing_ns := failing_since_ns(context.nflog, key))
+        ]
+        if fallback is None or not clocks_ns:
+            return None, None
+        since_ns = min(clock_ns for _, clock_ns in clocks_ns)
+        due_ns = min(fallback.clock.due_ns(*times_ns) for times_ns in clocks_ns)
+        if flush_ns and due_ns <= context.clock.now_ns():
+            due_ns = fallback.clock.due_ns(flush_ns, since_ns)
+        return since_ns, due_ns
+
+
+def starts_after(group: Group, after_ns: int, now_ns: int) -> Generator[None, None, dict[int, int]]:
+    """Find in steps, by hash, those starts that the senders of a group's alerts name which are after a time."""
+    snapshot, _held = yield from take_held_snapshot(group.rows, now_ns)
+    alerts = snapshot.alerts()
+    alerts = alerts.without(alerts.begun_before(after_ns + 1))
+    starts_ns: dict[int, int] = {}
+    for batch in batches(enumerate(alerts.hashes)):
+        starts_ns |= {alert_hash: alerts.stored_at(position).starts_at_ns for position, alert_hash in batch}
+        yield
+    return starts_ns
+
+
+def deliveries_state(dispatcher: Dispatcher) -> tuple[int, int, int]:
+    """Return a value that changes when notifications begin or cease to fail, and when any node notifies."""
+    failed = logged = flushing = 0
+    for receiver, pipeline in dispatcher.pipelines().items():
+        if not isinstance(pipeline, Pipeline):
+            continue
+        nflog = pipeline.context.nflog
+        logged += nflog.changes_of(receiver) + outage_changes(nflog, receiver)
+        if pipeline.fallback:
+            logged += sum(nflog.changes_of(delivery.logged_as) for delivery in pipeline.fallback.deliveries)
+        for delivery in pipeline.deliveries:
+            failed += delivery.attempts.failing_count
+            if failing(nflog, delivery.key_of("", receiver)[1:], delivery.attempts, pipeline.context.clock):
+                # In an outage that the log has already, a further group is undelivered as soon as it is flushed.
+                flushing = dispatcher.flushes_under_way()
+    return failed, logged, flushing

@@ -1,0 +1,110 @@
+"""Says what an integration has got of an alert, when, and how sure that is. These rules hold for all who ask.
+
+* An alert that the log's entry has as firing was sent then. That counts unless its incident has surely begun later.
+* One that this entry or an earlier one has as resolved had ended by then. That counts if its incident had begun.
+* One that was sent as firing and is left out since, as under a silence, counts although the time is not known.
+* One whose first message is still owed was at most in an attempt without an answer. That does not count.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from amfast._ext.codec.pb import EntryFields
+from amfast.notify.log.log_keys import Key
+from amfast.notify.log.nflog import NotificationLog
+from amfast.notify.log.receiver_data import ALL_LISTED_AT, NO_RESOLUTIONS, WARNING, WAS_CUT, listed_in
+from amfast.notify.log.writer import writer_of
+from amfast.notify.sending.delivery import Delivery
+
+
+class SentMessage(NamedTuple):
+    """The last message of a group to an integration."""
+
+    node: str
+    at_ns: int
+    is_cut: bool
+    warning: str
+    changes: frozenset[int] | None
+    """If it has listed only what had changed, the alerts that are known to be among that."""
+
+
+class Receipt(NamedTuple):
+    """The last word that an integration has of some alerts, which are given by their hashes."""
+
+    alerts: frozenset[int]
+    fires: bool
+    at_ns: int | None = None
+    """When the log has noted that; None if it no longer says."""
+    message: SentMessage | None = None
+    """None if a later message has replaced it, or if the end was logged without being sent."""
+    is_sure: bool = True
+    """If False, it may rest only on an attempt that got no answer."""
+    muted: frozenset[int] = frozenset()
+    """Those of the alerts that have been muted since."""
+
+    def is_before(self, began_ns: Mapping[int, int]) -> bool:
+        """Whether one of the alerts has, as far as this node has seen, begun a new incident since."""
+        return self.at_ns is not None and max(map(began_ns.__getitem__, self.alerts)) > self.at_ns
+
+
+def receipts_of(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Receipt]:
+    """Sort alerts by their receipts. One of which the integration has got nothing is in none."""
+    nflog = delivery.context.nflog
+    record = nflog.record_of(key)
+    others = frozenset(hashes)
+    receipts = []
+    if (entry := record.entry) is not None:
+        message = _message(nflog, entry)
+        firing = others.intersection(entry.firing)
+        receipts.append(Receipt(firing, True, entry.timestamp_ns, message))
+        others = others - firing if len(firing) < len(others) else frozenset()
+        if others and (resolved := others.intersection(entry.resolved)):
+            is_sent = delivery.integration.send_resolved and NO_RESOLUTIONS not in nflog.notes_of(entry)
+            receipts.append(Receipt(resolved, False, entry.timestamp_ns, message if is_sent else None))
+            others -= resolved
+        if others and (record.resolved_ns or record.ended_ns):
+            by_time = defaultdict(list)
+            for alert_hash, at_ns in record.recovered_ns(others).items():
+                by_time[at_ns].append(alert_hash)
+            receipts += [Receipt(frozenset(ended), False, at_ns) for at_ns, ended in by_time.items()]
+            others = others.difference(*by_time.values())
+    if others:
+        left_out = (others & record.left_out) | (others & record.pending)
+        sure = left_out - record.owed
+        perhaps = (left_out | (others & record.maybe_fired)) - sure
+        receipts += Receipt(sure, True), Receipt(perhaps, True, is_sure=False)
+    if record.pending:
+        receipts = [receipt._replace(muted=receipt.alerts & record.pending) for receipt in receipts]
+    return [receipt for receipt in receipts if receipt.alerts]
+
+
+def of_present_incidents(
+    delivery: Delivery, receipt: Receipt, began_ns: Mapping[int, int], starts_ns: Mapping[int, int]
+) -> frozenset[int]:
+    """The alerts for whose present incidents a receipt counts. ``starts_ns`` are the starts that their senders name.
+
+    An incident begins when amfast first has the alert, which after a move from Alertmanager is later than its page.
+    So the sender's start has to be later too, as it has for a new page. Only a fallback goes by the incident alone.
+    """
+    if (at_ns := receipt.at_ns) is None or not receipt.is_before(began_ns):
+        return receipt.alerts if receipt.is_sure else frozenset()
+    if not receipt.fires:
+        return frozenset(alert for alert in receipt.alerts if began_ns[alert] <= at_ns)
+    context = delivery.context
+    later = [alert for alert in receipt.alerts if starts_ns.get(alert, 0) > at_ns] if starts_ns else []
+    return receipt.alerts.difference(
+        alert
+        for alert in (receipt.alerts if delivery.logged_as else later)
+        if context.restored.is_new_incident(
+            began_ns[alert], starts_ns.get(alert, 0), at_ns, context.started_ns
+        )
+    )
+
+
+def _message(nflog: NotificationLog, entry: EntryFields) -> SentMessage:
+    notes = nflog.notes_of(entry)
+    changes = (listed_in(notes) or frozenset()) if ALL_LISTED_AT in notes else None
+    return SentMessage(*writer_of(entry), WAS_CUT in notes, notes.get(WARNING, ""), changes)
