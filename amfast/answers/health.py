@@ -151,6 +151,8 @@ class Health:
         now_us = self._clock.monotonic_us()
         receivers = self._in_force.config.receivers
         integrations = [health for receiver in receivers for health in self._in_force.health(receiver.name)]
+        flawed = [integration for integration in integrations if integration.flaw]
+        flaws = [f"the last notification to {each} worked only in part: {each.flaw}" for each in flawed]
         absent = []
         if peer is not None:
             absent = sorted(peer.absent(), key=lambda absentee: not absentee.is_missing)
@@ -194,7 +196,7 @@ class Health:
             ),
             backlogs=_shortened([f"{name}/{kind}[{index}]" for name, kind, index in backlogs]),
             differs_from=() if self._sharing is None else _shortened(self._sharing.differing()),
-            flaws=_shortened(list(_flaws(integrations))),
+            flaws=_shortened(flaws),
             templates=(self._in_force.templates_digest or "none",),
             missing_files=_shortened([*missing_files, *self._access.wrong_files(), *wrong_peer_files]),
             locked_out=_shortened(self._access.locked_out()),
@@ -234,12 +236,6 @@ def _doubts(integrations: Sequence[IntegrationHealth]) -> Iterator[str]:
         for words, error in integration.unproven:
             retest = f"amfast-tool receivers retest {integration.receiver}"
             yield f"{integration} {words}; {retest} tries it. The error was: {error}"
-
-
-def _flaws(integrations: Sequence[IntegrationHealth]) -> Iterator[str]:
-    for integration in integrations:
-        if integration.flaw:
-            yield f"the last notification to {integration} worked only in part: {integration.flaw}"
 
 
 def _failing(integrations: Sequence[IntegrationHealth], now_ns: int) -> Iterator[FailingIntegration]:

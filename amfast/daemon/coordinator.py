@@ -39,10 +39,10 @@ from amfast.mute.intervals import IntervalsByName
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempts import TrackedIntegration, carried_over, note_changes
 from amfast.notify.health.failed_addresses import FailedAddresses
-from amfast.notify.health.failing import Failing, failing, named_integrations
+from amfast.notify.health.failing import named_integrations
 from amfast.notify.health.failure_log import renew_outage
 from amfast.notify.health.outage_changes import excuse_unreached, follow_configuration, follow_moves
-from amfast.notify.log.log_keys import IntegrationName, key_of_integration
+from amfast.notify.log.log_keys import key_of_integration
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.notify.reading.backlogs import backlogs
@@ -212,26 +212,15 @@ class Coordinator:
         for name, config, attempts in named_integrations(receiver, self.integrations(receiver)):
             yield health_of(self._parts.context, name, config, attempts, deliveries.get(attempts))
 
-    def failing(self) -> dict[IntegrationName, Failing]:
-        """The integrations that are failing, in the order of the configuration.
-
-        A receiver that nothing leads to loses no page. Its failure shows again when a route comes back.
-        """
-        by_receiver = {} if self._in_force is None else self._in_force.known
-        return {
-            name: failure
-            for receiver, integrations in by_receiver.items()
-            if self.is_used(receiver)
-            for name, _, attempts in named_integrations(receiver, integrations)
-            if (failure := failing(self.nflog, name, attempts, self._parts.clock))
-        }
-
-    def service_of(self, name: IntegrationName) -> str:
-        """See :func:`amfast.config.integration_digests.service_digest`."""
-        receiver, kind, index = name
-        return service_digest(
-            [config for config, _ in self.integrations(receiver) if config.kind == kind][index]
-        )
+    def _failing(self) -> list[tuple[IntegrationHealth, int]]:
+        """The integrations that are failing, and since when."""
+        receivers = () if self._in_force is None else self._in_force.known
+        return [
+            (health, health.failure[0])
+            for name in receivers
+            for health in self.health(name)
+            if health.failure
+        ]
 
     async def follow_moves(self, since_ns: int) -> None:
         """See :func:`amfast.notify.health.outage_changes.follow_moves`."""
@@ -249,7 +238,8 @@ class Coordinator:
 
     async def renew_outages(self) -> None:
         """Keep the entries of the failing integrations from expiring."""
-        for name in self.failing():
+        for health, _ in self._failing():
+            name = health.receiver, health.config.kind, health.position
             renew_outage(self.nflog, key_of_integration(name), self._parts.clock.now_ns())
 
     def watch_hanging(self, tasks: Tasks, interval_s: float) -> None:
@@ -660,10 +650,10 @@ class Coordinator:
                 "Those of one kind that reach one host have the same service_hash.",
                 [
                     (
-                        (str(index), kind, receiver, self.service_of((receiver, kind, index))),
-                        max(now_ns - failure.since_ns, 0) / NS,
+                        (str(each.position), each.config.kind, each.receiver, service_digest(each.config)),
+                        max(now_ns - since_ns, 0) / NS,
                     )
-                    for (receiver, kind, index), failure in self.failing().items()
+                    for each, since_ns in self._failing()
                 ],
                 ("index", "integration", "receiver", "service_hash"),
             )

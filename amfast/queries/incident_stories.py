@@ -125,7 +125,7 @@ class Stories:
                 "groups": sorted(group.id for group in story.groups)[:_GROUPS_NAMED],
                 "notifiedAt": _written(story.notified_ns),
                 "notifiedEarlier": bool(story.earlier) and not story.notified_ns,
-                "lacks": len(story.active().difference(story.notified, story.left_out)),
+                "lacks": len(story.active() - story.notified - story.left_out),
                 "unsent": dict(story.unsent),
                 "undelivered": [as_undelivered(*failure) for failure in story.undelivered.items()],
             }

@@ -22,9 +22,7 @@ from amfast.model.notification import Integration, Notification
 from amfast.model.unconfirmed import ReportGap
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
-from amfast.notify.log.log_keys import (
-    key_of_readings,
-)
+from amfast.notify.log.log_keys import key_of_readings
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
 from amfast.runtime.clock import Clock, Timer
@@ -168,14 +166,8 @@ class DryRun:
         self._now_ns = clock.now_ns()
         self._clock = ShiftedClock(clock, self._now_ns)
         self._integrations = [_DryIntegration(delivery.integration) for delivery in pipeline.deliveries]
-        keys = [delivery.key_of(group.key, group.rows.receiver) for delivery in pipeline.deliveries]
-        if pipeline.fallback is not None:
-            keys += [
-                delivery.key_of(group.key, group.rows.receiver) for delivery in pipeline.fallback.deliveries
-            ]
-        cold_start = None
-        if context.cold_start:
-            cold_start = replace(context.cold_start, clock=self._clock)
+        deliveries = pipeline.deliveries + (pipeline.fallback.deliveries if pipeline.fallback else ())
+        keys = [delivery.key_of(group.key, group.rows.receiver) for delivery in deliveries]
         dry_context = replace(
             context,
             clock=self._clock,
@@ -188,7 +180,7 @@ class DryRun:
             on_stopped=None,
             tracing=CurrentTracer(),
             recording=Recording(),
-            cold_start=cold_start,
+            cold_start=context.cold_start and replace(context.cold_start, clock=self._clock),
         )
         stop_watching_peers(dry_context)
         self._real = pipeline

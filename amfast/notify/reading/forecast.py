@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.group import Group
@@ -31,8 +30,7 @@ Cause = Literal["repeat", "firing", "resolved"]
 _CAUSES: Final[dict[str, Cause]] = {REPEAT: "repeat", MORE_FIRING: "firing", SOME_RESOLVED: "resolved"}
 
 
-@dataclass(frozen=True, slots=True)
-class NextNotification:
+class NextNotification(NamedTuple):
     """An integration's next notification of the alert, if nothing changes until then."""
 
     fires: bool

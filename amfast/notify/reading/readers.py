@@ -78,13 +78,12 @@ class IntegrationReader:
 
     def has_any(self, group_key: str, *, or_resolved: bool = False) -> bool:
         """Whether its last message of a group had a firing alert."""
-        entry = self._nflog.peek(self._key(group_key))
-        return entry is not None and bool(entry.firing or (or_resolved and entry.resolved))
+        record = self._nflog.record_of(self._key(group_key))
+        return bool(record.firing or (or_resolved and record.resolved))
 
     def logged_ns(self, group_key: str) -> int:
         """When a group's last message was logged; 0 if the log has none."""
-        entry = self._nflog.peek(self._key(group_key))
-        return 0 if entry is None else entry.timestamp_ns
+        return self._nflog.record_of(self._key(group_key)).at_ns
 
     def nothing_since_ns(self, group_key: str, repeat_interval_ns: int, loaded_ns: int) -> int:
         """Since when it has surely got nothing of a group. The configuration is in force from ``loaded_ns``."""

@@ -60,8 +60,10 @@ def receipts_of(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Rec
         message = _message(nflog, entry)
         firing = others.intersection(entry.firing)
         receipts.append(Receipt(firing, True, entry.timestamp_ns, message))
-        others = others - firing if len(firing) < len(others) else frozenset()
-        if others and (resolved := others.intersection(entry.resolved)):
+        if len(firing) == len(others) > 0 and not record.pending:
+            return receipts
+        others -= firing
+        if resolved := others.intersection(entry.resolved):
             is_sent = delivery.integration.send_resolved and NO_RESOLUTIONS not in nflog.notes_of(entry)
             receipts.append(Receipt(resolved, False, entry.timestamp_ns, message if is_sent else None))
             others -= resolved
