@@ -32,7 +32,7 @@ _OUTAGE_NS: Final = 3600 * NS
 
 @dataclass(frozen=True, slots=True)
 class Fates:
-    """See :class:`amfast.web.ports.Fate`. ``stored`` finds an alert of this node by its fingerprint."""
+    """See :class:`amfast.web.ports.GroupFates`. ``stored`` finds an alert of this node by its fingerprint."""
 
     history: HistoryReader | None
     stored: Callable[[int], StoredAlert | None]

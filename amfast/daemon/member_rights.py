@@ -28,6 +28,7 @@ class MemberRights:
         match topic:
             case Topic.INCIDENTS | Topic.CLOCK:
                 # Escalations depend on incidents, and the notification log gives every member fingerprints and times.
+                # A member may also end an incident, which is less than it can do by gossiping a silence.
                 return ""
             case Topic.HEALTH:
                 return self._exposure()

@@ -388,7 +388,7 @@ class HistoryReader(Protocol):
         ...
 
 
-class Fate(Protocol):
+class GroupFates(Protocol):
     """Says what has become of the alerts of a group."""
 
     async def __call__(
@@ -427,7 +427,7 @@ class Ports:
     members: ClusterReader | None = None
     """This is None if clustering is off."""
     retest: Retest | None = None
-    fate: Fate | None = None
+    fate: GroupFates | None = None
 
 
 @dataclass(frozen=True, slots=True)

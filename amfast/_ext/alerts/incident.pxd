@@ -29,6 +29,15 @@ cdef inline bint begins_anew(
     return saved.until_us + quiet_us <= micros(starts) < micros(now) < end_micros(ends)
 
 
+cdef inline void undo_cut(
+    Incident* incident, Instant* starts, Instant* ends, Instant* last_ends, Instant* now
+) noexcept nogil:
+    # A member's resolution cuts an incident back. It goes on if the sender of this node says that it has fired since
+    # before then, and has not let its last report run out.
+    if micros(starts) < incident.until_us < micros(now) < min(end_micros(last_ends), end_micros(ends)):
+        incident.until_us = micros(now)
+
+
 cdef inline void follow_report(
     Incident* incident, Instant* starts, Instant* ends, Instant* now, bint was_restored, int64_t quiet_us
 ) noexcept nogil:

@@ -7,7 +7,7 @@ from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memset
 
-from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, begins_anew, end_micros, follow_report, micros
+from amfast._ext.alerts.incident cimport SET_ASIDE_MAX, begins_anew, end_micros, follow_report, micros, undo_cut
 from amfast._ext.codec.instant cimport Instant, instant_of, is_before, is_unset, later, total_ns
 from amfast._ext.containers.numbers cimport (
     is_roomy, numbers_empty, numbers_end, numbers_free, numbers_give, numbers_make_room, numbers_take,
@@ -283,15 +283,15 @@ cdef class Table:
             self._store(id)
             row = &self.rows[id]
         is_anew = is_restored and begins_anew(&row.incident, &reported.starts, &reported.ends, now, self.quiet_us)
-        if self.watcher.is_copying or is_anew:
-            row.starts, row.ends = reported.starts, reported.ends
-        elif is_stored and overlap(row, reported):
+        cdef bint may_merge = is_stored and not (self.watcher.is_copying or is_anew)
+        if may_merge and overlap(row, reported):
             self._merge(id, reported, now)
-        elif is_stored and is_before(&row.starts, &reported.starts) and is_moment(reported):
+        elif may_merge and is_before(&row.starts, &reported.starts) and is_moment(reported):
             row.ends = reported.ends
         else:
             row.starts, row.ends = reported.starts, reported.ends
         self._set_timeout(id, reported.is_timeout)
+        undo_cut(&row.incident, &reported.starts, &reported.ends, &ended if is_stored and not is_restored else now, now)
         follow_report(&row.incident, &row.starts, &row.ends, now, self.states[id] & RESTORED, self.quiet_us)
         self.states[id] &= ~<int>RESTORED
         row.changes += 1

@@ -8,6 +8,10 @@ the end of this file: each row is a function above, which says in its first line
 3. ``REASONS`` says whether the message is sent, and why. The first row that applies decides.
 4. ``FATES`` says what is noted of a message that has not arrived.
 
+Before the tables, :func:`decide` narrows the alerts for a fallback, and keeps the muted ones open. The alerts of the
+case are then those of the new entry. The message shows the missed ones among them as firing, and may lack resolved
+ones.
+
 Alertmanager has only the third table: see docs/development/alertmanager/notify.md, Deduplication.
 """
 
@@ -58,10 +62,14 @@ class Fate(Enum):
     ARRIVED = auto()
     WAITS = auto()
     UNANSWERED = auto()
+    """An attempt has got no answer, and may have arrived."""
     AMBIGUOUS = auto()
+    """An attempt has got an error that a service may also give after it has taken a message."""
     TOO_LARGE = auto()
     REACHED_SOME = auto()
+    """Some recipients have got it, and others are refused."""
     LEFT_WITH_SOME = auto()
+    """It is tried no more in this form, and some recipients may have it."""
 
 
 class Decision(NamedTuple):
@@ -421,7 +429,7 @@ class _DraftMessage(NamedTuple):
     resolved: tuple[int, ...]
     known: Hashes
     """The alerts that the last message had as firing, and that have not been over since."""
-    unanswered: Collection[int]
+    unattended: Collection[int]
     """The firing alerts on which nobody works, or which have relapsed."""
     returned: Hashes
     reminders: Hashes
@@ -431,16 +439,16 @@ class _DraftMessage(NamedTuple):
 def _draft(case: Case) -> _DraftMessage:
     flush, entry = case.flush, case.record.entry
     shown = case.alerts.as_firing(case.missed) if case.missed else case.alerts
-    unanswered: Collection[int] = shown.firing
+    unattended: Collection[int] = shown.firing
     resolved = shown.resolved
     if not shown.firing and _has_muted_resolution(case):
         resolved += flush.muted_resolved
     if flush.acknowledged is not None:
-        unanswered = frozenset(unanswered) - (flush.acknowledged.hashes - terms.relapses(case))
+        unattended = frozenset(unattended) - (flush.acknowledged.hashes - terms.relapses(case))
     returned, reminders = case.missed, NO_HASHES
     if entry is None:
         return _DraftMessage(
-            case, shown, resolved, NO_HASHES, unanswered, returned, reminders, is_repeat_due=False
+            case, shown, resolved, NO_HASHES, unattended, returned, reminders, is_repeat_due=False
         )
     known = frozenset(entry.firing)
     for find in NEWS_AGAIN:
@@ -452,17 +460,17 @@ def _draft(case: Case) -> _DraftMessage:
         reminders = terms.reminders(flush, flush.now_ns - case.age_ns - made_before_ns)
     is_repeat_due = terms.listed_ago_ns(case) > (0 if reminders else flush.repeat_interval_ns)
     known = known - returned if returned else known
-    return _DraftMessage(case, shown, resolved, known, unanswered, returned, reminders, is_repeat_due)
+    return _DraftMessage(case, shown, resolved, known, unattended, returned, reminders, is_repeat_due)
 
 
 def _begins(draft: _DraftMessage) -> bool:
-    """An alert fires, and the receiver knows of none."""
-    return bool(draft.unanswered) and not draft.known
+    """An alert fires, and the receiver knows of none. That is also so when the entry has expired without a repeat."""
+    return bool(draft.unattended) and not draft.known
 
 
 def _grows(draft: _DraftMessage) -> bool:
     """A further alert fires."""
-    return not draft.known.issuperset(draft.unanswered)
+    return not draft.known.issuperset(draft.unattended)
 
 
 def _is_over(draft: _DraftMessage) -> bool:
@@ -499,7 +507,7 @@ def _has_nothing_open(draft: _DraftMessage) -> bool:
 
 def _is_unchanged(draft: _DraftMessage) -> bool:
     """No repeat is due. Only an alert on which nobody works is worth one."""
-    return not (draft.is_repeat_due and draft.unanswered)
+    return not (draft.is_repeat_due and draft.unattended)
 
 
 def _awaits_sender(draft: _DraftMessage) -> bool:

@@ -131,9 +131,9 @@ def _times_in(entry: EntryFields | None) -> Times:
 def _times_entry(key: Key, before: Times, after: Times, now_ns: int) -> SideEntry:
     """The new times come first, and the others as far as they are young and there is room."""
     times_ns = {alert_hash: at_ns for alert_hash, at_ns in after.items() if before.get(alert_hash) != at_ns}
-    times_ns |= {
-        alert_hash: at_ns for alert_hash, at_ns in after.items() if at_ns > now_ns - READINGS_KEPT_NS
-    }
+    # Unconfirmed ends all have the time of their entry, which may be old.
+    oldest_ns = min([now_ns - READINGS_KEPT_NS, *times_ns.values()]) - READING_STEP_NS
+    times_ns |= {alert_hash: at_ns for alert_hash, at_ns in after.items() if at_ns > oldest_ns}
     kept = islice(times_ns.items(), READINGS_MAX)
     return readings_entry(key, {alert_hash: (at_ns, 0, False) for alert_hash, at_ns in kept})
 

@@ -166,6 +166,8 @@ class Delivery:
         due: Due | None = first_due
         if stagger_s:
             flush, due = await self._stagger(flush, first_due, renew, stagger_s)
+        elif context.nflog.peek(key) is not first_due.entry:
+            due = self._deduplicate(key, flush, alerts)  # A peer's entry has come while the task waited.
         if due is not None:
             due = await self._notify(flush, due, renew, watch)
         self._mark_done(key, flush, alerts)

@@ -11,13 +11,13 @@ from amfast.web.api.filters import OF_FILTER, BadParameter, parse_filter, receiv
 from amfast.web.json_out import json_response
 from amfast.web.message import Response, WebRequest
 from amfast.web.params import params_of
-from amfast.web.ports import Fate
+from amfast.web.ports import GroupFates
 
 NAMED_MAX: Final = 100
 _FINGERPRINT: Final = re.compile(r"[0-9a-f]{16}")
 
 
-async def get_fate(fate: Fate, mode: MatcherMode, request: WebRequest) -> Response:
+async def get_fate(fate: GroupFates, mode: MatcherMode, request: WebRequest) -> Response:
     """Return the alerts that a group had, and whether they fire or how they have ended."""
     params = params_of(request.target.query)
     try:

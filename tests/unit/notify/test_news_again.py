@@ -294,3 +294,25 @@ def test_a_message_has_only_resolutions_if_all_its_news_is_the_end_of_notified_a
 ):
     with team_with() as team:
         assert due_after(team, "a b", alerts, reason, **fields).has_only_resolutions == expected
+
+
+def test_unanswered_resolutions_are_all_remembered_beside_an_entry_of_yesterday() -> None:
+    weekly = {"repeat_interval_ns": 168 * 3600 * NS}
+    with team_with() as team:
+        team.deliver("a b c", **weekly)
+        team.pass_s(25 * 3600)
+        for text in "-a b c", "-a -b c":
+            team.pager.errors = [NotifyError("no answer", retry=False, is_unanswered=True)]
+            with pytest.raises(NotifyError):
+                team.deliver(text, **weekly)
+        team.deliver("a b c", **weekly)
+        assert frozenset(team.pager.notifications[-1].known_firing) == hashes("c")
+
+
+def test_the_entry_of_a_peer_that_comes_between_decision_and_sending_is_not_replaced() -> None:
+    with team_with(send_resolved=False) as team:
+        team.deliver("a")
+        rest = team.first.begin(*team.flush("-a"))
+        team.hear_from_peer("", "a")
+        team.run(rest(None, 0, None))
+        assert team.nflog.is_of_peer(team.nflog.peek(KEY))

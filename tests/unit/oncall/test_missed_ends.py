@@ -119,3 +119,25 @@ def test_incidents_are_fetched_from_a_member_that_takes_no_resolutions(
         nodes.post(DB2, only=1)
         nodes.pass_s(250)
         assert nodes.nodes[0].app.store.incidents.of(label_fingerprint(DB2)) is not None
+
+
+def test_a_resolution_of_one_sender_does_not_put_off_the_escalation_of_a_slow_one_that_fires_on() -> None:
+    config = """
+route:
+  receiver: page
+  group_wait: 10s
+  group_interval: 1m
+  routes: [{receiver: page, continue: true}, {receiver: lead}]
+receivers:
+- {name: page, webhook_configs: [{url: "http://page/"}]}
+- {name: lead, webhook_configs: [{url: "http://lead/"}]}
+"""
+    with Nodes(config, 2, "page lead", "receivers: {lead: {min_age: 15m}}") as nodes:
+        nodes.post(DB1, ends_in_s=240, only=0)
+        for at_s in range(0, 990, 30):
+            if at_s % 360 == 0:
+                nodes.post(DB1, ends_in_s=4 * 360, began_s=at_s, only=1)
+            if at_s % 60 == 30:
+                nodes.post(DB1, ends_in_s=30 - at_s, began_s=at_s, only=0)
+            nodes.pass_s(30)
+        assert any(sent.receiver == "lead" and sent.firing for sent in nodes.notified)
