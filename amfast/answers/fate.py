@@ -26,6 +26,8 @@ _ENTRIES: Final = 20
 _ALERTS: Final = 100
 _SEARCHED_ALERTS: Final = 1000
 """The alert of a link may be anywhere in the record of a large notification."""
+_SEARCHED_ENTRIES: Final = 1000
+"""An alert that flaps fills the latest entries, and the end of another one may lie before them."""
 _OUTAGE_NS: Final = 3600 * NS
 """Alerts that were last notified so long before the group's last notification belong to an earlier outage."""
 
@@ -52,16 +54,21 @@ class Fates:
             else:
                 changes = await self._entries(group, CHANGES)
                 alerts |= _of_last_outage(await self._entries(group, ["notified"]) or changes)
+                unseen = alerts.keys() - _labels_in(changes).keys()
+                if unseen and len(changes) == _ENTRIES and _end_in(changes, ()):
+                    changes += _only_of(unseen, await self._entries(group, CHANGES, limit=_SEARCHED_ENTRIES))
         except NoHistory as error:
             unread = str(error)
         except TooMuch:
             unread = "the search takes too long"
         return self._answer(alerts, changes) | {"unread": unread}
 
-    async def _entries(self, group: HistoryQuery, kinds: Sequence[str], alerts: int = _ALERTS) -> list[Any]:
+    async def _entries(
+        self, group: HistoryQuery, kinds: Sequence[str], alerts: int = _ALERTS, limit: int = _ENTRIES
+    ) -> list[Any]:
         if self.history is None:
             raise NoHistory("the history is switched off")
-        page = await self.history.answer(replace(group, kinds=kinds, limit=_ENTRIES, alerts=alerts))
+        page = await self.history.answer(replace(group, kinds=kinds, limit=limit, alerts=alerts))
         return list(json.loads(page)["entries"])
 
     async def _search(self, group: HistoryQuery, named: Collection[str]) -> LabelsByFingerprint:
@@ -76,11 +83,7 @@ class Fates:
             return []
         common = set.intersection(*[set(labels.items()) for labels in alerts.values()])
         matchers = [Matcher(MatchType.EQUAL, *label) for label in sorted(common)]
-        return [
-            entry | {"alerts": listed, "total": len(listed)}
-            for entry in await self._entries(HistoryQuery(matchers), CHANGES)
-            if (listed := [alert for alert in entry["alerts"] if alert["fingerprint"] in alerts])
-        ]
+        return _only_of(alerts, await self._entries(HistoryQuery(matchers), CHANGES))
 
     def _answer(self, alerts: LabelsByFingerprint, changes: Sequence[Any]) -> dict[str, object]:
         now_ns = self.clock.now_ns()
@@ -98,7 +101,7 @@ class Fates:
             ],
             "isCut": len(alerts) >= _ALERTS,
             "isInGap": "gap" in states.values(),
-            "end": None if "firing" in states.values() else _end_in(changes),
+            "end": None if "firing" in states.values() else _end_in(changes, alerts),
         }
 
 
@@ -106,8 +109,16 @@ def _of_last_outage(entries: Sequence[Any]) -> LabelsByFingerprint:
     return _labels_in([entry for entry in entries if _time_ns(entries[0]) - _time_ns(entry) < _OUTAGE_NS])
 
 
-def _end_in(changes: Sequence[Any]) -> dict[str, str] | None:
-    """When the last alert ended and how, if every alert that fired has ended since. The newest change is first.
+def _only_of(fingerprints: Collection[str], changes: Sequence[Any]) -> list[Any]:
+    return [
+        entry | {"alerts": listed, "total": len(listed)}
+        for entry in changes
+        if (listed := [alert for alert in entry["alerts"] if alert["fingerprint"] in fingerprints])
+    ]
+
+
+def _end_in(changes: Sequence[Any], fingerprints: Collection[str]) -> dict[str, str] | None:
+    """When the last alert ended and how, if these alerts and all that fired have ended. The newest change is first.
 
     Where an entry lists only some of its alerts, the numbers decide. If the last end of any alert is an expiry, the
     whole group counts as expired.
@@ -130,6 +141,8 @@ def _end_in(changes: Sequence[Any]) -> dict[str, str] | None:
             lacks_end = count < 0 if is_any_cut else not listed <= ended
             if lacks_end:
                 return None
+    if not (is_any_cut or ended.issuperset(fingerprints)):
+        return None
     worst = next((cause for cause in ("expiry", "unknown", "sender") if cause in causes), None)
     return None if worst is None else {"at": changes[0]["at"], "by": worst}
 

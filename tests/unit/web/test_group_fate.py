@@ -66,3 +66,28 @@ def test_without_a_history_a_named_alert_is_followed_but_not_called_resolved() -
         fate = nodes.get(f"{FATE}?also={alert['fingerprint']}")
         assert (states(fate), fate["end"], fate["unread"]) == (["gap"], None, "the history is switched off")
         assert nodes.request("GET", f"/{FATE}?only=db1")[0] == 400
+
+
+def flap(nodes: Nodes) -> None:
+    for _ in range(11):
+        fire(nodes, PAGE, 20)
+        nodes.pass_s(20)
+
+
+def test_a_flapping_alert_does_not_hide_that_another_has_expired(nodes: Nodes) -> None:
+    nodes.post(OTHER, ends_in_s=60)
+    nodes.pass_s(70)
+    flap(nodes)
+    assert nodes.get(FATE)["end"]["by"] == "expiry"
+
+
+def test_a_flapping_alert_does_not_resolve_one_that_the_node_has_lost(nodes: Nodes) -> None:
+    nodes.post(OTHER)
+    nodes.pass_s(60)
+    nodes.crash(0)
+    files = nodes.nodes[0].machine.names
+    for name in [name for name in files if name.startswith("alerts")]:
+        del files[name]
+    nodes.start(0)
+    flap(nodes)
+    assert nodes.get(FATE)["end"] is None
