@@ -108,6 +108,7 @@ class Group(GroupSchedule):
         "_id",
         "_info",
         "_pending",
+        "_started_us",
         "_undelivered",
         "has_failed",
         "slot",
@@ -131,6 +132,8 @@ class Group(GroupSchedule):
         self._cut_off_began_us = 0
         """When a flush began that a reload has cut off. The next one counts its peer wait from there."""
         self._flushes = 0
+        self._started_us: int | None = None
+        """When the group began to wait for its first flush, also under an earlier configuration."""
         self._flushed_before_us: int | None = None
         """When the flush before the latest one began."""
         self._pending = NO_HASHES
@@ -192,7 +195,7 @@ class Group(GroupSchedule):
             self.rows.muted_by = old.rows.muted_by
         self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
         self.rows.has_flushed = old.rows.has_flushed
-        self._pending = old._pending
+        self._pending, self._started_us = old._pending, old._started_us
         self._undelivered, self._fired = old._undelivered, old._fired
         awaited = Awaited.NONE if old._awaited is Awaited.EXTRA_FLUSH else old._awaited
         self._await(awaited)
@@ -224,6 +227,7 @@ class Group(GroupSchedule):
     def start(self, now_ns: int, now_us: int) -> None:
         """Set the timer of the first flush. It is due at once if the first alert has fired for ``group_wait``."""
         if self.due_us is None:
+            self._started_us = now_us
             wait_ns = self.pager.group_wait_ns
             has_waited = self._first_starts_ns + wait_ns < now_ns
             first_flush_us = now_us if has_waited else now_us + wait_ns // 1000
@@ -444,11 +448,11 @@ class Group(GroupSchedule):
     def waits(self) -> GroupWaits:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         clock, options = self._shared.context.clock, self.route.options
-        flushed_ns = None
-        if self._flushed_before_us is not None:
-            flushed_ns = clock.now_ns() - (clock.monotonic_us() - self._flushed_before_us) * 1000
+        zero_ns = clock.now_ns() - clock.monotonic_us() * 1000  # Monotonic time was 0 at this wall time.
+        flushed_ns = None if self._flushed_before_us is None else zero_ns + self._flushed_before_us * 1000
+        started_ns = 0 if self._started_us is None else zero_ns + self._started_us * 1000
         timers_ns = self.pager.group_wait_ns, options.group_interval_ns, options.repeat_interval_ns
-        return GroupWaits(flushed_ns, *timers_ns, self._shared.pipeline.min_age_ns)
+        return GroupWaits(flushed_ns, *timers_ns, self._shared.pipeline.min_age_ns, started_ns)
 
     def flush_at(
         self,

@@ -39,6 +39,8 @@ class GroupWaits(NamedTuple):
     group_interval_ns: int
     repeat_interval_ns: int
     min_age_ns: int
+    started_ns: int = 0
+    """When the group began to wait for its first flush; 0 if that is not known."""
 
     def with_setting(self, cause: Hindrance) -> WhyUnannounced:
         settings_ns = {
@@ -57,7 +59,7 @@ class GroupWaits(NamedTuple):
         Senders repeat a resolution for a quarter of an hour, so a group also gets alerts that it never had firing.
         """
         since_ns = self.flushed_ns or now_ns - self.group_wait_ns
-        if ends_ns <= max(since_ns, starts_ns):
+        if ends_ns <= max(since_ns, starts_ns, self.started_ns):
             return None
         if 0 < ends_ns - incident_ns < self.min_age_ns:
             return Hindrance.MIN_AGE

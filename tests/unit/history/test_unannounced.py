@@ -75,3 +75,31 @@ def test_without_such_a_record_explain_does_not_guess(nodes: Nodes, monkeypatch:
     fire(nodes, PAGE, 10)
     nodes.pass_s(60)
     assert of_notifications(nodes) == [f"{NOBODY}the cause is not known."]
+
+
+def test_a_repeated_resolution_of_an_unannounced_alert_adds_no_entry(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 20)
+    for since_end_s in (12, 24, 36):
+        nodes.pass_s(12)
+        nodes.post(PAGE, began_s=since_end_s + 20, ends_in_s=-since_end_s)
+    nodes.pass_s(60)
+    assert recorded(nodes) == [("group_wait", "30s", 1)]
+
+
+def test_a_group_that_a_reload_has_made_after_the_end_does_not_blame_its_wait(nodes: Nodes) -> None:
+    nodes.post(OTHER)
+    nodes.pass_s(100)
+    fire(nodes, PAGE, 20)
+    nodes.pass_s(5)
+    nodes.config = CONFIG.replace("group_interval: 5m", "group_interval: 6m")
+    nodes.reload()
+    nodes.pass_s(60)
+    assert recorded(nodes) == []
+
+
+def test_a_reload_that_keeps_the_route_keeps_the_cause(nodes: Nodes) -> None:
+    fire(nodes, PAGE, 10)
+    nodes.pass_s(5)
+    nodes.reload()
+    nodes.pass_s(60)
+    assert recorded(nodes) == [("group_wait", "30s", 1)]
