@@ -103,7 +103,6 @@ class Group(GroupSchedule):
         "__weakref__",
         "_cut_off_began_us",
         "_first_starts_ns",
-        "_flushed_before_us",
         "_flushes",
         "_id",
         "_info",
@@ -133,9 +132,7 @@ class Group(GroupSchedule):
         """When a flush began that a reload has cut off. The next one counts its peer wait from there."""
         self._flushes = 0
         self._started_us: int | None = None
-        """When the group began to wait for its first flush, also under an earlier configuration."""
-        self._flushed_before_us: int | None = None
-        """When the flush before the latest one began."""
+        """When the group began, if it has skipped ``group_wait``. Otherwise its first flush tells."""
         self._pending = NO_HASHES
         """The hashes of resolved alerts that stay in the group because their resolution is pending."""
         self._undelivered = NO_HASHES
@@ -227,9 +224,9 @@ class Group(GroupSchedule):
     def start(self, now_ns: int, now_us: int) -> None:
         """Set the timer of the first flush. It is due at once if the first alert has fired for ``group_wait``."""
         if self.due_us is None:
-            self._started_us = now_us
             wait_ns = self.pager.group_wait_ns
             has_waited = self._first_starts_ns + wait_ns < now_ns
+            self._started_us = now_us if has_waited else None
             first_flush_us = now_us if has_waited else now_us + wait_ns // 1000
             self.timer.set_phase(first_flush_us)
         if self.state is GroupState.NEW:
@@ -352,11 +349,12 @@ class Group(GroupSchedule):
         self.timer.ask_for_second_phase(due_us)
         if not keeps_awaiting:
             self._await(Awaited.NONE)
-        self._flushed_before_us = self.flushed_us
+        flushed_before_us = self.flushed_us
         now_us = self.flushed_us = context.clock.monotonic_us()
         self.rows.has_flushed = True
         deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         running = RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us, only_for)
+        running.flushed_before_us = flushed_before_us
         self._cut_off_began_us = 0
         self._fired = only_for
         running.task = asyncio.get_running_loop().create_task(self._run_flush(running, due_us))
@@ -449,7 +447,8 @@ class Group(GroupSchedule):
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
         clock, options = self._shared.context.clock, self.route.options
         zero_ns = clock.now_ns() - clock.monotonic_us() * 1000  # Monotonic time was 0 at this wall time.
-        flushed_ns = None if self._flushed_before_us is None else zero_ns + self._flushed_before_us * 1000
+        flushed_us = self._running[-1].flushed_before_us if self._running else self.flushed_us
+        flushed_ns = None if flushed_us is None else zero_ns + flushed_us * 1000
         started_ns = 0 if self._started_us is None else zero_ns + self._started_us * 1000
         timers_ns = self.pager.group_wait_ns, options.group_interval_ns, options.repeat_interval_ns
         return GroupWaits(flushed_ns, *timers_ns, self._shared.pipeline.min_age_ns, started_ns)

@@ -64,6 +64,8 @@ class RunningFlush:
     task: asyncio.Task[None] = field(init=False)
     only_for: frozenset[int] = NO_HASHES
     """See :attr:`amfast.dispatch.flush.Flush.only_for`."""
+    flushed_before_us: int | None = None
+    """When the flush before this one began."""
     snapshot: Snapshot | None = None
     held: list[StoredAlert] = field(default_factory=list)
     """Keeps the alerts of its snapshots in the table when another flush removes them from the group."""
