@@ -164,14 +164,16 @@ class Fallback:
             else:
                 watched = Watched(first, flush, alerts, self._context)
                 tasks[asyncio.ensure_future(self._first(watched, rest, renew, stagger_s))] = watched
-        if not tasks and self._is_unused(flush):
-            return outcomes
+        runs = [self._resolve, self._stand_in]
+        if self._is_unused(flush):
+            if not tasks:
+                return outcomes
+            runs = [self._stand_in]
         reason = asyncio.ensure_future(self.clock.reason(flush, tasks))
         fallback_runs = [
-            self._resolve(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
-        ]
-        fallback_runs += [
-            self._stand_in(delivery, flush, alerts, renew, stagger_s, reason) for delivery in self.deliveries
+            run(delivery, flush, alerts, renew, stagger_s, reason)
+            for run in runs
+            for delivery in self.deliveries
         ]
         ends = await asyncio.gather(*tasks, *fallback_runs, reason, return_exceptions=True)
         outcomes += [end for end in ends if isinstance(end, frozenset | BaseException)]
