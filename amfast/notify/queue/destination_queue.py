@@ -332,7 +332,9 @@ class DestinationQueue:
     def _free_us(self, ticket: Ticket, now_us: int, reserves: float) -> int:
         """The time from which the rates that are kept in advance have room for a ticket."""
         pace = ticket.pace
-        limits = [(self.window, rate) for rate in self.rates(pace)]
+        if not ((rates := self.rates(pace)) or self.shared):
+            return 0
+        limits = [(self.window, rate) for rate in rates]
         limits += [(queue.window, rate) for queue in self.shared for rate in pace.of_service]
         latest_us = 0
         for window, rate in limits:

@@ -256,7 +256,7 @@ class Delivery:
 
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts, *, are_stale: bool = False) -> Due | None:
         """The notification that is due. With ``are_stale`` the alerts are older than the entry."""
-        self.context.nflog.query(key)
+        self.context.nflog.query(key)  # Alertmanager's metrics count and time this look-up.
         case = self.case(flush, alerts)
         return self._decide(case._replace(is_outdated=True) if are_stale else case)
 

@@ -67,7 +67,7 @@ def build_notification(due: Due, external_url: str) -> Notification:
 
 def _needs(case: Case, due: Due) -> dict[int, Need]:
     """See :attr:`amfast.model.notification.Notification.needs`."""
-    needs = dict.fromkeys(due.missed, Need.MISSED)
+    needs = dict.fromkeys(case.missed, Need.MISSED)
     if due.reminders and (newly_firing := due.newly_firing()):
         needs |= dict.fromkeys(due.reminders.intersection(due.firing) - newly_firing, Need.REMINDED)
     if case.firsts:

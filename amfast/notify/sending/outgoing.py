@@ -20,6 +20,7 @@ from amfast.notify.queue.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, Dest
 from amfast.notify.queue.line import Ticket
 from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, order_in_line, ranking
 from amfast.notify.sending.outbox import DeferredError, Retrying, Waiting
+from amfast.runtime.clock import Timer
 from amfast.runtime.slices import in_steps
 
 FIRST_BACKOFF_S: Final = 0.5
@@ -94,6 +95,7 @@ class Outgoing:
             self._destination = destination(notification)
         self._context = context
         self.flush = flush
+        self._key = due.case.key
         self.due = due
         self.notification = notification
         self._report = AttemptReport(self._integration, attempts, failed_addresses, context, flush)
@@ -116,7 +118,9 @@ class Outgoing:
 
         This is None if nobody has to wait for the next flush.
         """
-        self._limit: asyncio.Timeout | None = None
+        self._task: asyncio.Task[object] | None = None
+        """The task of :meth:`run`. A timeout around every notification would cost a twentieth of it."""
+        self._limit: Timer | None = None
         self._ended: asyncio.Event | None = None
         """This is made when a later flush waits to take over."""
         self.is_delivered = False
@@ -137,7 +141,7 @@ class Outgoing:
         """Whether it has waited long with a new firing alert for a service that works."""
         if not self.is_in_line or self.queue.outage.failures or not is_firing_news(self._ticket.rank):
             return False
-        waiting = self._context.outbox.waiting.get(self.due.key)
+        waiting = self._context.outbox.waiting.get(self._key)
         was_owed_before = waiting is not None and waiting.was_owed_before
         patience_us = _LINED_UP_US if was_owed_before else BACKLOG_US
         return self._context.clock.monotonic_us() - self._ticket.since_us > patience_us
@@ -177,13 +181,13 @@ class Outgoing:
         """
         context = self._context
         error = self._error
-        if self.is_delivered or context.nflog.peek(self.due.key) is not self.due.entry:
+        if self.is_delivered or context.nflog.peek(self._key) is not self.due.entry:
             return None
         is_only_late = not self.queue.outage.failures and not self._report.is_unanswered
         has_news = self.due.newly_firing() or self.due.reminders
         if is_only_late and (error is None or error.is_too_many) and (not has_news or self._is_held()):
             return None  # The service works, and has heard of all alerts or is about to.
-        waiting = context.outbox.waiting.get(self.due.key)
+        waiting = context.outbox.waiting.get(self._key)
         since_us = self._began_us if waiting is None else waiting.since_us
         if error is not None and self._report.is_failing:
             return DeliveryFailure(since_us, str(error), "error", self._is_final(error))
@@ -208,7 +212,7 @@ class Outgoing:
     def _is_held(self) -> bool:
         """Whether it waits for a fallback's time, or for a peer's word on alerts that ended in the peer wait."""
         now_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US
-        return self._context.outbox.held_until_us(self.due.key) > now_us
+        return self._context.outbox.held_until_us(self._key) > now_us
 
     def _is_final(self, error: NotifyError) -> bool:
         """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""
@@ -223,14 +227,19 @@ class Outgoing:
     async def give_way(self) -> None:
         """End, so that a later flush can take over. An attempt that is under way may take until its flush's limit."""
         ended = self._ended or asyncio.Event()
-        if self._ended is None and self._limit is not None:
+        if self._ended is None and self._task is not None:
             self._ended = ended
             now_us = self._context.clock.monotonic_us()
             began_us = self._ticket.began_us if self._report.is_unanswered else now_us
             left_s = max(self.flush.deadline_us, began_us + ANSWER_MIN_S * 1e6) / 1e6 - now_us / 1e6
-            self._limit.reschedule(asyncio.get_running_loop().time() + left_s)
+            self._limit = self._context.clock.call_later(max(left_s, 0), self._cut_off)
             self.look_again()
         await ended.wait()
+
+    def _cut_off(self) -> None:
+        task, self._task = self._task, None
+        if task is not None:
+            task.cancel()
 
     async def run(self, refresh: Refresh) -> bool:
         """Deliver the notification. True if the log has to get an entry, and False if nothing is due any more.
@@ -238,19 +247,21 @@ class Outgoing:
         Raises NotifyError for an error that a retry cannot mend, and DeferredError if a later flush has to go on.
         """
         context = self._context
-        key = self.due.key
+        key = self._key
         self.flush.group.begin_delivering(self.flush.number)
         if key in context.outbox.sending:
             await context.outbox.take_over(key, self.flush)
         context.outbox.add(key, self)
+        self._task = asyncio.current_task()
         try:
-            async with asyncio.timeout(None) as self._limit:
-                return await self._attempt_until_done(refresh)
+            return await self._attempt_until_done(refresh)
         except (DeferredError, TimeoutError):
             self._leave()
             raise DeferredError from None
         except asyncio.CancelledError:
             self._leave()
+            if self._task is None and not _is_cancelled_twice():
+                raise DeferredError from None
             raise
         except NotifyError:
             raise
@@ -260,7 +271,9 @@ class Outgoing:
             raise
         finally:
             context.outbox.remove(key, self)
-            self._limit = None  # It refers to the task, whose error would refer to this object.
+            if self._limit is not None:
+                self._limit.cancel()
+            self._task = self._limit = None  # The task's error would refer to this object.
             if self._ended is not None:
                 self._ended.set()
 
@@ -301,7 +314,7 @@ class Outgoing:
         has_failed = self._ticket.failures or self._report.is_failing or self._report.attempt.may_have_arrived
         # The ticket of a fallback may count from before fallback_after was over.
         is_other_wait = has_failed or self._ticket.has_outlasted_outage or self.flush.fallback_for
-        was_left_to_peers = self._context.outbox.held_until_us(self.due.key) > 0
+        was_left_to_peers = self._context.outbox.held_until_us(self._key) > 0
         return not (is_other_wait or was_left_to_peers)
 
     def _has_had_no_chance(self) -> bool:
@@ -316,7 +329,7 @@ class Outgoing:
         If it has no alerts to send, it has taken no turn.
         """
         context = self._context
-        is_first_try = self._error is None and self.due.key not in context.outbox.waiting
+        is_first_try = self._error is None and self._key not in context.outbox.waiting
         may_skip_line = is_first_try and not (self.due.missed or self._is_stale())
         if may_skip_line and self.queue.begin_at_once(self._ticket):
             return True
@@ -347,7 +360,7 @@ class Outgoing:
         """Stand in the destination's queue. False if the wait has ended without a turn."""
         context = self._context
         queue = self.queue
-        if context.nflog.peek(self.due.key) is self.due.entry:
+        if context.nflog.peek(self._key) is self.due.entry:
             waiting = context.outbox.note(self.flush, self.due)
             if waiting.queue is not queue:
                 waiting.queue, waiting.spent_us = queue, 0
@@ -391,7 +404,7 @@ class Outgoing:
     async def _turn(self, queue: DestinationQueue, waiting: Waiting) -> bool:
         """Wait for a turn of the present ticket. False if the wait has ended without one."""
         clock = self._context.clock
-        held_until_us = self._context.outbox.held_until_us(self.due.key)
+        held_until_us = self._context.outbox.held_until_us(self._key)
         not_before_us = max(self._not_before_us, held_until_us)
         left_us = waiting.first_turn_us - clock.monotonic_us()
         if held_until_us == waiting.first_turn_us or left_us <= TIMER_RESOLUTION_US:
@@ -421,7 +434,7 @@ class Outgoing:
     def _is_stale(self) -> bool:
         context = self._context
         is_old = context.clock.monotonic_us() - self._looked_us >= _FRESH_US
-        return is_old or context.nflog.peek(self.due.key) is not self.due.entry
+        return is_old or context.nflog.peek(self._key) is not self.due.entry
 
     async def _take_anew(self, refresh: Refresh) -> bool:
         await self._context.clock.pause()  # Thousands may have been woken together.
@@ -506,7 +519,7 @@ class Outgoing:
         if is_taken_by_some:
             queue.confirm(self._ticket)
         spent_us = self._ticket.spent_us
-        if self._context.nflog.peek(self.due.key) is not self.due.entry:
+        if self._context.nflog.peek(self._key) is not self.due.entry:
             queue.take_back(spent_us)  # The message now counts as the peer's.
         elif self._has_rate(queue):
             waiting = self._context.outbox.note(self.flush, self.due)
@@ -568,7 +581,7 @@ class Outgoing:
         """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""
         context = self._context
         report = self._report
-        if context.nflog.peek(self.due.key) is not self.due.entry:
+        if context.nflog.peek(self._key) is not self.due.entry:
             self.note_if_hanging()
             report.overtaken(self.due)
             return
@@ -594,7 +607,8 @@ class Outgoing:
     def _recall_partial(self) -> None:
         """Leave out the recipients who have got all that the notification has to say, and note who has had a mail."""
         context = self._context
-        if (earlier := context.nflog.record_of(self.due.key).partial) is None:
+        record = context.nflog.notes(self._key)
+        if record is None or (earlier := record.partial) is None:
             return
         if covers(earlier, self.flush, self.notification.alerts):
             self.notification.done.update(earlier.recipients)
@@ -609,6 +623,12 @@ class Outgoing:
     def _left_out(self) -> frozenset[str]:
         """The recipients whose mail of this flush had other alerts than the notification has now."""
         return self._served - self.notification.done if self._served else frozenset()
+
+
+def _is_cancelled_twice() -> bool:
+    """Take back one cancellation of the present task, and say whether a stop or a reload has cancelled it too."""
+    task = asyncio.current_task()
+    return task is not None and task.uncancel() > 0
 
 
 def _asked_s(error: NotifyError) -> float:
