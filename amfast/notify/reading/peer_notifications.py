@@ -73,36 +73,33 @@ class PeerNotifications:
     def _take(self, entry: EntryFields) -> None:
         if self._in_force is None:
             self._early.append(entry)
-        elif (writer := self._note(entry)) is not None and (
-            to_history := self._recording.to_history
-        ) is not None:
-            alerts = entry.firing, self._sent_resolutions(entry)
+        elif (noted := self._note(entry)) and (to_history := self._recording.to_history) is not None:
+            writer, resolved, notes = noted
             group = self._group(entry.group_key, entry.receiver)
-            delivered = Delivered(group, entry.integration, entry.idx, _UNKNOWN_REASON, *alerts, 1, *writer)
-            notes = self._nflog.notes_of(entry)
-            to_history(_with_notes(delivered, notes) if notes else delivered)
+            sent = Delivered(
+                group, entry.integration, entry.idx, _UNKNOWN_REASON, entry.firing, resolved, 1, *writer
+            )
+            to_history(_with_notes(sent, notes) if notes else sent)
 
-    def _note(self, entry: EntryFields) -> Writer | None:
-        """Note the latest notification, and return its writer. Returns None if the entry stands for none."""
+    def _note(self, entry: EntryFields) -> tuple[Writer, tuple[int, ...], dict[str, str]] | None:
+        """Note the latest notification, and return its writer, resolutions and notes; None if there was none."""
         if self._in_force is not None and self._in_force()[0] is not self._config:
             self._read(*self._in_force())
-        integration = _integration(entry)
-        if integration not in self._sends_resolved or not (entry.firing or self._sent_resolutions(entry)):
+        integration = notified_and_owner(entry.receiver)[0], entry.integration, entry.idx
+        if (sends_resolved := self._sends_resolved.get(integration)) is None:
             return None
-        name, at_ns = writer_of(entry)
-        writer = Writer(name or self._unsigned_writer(at_ns), at_ns)
+        notes = self._nflog.notes_of(entry)
+        # Without send_resolved, the resolutions of a group are logged although they are not sent.
+        resolved = entry.resolved if sends_resolved and NO_RESOLUTIONS not in notes else ()
+        if not (entry.firing or resolved):
+            return None
+        writer = writer_of(entry)
+        if not writer.name:
+            writer = Writer(self._unsigned_writer(writer.at_ns), writer.at_ns)
         before = self._latest.get(integration)
         if before is None or before.at_ns < writer.at_ns:
             self._latest[integration] = writer
-        return writer
-
-    def _sent_resolutions(self, entry: EntryFields) -> tuple[int, ...]:
-        """Without ``send_resolved``, the resolutions of a group are logged although they are not sent."""
-        if not (entry.resolved and self._sends_resolved[_integration(entry)]):
-            return ()
-        if NO_RESOLUTIONS in self._nflog.notes_of(entry):
-            return ()
-        return entry.resolved
+        return writer, resolved, notes
 
     def _read(self, config: Config, root: Route) -> None:
         self._config = config
@@ -151,10 +148,6 @@ def _with_notes(delivered: Delivered, notes: dict[str, str]) -> Delivered:
         details += ONLY_CHANGES_DETAILS
     delivered = delivered._replace(resolved=resolved, details=details)
     return delivered if listed is None else delivered.with_only(listed)
-
-
-def _integration(entry: EntryFields) -> IntegrationName:
-    return notified_and_owner(entry.receiver)[0], entry.integration, entry.idx
 
 
 def _labels_in(key: str, start: int) -> dict[str, str]:
