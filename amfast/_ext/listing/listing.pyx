@@ -41,6 +41,7 @@ cdef extern from *:
 cdef enum:
     LINE_BYTES = 64  # of the processor's cache
     BLOCK_ROWS = 32  # rows whose memory is fetched in parallel
+    FILTERED_ROWS = 256  # the same for a filter, which passes over most of them
     MATCH_EFFORT = 40  # for matching one value
     MUTE_EFFORT = 700  # for finding what mutes an alert, which may take a millisecond
     STATUS_EFFORT = 20  # for writing a status, which many alerts share
@@ -55,6 +56,20 @@ cdef inline uint32_t bring_text_near(Pair* pair) noexcept nogil:
         at += LINE_BYTES
         prefetch(pair.bytes + min(at, size))
     return size
+
+
+cdef int rule_out(uint8_t* passing, size_t first, size_t last, list tests) except -1:
+    """Let the rows pass that no condition is known to refuse. The compiler does many of them in one instruction."""
+    cdef Condition test
+    cdef const uint8_t* verdicts
+    cdef size_t id
+    for id in range(first, last):
+        passing[id] = True
+    for test in tests:
+        verdicts = test.of_rows.by_id
+        for id in range(first, last):
+            passing[id] &= verdicts[id] != NO
+    return 0
 
 
 def ask_rules_again(Table table not None, rows):
@@ -275,24 +290,25 @@ cdef class Listing:
         if grown == NULL:
             raise MemoryError
         self.passing = <uint8_t*>grown
+        rule_out(self.passing, self.passing_size, last, self.tests)
         while self.passing_size < last and self.effort < PORTION_EFFORT:
-            if self.passing_size % BLOCK_ROWS == 0:
-                self._bring_labels_near(self.passing_size, min(last, self.passing_size + BLOCK_ROWS))
-            self.passing[self.passing_size] = self._fulfils(self.passing_size)
+            if self.passing_size % FILTERED_ROWS == 0:
+                self._bring_labels_near(self.passing_size, min(last, self.passing_size + FILTERED_ROWS))
+            if self.passing[self.passing_size]:
+                self.passing[self.passing_size] = self._fulfils(self.passing_size)
             self.passing_size += 1
             self.effort += 1
         self.is_looking = self.passing_size < end
         return not self.is_looking
 
     cdef void _bring_labels_near(self, uint32_t first, uint32_t last) noexcept:
-        """Prefetch the labels of several alerts that the filter's first condition has yet to read."""
-        cdef const uint8_t* verdicts = (<Condition>self.tests[0]).of_rows.by_id if self.tests else NULL
+        """Prefetch the labels of several alerts that the filter has not ruled out."""
         cdef uint64_t sum = 0
         cdef uint32_t id
         cdef Row* row
         for id in range(first, min(last, self.table.rows_size)):
             row = &self.table.rows[id]
-            if (verdicts == NULL or verdicts[id] == UNKNOWN) and row.labels != NULL and row.labels_size:
+            if self.passing[id] and row.labels != NULL and row.labels_size:
                 sum += row.labels[0] + row.labels[row.labels_size - 1]
         self.touched = sum
 
