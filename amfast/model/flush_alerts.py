@@ -125,6 +125,10 @@ class Alerts(Protocol):
         """The start times of ``count`` alerts from the position ``start``. Without texts, as they are now."""
         ...
 
+    def ends_ns(self, of_firing_ns: int, /) -> list[int]:
+        """When each alert has ended. One that fires gets ``of_firing_ns``."""
+        ...
+
     def incidents_ns(self, start: int, count: int, /) -> list[int]:
         """When the incidents of ``count`` alerts from the position ``start`` began."""
         ...

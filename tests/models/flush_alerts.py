@@ -78,6 +78,9 @@ class PlainAlerts:
 
     incidents_ns = starts_ns
 
+    def ends_ns(self, of_firing_ns: int) -> list[int]:
+        return [one.ends_at_ns if one.resolved_at(self.now_ns) else of_firing_ns for one in self.alerts]
+
     def restored(self, _before_ns: int, _except_for: Container[int]) -> list[tuple[int, int, int, int]]:
         return []  # All were received by this process.
 

@@ -19,6 +19,14 @@ from amfast._ext.containers.slots cimport NOTHING
 from amfast._ext.alerts.table cimport RESTORED, TIMEOUT, Form, Row, Table, notes_of
 
 
+cdef extern from *:
+    void prefetch "__builtin_prefetch"(const void*) nogil
+
+
+cdef enum:
+    PAIRS_AHEAD = 64  # pairs whose memory is fetched in parallel
+
+
 cdef inline void* memory(size_t size) except NULL:
     cdef void* block = malloc(size if size else 1)
     if block == NULL:
@@ -47,6 +55,8 @@ cdef class Snapshot:
         cdef size_t i
         cdef Pair* pair
         for i in range(self.pairs_size):
+            if i % PAIRS_AHEAD == 0:
+                bring_pairs_near(self, i)
             pair = self.table.pool.pairs[self.pairs[i]]
             if pair.refs > 1:
                 pair.refs -= 1
@@ -84,6 +94,8 @@ cdef class Snapshot:
             row = &self.table.rows[self.rows[i]]
             self.changes[i] = row.changes
             if with_texts:
+                prefetch(row.labels)
+                prefetch(&self.table.forms[row.current_form].notes)
                 seen = &self.seen[i]
                 seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated
                 seen.began_us = row.incident.began_us
@@ -169,6 +181,13 @@ cdef class Snapshot:
         return self.size
 
 
+cdef inline void bring_pairs_near(Snapshot snapshot, size_t first) noexcept:
+    """Prefetch the next pairs. A loop that writes to them would wait for one cache miss after the other."""
+    cdef size_t i
+    for i in range(first, min(snapshot.pairs_size, first + PAIRS_AHEAD)):
+        prefetch(snapshot.table.pool.pairs[snapshot.pairs[i]])
+
+
 cdef int read_texts(Snapshot snapshot, uint32_t start, uint32_t end) except -1:
     """Hold the texts of some alerts, and hash their labels.
 
@@ -182,6 +201,8 @@ cdef int read_texts(Snapshot snapshot, uint32_t start, uint32_t end) except -1:
             snapshot._see(snapshot.rows[i], &snapshot.seen[i])
     finally:
         for i in range(first_pair, snapshot.pairs_size):
+            if (i - first_pair) % PAIRS_AHEAD == 0:
+                bring_pairs_near(snapshot, i)
             pool.pairs[snapshot.pairs[i]].refs += 1
     for i in range(start, end):
         seen = &snapshot.seen[i]
@@ -358,6 +379,14 @@ cdef class SnapshotAlerts:
         return [
             total_ns(start_of(snapshot, self._index(i)))
             for i in range(start, min(self.size, start + count))
+        ]
+
+    def ends_ns(self, of_firing_ns):
+        cdef Seen* seen = self._seen()
+        cdef uint32_t i
+        return [
+            total_ns(&seen[self._index(i)].ends) if seen[self._index(i)].has_ended else of_firing_ns
+            for i in range(self.size)
         ]
 
     def incidents_ns(self, uint32_t start, uint32_t count):

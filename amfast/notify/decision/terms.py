@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable
 
 from amfast.dispatch.flush import Acknowledged, Flush
+from amfast.model.alert import NEVER_NS
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
@@ -18,7 +19,7 @@ def ends_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:
     if not hashes:
         return {}
     ended = only(alerts, hashes)
-    return {alert_hash: alert.ends_at_ns for alert_hash, alert in zip(ended.hashes, ended, strict=True)}
+    return dict(zip(ended.hashes, ended.ends_ns(NEVER_NS), strict=True))
 
 
 def incidents_ns(alerts: Alerts, hashes: Collection[int]) -> dict[int, int]:

@@ -89,6 +89,7 @@ def test_a_snapshot_has_what_the_plain_twin_has(count: int) -> None:
         ):
             assert len(mine) == len(right), SEED
             assert tuple(mine) == right.alerts, SEED
+            assert mine.ends_ns(-1) == right.ends_ns(-1), SEED
             assert (mine.hashes, mine.firing, mine.resolved) == (
                 right.hashes,
                 right.firing,
