@@ -35,7 +35,8 @@ class DialMetrics:
 
     def expect(self) -> None:
         """Create the series of the current caller, so that they exist before its first connection."""
-        self._by_caller.setdefault(CALLER.get(), _Counts())
+        if (caller := CALLER.get()) not in self._by_caller:
+            self._by_caller[caller] = _Counts()
 
     def begin(self) -> None:
         """Count an attempt."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import errno
 import socket
-from contextlib import suppress
+from functools import lru_cache
 from threading import Thread
 from typing import Any, Final, TypeAlias
 
@@ -33,8 +33,10 @@ async def look_up(host: str) -> Found:
     Raises OSError, and ValueError for an invalid name.
     """
     host = ascii_if_international(host)
-    with suppress(socket.gaierror):
-        return _ask(host, socket.AI_NUMERICHOST)
+    # The zone of an address names an interface, whose number may change.
+    parse = _as_address if "%" in host else _as_known_address
+    if addresses := parse(host):
+        return list(addresses)
     loop = asyncio.get_running_loop()
     question = loop, host
     if question not in _under_way:
@@ -54,6 +56,17 @@ async def look_up(host: str) -> Found:
 
 def _ask(host: str, flags: int = 0) -> Found:
     return list(socket.getaddrinfo(host, 0, type=socket.SOCK_STREAM, flags=flags))
+
+
+def _as_address(host: str) -> Found:
+    """Parse a host that is an address. The result is empty for a name."""
+    try:
+        return _ask(host, socket.AI_NUMERICHOST)
+    except socket.gaierror:
+        return []
+
+
+_as_known_address: Final = lru_cache(_NAMES_MAX)(_as_address)
 
 
 def _answer(*question: *_Question) -> None:
