@@ -59,17 +59,23 @@ def record_use(
         texts["hanging"] = "1"
     if use.announced is not None:
         texts |= {"messages": str(use.announced.messages), "seconds": str(round(use.announced.per_s))}
-    listed: list[int] = []
-    end = len(use.arrivals_us)
-    batch_size = end // _EXACT_ARRIVALS + 1
-    while end > 0:
-        count = 1 if len(listed) < _EXACT_ARRIVALS else min(batch_size, end)
-        latest_ms = (use.arrivals_us[end - 1] + shift_us) // 1000 + 1
-        listed.append(max(latest_ms, 0) << _COUNT_BITS | count)
-        end -= count
+    listed = _listed(use.arrivals_us, shift_us)
     key = log_key(destination.digest.hex(), RECEIVER, destination.kind, process)
     data = with_texts(b"", texts) if texts else b""
     nflog.record(key, (), listed, max(period_us * 1000, _KEPT_MIN_NS), data)
+
+
+def _listed(arrivals_us: Sequence[int], shift_us: int) -> list[int]:
+    """Return the numbers that stand for arrivals. A batch has the time of its latest, and times are rounded up."""
+    shift_us += 1000
+    listed = [(at_us + shift_us) // 1000 << _COUNT_BITS | 1 for at_us in arrivals_us[-_EXACT_ARRIVALS:]]
+    batch_size = len(arrivals_us) // _EXACT_ARRIVALS + 1
+    for end in range(len(arrivals_us) - _EXACT_ARRIVALS, 0, -batch_size):
+        latest_ms = (arrivals_us[end - 1] + shift_us) // 1000
+        listed.append(latest_ms << _COUNT_BITS | min(batch_size, end))
+    if arrivals_us and arrivals_us[0] + shift_us < 0:  # An entry cannot hold a time before 1970.
+        return [max(number, number % (1 << _COUNT_BITS)) for number in listed]
+    return listed
 
 
 def read_use(entry: EntryFields, clock: Clock, *, is_news: bool) -> RateUse:

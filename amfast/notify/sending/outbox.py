@@ -316,16 +316,16 @@ class Outbox:
 
         After a crash, nobody would otherwise know that the service has counted it.
         """
-        counting = [
-            (counted, self._state_of(counted.kind, counted.digest))
-            for counted in (*destination.shared, destination)
-            if self.queue(counted).rates(counted.pace)
-        ]
-        for counted, state in counting:
-            self._report_soon(counted, state)
-        if any(state.next_report is not None for _, state in counting):
+        postponed = []
+        for counted in (*destination.shared, destination):
+            state = self._state_of(counted.kind, counted.digest)
+            if state.queue.rates(counted.pace):
+                self._report_soon(counted, state)
+                if state.next_report is not None:
+                    postponed.append((counted, state))
+        if postponed:
             await self._clock.sleep(_BURST_S)
-        for counted, state in counting:
+        for counted, state in postponed:
             if state.next_report is not None:
                 self._report(counted, state)
         self._nflog.hurry()
