@@ -27,12 +27,13 @@ _POLICY: Final = (
     "base-uri 'none'; form-action 'none'; frame-ancestors 'self'"
 )
 """Whatever an alert holds, nothing runs and nothing is loaded that does not come from this node."""
-_COMMENT: Final = re.compile(rb"^ *(?://.*|/\*(?:[^*]|\*(?!/))*\*/)$", re.MULTILINE)
+_COMMENT: Final = re.compile(rb"\n *(?://.*|/\*[^*]*(?:\*(?!/)[^*]*)*\*/)$", re.MULTILINE)
 
 
 def without_comments(source: bytes) -> bytes:
     """Blank the lines that are only comments, which are a quarter of what a phone loads. Line numbers stay."""
-    return _COMMENT.sub(lambda comment: b"\n" * comment[0].count(b"\n"), source)
+    # A search for a line break is several times faster than one for the start of a line, and every start pays for it.
+    return _COMMENT.sub(lambda comment: b"\n" * comment[0].count(b"\n"), b"\n" + source)[1:]
 
 
 def _read(folder: Traversable, prefix: str = "") -> Iterator[tuple[str, bytes]]:
