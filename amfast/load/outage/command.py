@@ -104,7 +104,7 @@ class _OutageRuns:
             play = Play(scenario, alerts, cluster, preparation.members, inbox, progress)
             try:
                 if settings.search:
-                    await play.trial()
+                    await play.trial(awaits_copies=settings.count_copies or not scenario.allow_copies)
                 else:
                     await play.whole()
             finally:

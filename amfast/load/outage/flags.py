@@ -45,6 +45,7 @@ class OutageSettings:
     receiver: Target
     receiver_url: str
     search: bool
+    count_copies: bool
     trials: int
     max_alerts: int
     print_config: bool
@@ -61,7 +62,12 @@ def parse_outage(args: Sequence[str]) -> OutageSettings:
     flags = _parser().parse_args(args)
     if flags.program and (flags.target or flags.token_file):
         raise AmfastError("--program starts its own nodes: leave out --target and --token-file")
-    for flag, needed in (("nodes", "program"), ("trials", "search"), ("max_alerts", "search")):
+    for flag, needed in (
+        ("nodes", "program"),
+        ("trials", "search"),
+        ("max_alerts", "search"),
+        ("count_copies", "search"),
+    ):
         if getattr(flags, flag) and not getattr(flags, needed):
             raise AmfastError(f"--{flag.replace('_', '-')} needs --{needed}")
     receiver_address = flags.receiver
@@ -83,6 +89,7 @@ def parse_outage(args: Sequence[str]) -> OutageSettings:
         receiver=receiver,
         receiver_url=flags.receiver_url or f"http://{receiver}/",
         search=flags.search,
+        count_copies=flags.count_copies,
         trials=flags.trials or 7,
         max_alerts=flags.max_alerts or 1_000_000,
         print_config=flags.print_config,
@@ -110,7 +117,7 @@ def _scenario(flags: argparse.Namespace) -> OutageScenario:
         peer_timeout_s=flags.peer_timeout,
         timeout_s=flags.timeout,
         probe_interval_s=flags.probe_interval,
-        allow_copies=flags.allow_copies,
+        allow_copies=flags.allow_copies or flags.count_copies,
     )
     if not flags.search and not scenario.change_within_s <= scenario.phase_s <= _PHASE_MAX_S:
         raise AmfastError(
@@ -157,6 +164,11 @@ def _parser() -> Parser:
     add("--print-config", action="store_true", help="print the configuration that the targets need, and end")
     add("--search", action="store_true", help="find the largest outage that passes, beginning with --alerts")
     add("--allow-copies", action="store_true", help="count copies, but pass in spite of them")
+    add(
+        "--count-copies",
+        action="store_true",
+        help="allow copies in a search, but wait for them and list them",
+    )
     add("--quiet", action="store_true", help="no progress")
     for name, read, default, metavar, text in _flags():
         unit = "s" if metavar == "TIME" else ""

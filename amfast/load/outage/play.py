@@ -78,7 +78,7 @@ class Play:
             else:
                 await _sleep_until(self._copies_until_s())
 
-    async def trial(self) -> None:
+    async def trial(self, *, awaits_copies: bool) -> None:
         """The alerts begin, and all are due with the first notifications. The first failure ends the trial."""
         within_s = self._scenario.first_within_s
         self._all_due_s = self._ledger.began_s + within_s
@@ -90,7 +90,7 @@ class Play:
                 self._problems.append(f"the alerts were not taken within {within_s:g} s")
                 return
             await self._until_failure(self._all_due_s)
-            if not self._scenario.allow_copies and not (await self._verdict()).faults.failures:
+            if awaits_copies and not (await self._verdict()).faults.failures:
                 await self._until_failure(self._copies_until_s())
 
     async def clear(self) -> None:

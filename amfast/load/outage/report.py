@@ -36,6 +36,11 @@ class _Figure(NamedTuple):
     def __str__(self) -> str:
         return "unknown" if self.value is None else self.form.format(self.value)
 
+    @property
+    def rounded(self) -> float:
+        """The value as it is shown, so that a reader can check a ratio; 0 if it is unknown."""
+        return float(str(self).partition(" ")[0].replace(",", "")) if self.value else 0.0
+
 
 def all_passed(results: Results) -> bool:
     """Whether each program has passed a run, and none was stopped."""
@@ -118,8 +123,8 @@ def _table(runs: dict[str, OutageResult]) -> Iterator[str]:
         cells = list(map(str, figures))
         if compares:
             ratio = ""
-            if first.is_cost and first.value and last.value:
-                ratio = f"{last.value / first.value:.1f}"
+            if first.is_cost and first.rounded and last.rounded:
+                ratio = f"{last.rounded / first.rounded:.1f}"
             cells.append(ratio)
         yield _row(first.name, *cells)
 
@@ -155,10 +160,18 @@ def _search(settings: OutageSettings, results: Results) -> Iterator[str]:
         ("largest outage that passed", "smallest that failed"), sizes_by_bound, strict=True
     ):
         yield _row(name, *(f"{size:,} alerts" if size else "none" for size in sizes))
-    yield "\n| trial of | alerts | result |\n| --- | ---: | --- |"
+    heads = ["alerts", "notifications", "copies"] if settings.count_copies else ["alerts"]
+    yield ""
+    yield _row("trial of", *heads, "result")
+    yield _row("---", *["---:"] * len(heads), "---")
     for name, trials in results.items():
         for trial in trials:
-            yield _row(name, f"{trial.alerts:,}", " ".join([f"{outcome(trial)}.", *trial.bottlenecks]))
+            counts = [f"{trial.alerts:,}"]
+            if settings.count_copies:
+                # A trial that fails ends before the other nodes have had their turn.
+                copied = "unknown" if trial.failures else f"{trial.verdict.faults.counts['copied']:,}"
+                counts += [f"{trial.verdict.notifications:,}", copied]
+            yield _row(name, *counts, " ".join([f"{outcome(trial)}.", *trial.bottlenecks]))
 
 
 def _percentiles(ordered: list[float]) -> dict[str, float]:

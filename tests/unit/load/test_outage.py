@@ -8,7 +8,9 @@ import pytest
 
 from amfast.load.__main__ import main
 from amfast.load.outage.alerts import OutageAlerts, group_of
+from amfast.load.outage.flags import parse_outage
 from amfast.load.outage.ledger import ChangeTimes, Ledger
+from amfast.load.outage.report import markdown
 from amfast.load.outage.result import OutageResult
 from amfast.load.outage.scenario import GROUP_BY, OutageScenario
 from amfast.load.outage.search import next_size
@@ -130,6 +132,20 @@ def test_copies_that_are_allowed_are_counted_and_excuse_nothing_else():
     assert (faults.counts["copied"], faults.failures) == (1, ["1 missing"])
 
 
+def test_a_search_that_counts_copies_passes_with_them_and_lists_them_where_they_are_known():
+    settings = parse_outage(["--search", "--count-copies"])
+    trials = []
+    for begins in ({PLAIN: 0}, {PLAIN: 0, PLAIN + 1: 0}):
+        ledger = outage(begins, {}, settings.scenario.allow_copies)
+        for at_s in (10, 25):
+            ledger.read(message("firing", PLAIN), at_s)
+        trials.append(OutageResult(len(begins), 3, ledger.verdict(60), False, [], [], {}, 0, 0, []))
+    assert markdown(settings, {"it": trials}).splitlines()[-2:] == [
+        "| it | 1 | 2 | 1 | passed. |",
+        "| it | 2 | 2 | unknown | not passed: 1 missing. |",
+    ]
+
+
 def test_the_usual_outage_has_1798_groups():
     assert len(set(map(group_of, range(OutageScenario().alerts)))) == 1798
 
@@ -149,6 +165,7 @@ def test_the_search_ends_within_a_quarter_of_the_capacity(capacity):
     [
         ("--phase=5s", "--phase must be from 40s"),
         ("--nodes=2", "--nodes needs --program"),
+        ("--count-copies", "--count-copies needs --search"),
         ("--max-alerts=20", "--max-alerts needs --search"),
         ("--program=a --target=127.0.0.1:1", "leave out --target"),
         ("--program=", "is empty"),
