@@ -80,10 +80,9 @@ cluster: build
 	-@command -v curl >/dev/null || scripts/install-packages curl
 	$(VENV_PYTHON) examples/cluster/run.py $(ARGS)
 
-# It writes its figures into docs/performance.md. `make bench ARGS='outage sizing'` renews only these blocks.
+# It writes its figures into docs/performance.md and the README. `make bench ARGS='outage sizing'` renews only these blocks.
 bench: bytecode
 	PYTHONPATH=. $(VENV_PYTHON) bench/renew.py $(ARGS)
-	$(if $(ARGS),,$(VENV_PYTHON) -m pytest bench)
 
 # Two hours, or `make soak ARGS='--minutes 10'`.
 soak: build

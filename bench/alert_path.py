@@ -16,6 +16,7 @@ from pathlib import Path
 
 import uvloop
 from alert_feed import FILTER, LISTS, Client, Feed, close, cost_us, fetch, quiet, rss_bytes
+from cells import ratio
 from pinned import SENDER_CORE, SERVER_CORE, start
 from processes import Machine, Node, cpu_ns, free_port, kinds, say, wait_for
 
@@ -162,18 +163,18 @@ def _row(name: str, unit: str, values: dict[str, list[float]]) -> str:
         go_cost / amfast_cost
         for amfast_cost, go_cost in zip(values["amfast"], values.get("go", ()), strict=False)
     ]
-    ratio = _number(statistics.median(ratios)) if ratios else ""
-    spread = f"{_number(min(ratios))} to {_number(max(ratios))}" if ratios else ""
-    return f"| {name} | {median('amfast')} | {median('go')} | {ratio} | {spread} | {median(BARE)} |"
+    times = ratio(median("amfast"), median("go"))
+    spread = f"{_number(min(ratios))} to {_number(max(ratios))}" if len(ratios) > 1 else ""
+    return f"| {name} | {median('amfast')} | {median('go')} | {times} | {spread} | {median(BARE)} |"
 
 
 def main() -> None:
     """Print a table."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--alerts", type=int, default=10_000)
-    parser.add_argument("--repeats", type=int, default=5)
+    parser.add_argument("--repeats", type=int, default=3)
     parser.add_argument("--many", type=int, default=100_000, help="alerts of the second part")
-    parser.add_argument("--many-repeats", type=int, default=3)
+    parser.add_argument("--many-repeats", type=int, default=1)
     flags = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
     table = uvloop.run(measure(flags.repeats, flags.alerts, flags.many_repeats, flags.many))

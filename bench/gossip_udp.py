@@ -17,7 +17,7 @@ from processes import NAMES, Machine, Node, cpu_ns, free_port, kinds, status, wa
 
 from tests.support.message_bodies import encode_body
 
-PINGS = 30_000
+PINGS = 15_000
 SEQ_NO_MARKER = 0x7FABCDEF
 ACK_BYTES = len(b"\x02" + encode_body(2, {"SeqNo": SEQ_NO_MARKER, "Payload": b""}))
 NODE_CORE, LOAD_CORE = 0, 1
@@ -83,7 +83,7 @@ def _name(node: Node) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--pings", type=int, default=PINGS, help="in each run")
-    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--rounds", type=int, default=3)
     flags = parser.parse_args()
     if os.cpu_count() == 1:
         raise SystemExit("two cores are needed: one for the pings, one for the node")
@@ -95,10 +95,10 @@ def main() -> None:
         for _ in range(flags.rounds):
             for kind, costs_ns in runs.items():
                 costs_ns.append(bench.ns_per_ping(kind))
-    floor = statistics.median(runs["system calls"])
+    floor = round(statistics.median(runs["system calls"]), -2)
     print("| | CPU time a ping | to the system calls |\n| --- | ---: | ---: |")
     for kind, costs_ns in runs.items():
-        median = statistics.median(costs_ns)
+        median = round(statistics.median(costs_ns), -2)
         print(f"| {NAMES.get(kind, kind)} | {median / 1000:.1f} µs | {median / floor:.2f} |")
 
 

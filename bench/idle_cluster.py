@@ -18,7 +18,7 @@ SETTLE_S = 15.0
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seconds", type=int, default=30)
+    parser.add_argument("--seconds", type=int, default=20)
     flags = parser.parse_args()
     with Machine() as machine:
         nodes = start_cluster(machine)

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from alert_feed import RefusedError
-from processes import Node
+from processes import READY_TIMEOUT_S, Node, wait_for
 
 _BEGIN_S = 1.0
 _STOP_S = 120.0
@@ -37,6 +37,8 @@ async def load(nodes: Sequence[Node], *flags: str) -> AsyncIterator[dict[str, An
             env=os.environ | {"PYTHONPATH": str(Path(__file__).parents[1])},
         )
         try:
+            # The tool makes this folder when it has loaded its modules, which takes long on a slow machine.
+            await asyncio.to_thread(wait_for, Path(folder, "report").exists, READY_TIMEOUT_S)
             await asyncio.sleep(_BEGIN_S)
             yield report
         finally:

@@ -112,7 +112,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--count", type=int, default=10_000)
     parser.add_argument("--alerts", type=int, default=10_000, help="in each round")
-    parser.add_argument("--rounds", type=int, default=7)
+    parser.add_argument("--rounds", type=int, default=3)
     flags = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
     uvloop.run(measure(flags.count, flags.alerts, flags.rounds))

@@ -1,4 +1,4 @@
-"""Whether memory follows what fires: prints the resident memory of three nodes each minute, while alerts come and go.
+"""Whether memory follows what fires: prints the resident memory of three nodes, while alerts come and go.
 
 20,000 alerts fire at any time, and 50 a second are replaced by others. Five clients list all groups each second, a rule
 inhibits some alerts, short silences mute others, and the configuration is reloaded. All flags have their defaults.
@@ -25,6 +25,7 @@ NODES = 3
 LOAD = ("--alerts=20000", "--interval=1m", "--churn=50", "--pollers=5")
 SILENCES_A_MINUTE = 6
 RELOAD_MINUTES = 5
+ROW_MINUTES = 10
 CONFIG = """\
 route:
   receiver: sink
@@ -78,7 +79,7 @@ def row(minute: int, nodes: Sequence[Node]) -> str:
 def take_step(step: int, nodes: Sequence[Node]) -> None:
     """Create a silence. Print a row and reload the nodes if that is due."""
     minute, rest = divmod(step, SILENCES_A_MINUTE)
-    if rest == 0:
+    if rest == 0 and minute % ROW_MINUTES == 0:
         print(row(minute, nodes), flush=True)
     silence(nodes[step % NODES], step)
     if rest == 1 and minute % RELOAD_MINUTES == RELOAD_MINUTES - 1:
@@ -100,7 +101,7 @@ def start(machine: Machine, port: int, minutes: int) -> list[Node]:
 
 
 async def measure(minutes: int) -> None:
-    """Print a table, a row for each minute."""
+    """Print a table."""
     sink = await asyncio.get_running_loop().create_server(Sink, "127.0.0.1", 0)
     with Machine() as machine:
         nodes = start(machine, sink.sockets[0].getsockname()[1], minutes)

@@ -83,6 +83,8 @@ class Result:
     kind: str
     cpu_us: float
     """The processor time for each notification."""
+    first_cpu_us: float
+    """The processor time for a new group, from the request with its alert to its first notification."""
     late_s: list[float]
     """How late the notifications of the measured interval came."""
     first_late_s: float
@@ -93,7 +95,8 @@ class Result:
     def line(self) -> str:
         late = statistics.quantiles(self.late_s, n=100) if len(self.late_s) > 1 else [0.0] * 99
         return (
-            f"| {NAMES[self.kind]} | {self.cpu_us:,.0f} µs | {self.first_late_s * 1e3:.1f} ms "
+            f"| {NAMES[self.kind]} | {self.cpu_us:,.0f} µs | {self.first_cpu_us:,.0f} µs "
+            f"| {self.first_late_s * 1e3:.1f} ms "
             f"| {late[49] * 1e3:.1f} ms | {late[98] * 1e3:.0f} ms | {self.lost} |"
         )
 
@@ -118,9 +121,13 @@ async def run(kind: str, groups: int, interval_s: int) -> Result:
     server = await asyncio.get_running_loop().create_server(lambda: Sink(arrivals), "127.0.0.1", port)
     with Machine() as machine:
         node = start(machine, kind, CONFIG.format(interval=interval_s, port=port))
+        await asyncio.sleep(_SLACK_S)  # The history opens its file after the start.
+        empty_ns = cpu_ns(node.pid)
         posted_s = await _post_all(node, groups, interval_s)
         start_s = time.time() + _SLACK_S
-        await asyncio.sleep(_SLACK_S)
+        await asyncio.sleep(_WAIT_S)
+        first_ns = cpu_ns(node.pid) - empty_ns
+        await asyncio.sleep(_SLACK_S - _WAIT_S)
         before_ns = cpu_ns(node.pid)
         await asyncio.sleep(interval_s)
         spent_ns = cpu_ns(node.pid) - before_ns
@@ -139,6 +146,7 @@ async def run(kind: str, groups: int, interval_s: int) -> Result:
     return Result(
         kind,
         spent_ns / 1e3 / max(count, 1),
+        first_ns / 1e3 / groups,
         late_s,
         first_late_s,
         groups - len(arrivals.at_s),
@@ -162,8 +170,10 @@ async def _post_all(node: Node, groups: int, interval_s: int) -> list[float]:
 
 async def measure(groups: int, interval_s: int) -> None:
     """Print a row for each server."""
-    print("| | CPU time each | a group's first is late by | later ones by | 99 of 100 within | groups lost |")
-    print("| --- | ---: | ---: | ---: | ---: | ---: |")
+    print(
+        "| | CPU time each | for a new group | its first is late by | later ones by | 99 of 100 within | groups lost |"
+    )
+    print("| --- | ---: | ---: | ---: | ---: | ---: | ---: |")
     for kind in kinds():
         print((await run(kind, groups, interval_s)).line(), flush=True)
 

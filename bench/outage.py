@@ -7,52 +7,65 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from about import go_version
+from about import conditions
+from cells import ratio, rows
 from processes import GO_ALERTMANAGER, NAMES, PYTHON, kinds
-
-from amfast.load.report import machine
 
 ROOT = Path(__file__).parents[1]
 CHARTS = {"cpu.svg": "The CPU time of a node", "delay-firing.svg": "The delay of notifications"}
+COMMANDS = {
+    "amfast": ["env", f"PYTHONPATH={'' if PYTHON else ROOT}", PYTHON or sys.executable, "-P", "-m", "amfast"],
+    "go": [str(GO_ALERTMANAGER)],
+}
 
 
-def measure(*flags: str) -> dict[str, str]:
-    """Print the report without its title, and return its files. That a program does not pass is a result too."""
-    commands = {
-        "amfast": [
-            "env",
-            f"PYTHONPATH={'' if PYTHON else ROOT}",
-            PYTHON or sys.executable,
-            "-P",
-            "-m",
-            "amfast",
-        ],
-        "go": [str(GO_ALERTMANAGER)],
-    }
+def play(programs: Iterable[str], *flags: str) -> str:
+    """The report without its title. That a program does not pass is a result too."""
     command = [sys.executable, "-m", "amfast.load", "outage", *flags, *sys.argv[1:]]
-    for kind in kinds():
-        command += [f"--program={shlex.join(commands[kind])}", f"--name={NAMES[kind]}"]
-    with tempfile.TemporaryDirectory() as folder:
-        with subprocess.Popen(
-            [*command, f"--report={folder}"], stdout=subprocess.PIPE, text=True, cwd=ROOT
-        ) as tool:
-            printed, _ = tool.communicate()
-        files = {path.name: path.read_text() for path in Path(folder).iterdir()}
+    for kind in programs:
+        command += [f"--program={shlex.join(COMMANDS[kind])}", f"--name={NAMES[kind]}"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=ROOT) as tool:
+        printed, _ = tool.communicate()
     if tool.returncode not in (0, 1) or not printed.startswith("# "):
         print(printed, end="")
         sys.exit(tool.returncode)
-    print(printed.partition("\n\n")[2])
-    print(f"Measured on {time.strftime('%Y-%m-%d')}, {machine()['cpu']}. Alertmanager: {go_version()}.")
-    return files
+    return printed.partition("\n\n")[2]
+
+
+def print_as_one(reports: list[str]) -> None:
+    """Print the reports of single programs with one table."""
+    scenarios, tables, verdicts = zip(*(report.split("\n\n", 2) for report in reports), strict=True)
+    print(scenarios[0], end="\n\n")
+    for name in rows(tables[0]):
+        cells = [rows(table)[name][0] for table in tables]
+        if len(cells) > 1:
+            is_cost = name.startswith(("CPU", "memory"))
+            cells.append(ratio(*cells) if is_cost else {"measure": "ratio", "---": "---:"}.get(name, ""))
+        print(f"| {name} | {' | '.join(cells)} |")
+    print(f"\n{''.join(verdicts)}\n{conditions()}")
+
+
+def side_by_side(*flags: str, apart_s: float) -> None:
+    """Play an outage in which the nodes mostly wait. One kind begins later, so that its bursts come at other times."""
+    with ThreadPoolExecutor() as threads:
+        plays = []
+        for kind in kinds():
+            time.sleep(apart_s if plays else 0)
+            plays.append(threads.submit(play, [kind], *flags))
+        print_as_one([report.result() for report in plays])
 
 
 def main() -> None:
-    files = measure()
-    for name, title in CHARTS.items():
-        (ROOT / "docs" / "img" / f"outage-{name}").write_text(files[name])
-        print(f"\n![{title}](img/outage-{name})")
+    with tempfile.TemporaryDirectory() as folder:
+        print(play(kinds(), f"--report={folder}"))
+        print(conditions())
+        for name, title in CHARTS.items():
+            (ROOT / "docs" / "img" / f"outage-{name}").write_text(Path(folder, name).read_text())
+            print(f"\n![{title}](img/outage-{name})")
 
 
 if __name__ == "__main__":

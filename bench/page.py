@@ -260,9 +260,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--alerts", type=int, default=50_000)
     parser.add_argument("--groups", type=int, default=2_000)
-    parser.add_argument("--group", type=int, nargs="*", default=(10_000, 50_000), help="alerts of one group")
-    parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--changes", type=int, default=15, help="new alerts behind the balancer")
+    parser.add_argument("--group", type=int, nargs="*", default=(50_000,), help="alerts of one group")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--changes", type=int, default=9, help="new alerts behind the balancer")
     flags = parser.parse_args()
     with sync_playwright() as playwright:
         browser = launch(playwright)

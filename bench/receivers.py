@@ -24,6 +24,7 @@ from typing import Final, cast
 
 from aiosmtpd.controller import Controller
 from alert_feed import RefusedError
+from cells import ratio
 from pinned import SENDER_CORE, start
 from processes import Machine, Node, cpu_ns, free_port, kinds, say
 
@@ -214,7 +215,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--alerts", type=int, default=1, help="in each group")
     parser.add_argument("--groups", type=int, help="200, and fewer of many alerts, unless you say how many")
-    parser.add_argument("--seconds", type=int, default=4)
+    parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("kinds", nargs="*", default=BUILT, help="kinds of receivers")
     arguments = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
@@ -230,8 +231,8 @@ def main() -> None:
         if amfast_us is None:
             print(f"| {kind} | does not start or send; is its extra installed? | - | - |", flush=True)
             continue
-        beside = f"{go_us:,.0f} µs | {go_us / amfast_us:.1f}" if go_us else "|"
-        print(f"| {kind} | {amfast_us:,.0f} µs | {beside} |", flush=True)
+        cells = f"{amfast_us:,.0f} µs", f"{go_us:,.0f} µs" if go_us else ""
+        print(f"| {kind} | {' | '.join(cells)} | {ratio(*cells)} |", flush=True)
 
 
 if __name__ == "__main__":

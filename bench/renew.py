@@ -1,45 +1,47 @@
-"""Runs each script that docs/performance.md names in a comment, and puts what it prints below that comment."""
+"""Runs each script that docs/performance.md names in a comment, and puts what it prints below that comment.
+
+The figures of the README follow from them.
+"""
 
 from __future__ import annotations
 
 import argparse
-import re
 import subprocess
 import sys
-from pathlib import Path
+import time
 
+from blocks import PAGE, ROOT, blocks, fill
 from processes import say
+from summary import summary
 
-ROOT = Path(__file__).parents[1]
-PAGE = ROOT / "docs" / "performance.md"
-BLOCK = re.compile(r"^<!-- (bench/\w+\.py) -->\n.*?^<!-- end -->$", re.DOTALL | re.MULTILINE)
-
-
-def fill(script: str, printed: str) -> None:
-    """The page is read anew, so that what somebody has written during the measurement stays."""
-    renewed = f"<!-- {script} -->\n\n{printed}\n<!-- end -->"
-    PAGE.write_text(BLOCK.sub(lambda block: renewed if block[1] == script else block[0], PAGE.read_text()))
+ONLY_BY_NAME = ("default_timers", "memory")
+"""These take too long for every run."""
 
 
 def main() -> int:
     """A script that fails leaves a line that says so, in place of figures of another run."""
-    scripts = {Path(script).stem: script for script in BLOCK.findall(PAGE.read_text())}
+    known = list(blocks())
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="NAME", help=f"renew only these of: {', '.join(scripts)}")
-    names = parser.parse_args().names or list(scripts)
-    if unknown := [name for name in names if name not in scripts]:
-        parser.error(f"no block is named {', '.join(unknown)}; there are {', '.join(scripts)}")
+    parser.add_argument("names", nargs="*", metavar="NAME", help=f"renew only these of: {', '.join(known)}")
+    names = parser.parse_args().names or [name for name in known if name not in ONLY_BY_NAME]
+    if unknown := [name for name in names if name not in known]:
+        parser.error(f"no block is named {', '.join(unknown)}; there are {', '.join(known)}")
     failed: list[str] = []
-    for script in (scripts[name] for name in names):
-        say(script)
+    total_s = 0.0
+    for name in names:
+        say(name)
+        began_s = time.monotonic()
         process = subprocess.run(
-            [sys.executable, script], stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT
+            [sys.executable, f"bench/{name}.py"], stdout=subprocess.PIPE, text=True, check=False, cwd=ROOT
         )
+        took_s = time.monotonic() - began_s
+        total_s += took_s
+        print(process.stdout, flush=True)
         if process.returncode:
-            failed.append(script)
-        printed = "This could not be measured.\n" if process.returncode else process.stdout
-        print(printed, flush=True)
-        fill(script, printed)
+            failed.append(name)
+        fill(PAGE, name, "This could not be measured.\n" if process.returncode else process.stdout)
+        fill(ROOT / "README.md", "summary", summary())
+        say(f"{name} took {took_s:.0f} s; {total_s / 60:.1f} minutes so far")
     say(f"failed: {', '.join(failed)}" if failed else f"{PAGE.relative_to(ROOT)} has the new figures")
     return bool(failed)
 

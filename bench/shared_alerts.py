@@ -166,24 +166,21 @@ async def repeat_us(feed: Feed, nodes: Sequence[Node], targets: int, period_s: f
     return cost_us
 
 
-async def to_all(flags: argparse.Namespace) -> None:
-    """Alerts are repeated to all nodes of two clusters at the same time, one with sharing and one without."""
+async def repeats(flags: argparse.Namespace) -> None:
+    """Alerts are repeated to three clusters at the same time, and then to each of three Go nodes."""
     feed = Feed(range(flags.alerts), BATCH)
-    with cluster() as (_, sharing), cluster("amfast", OFF) as (_, apart):
-        with_us, without_us = await asyncio.gather(
-            *(repeat_us(feed, nodes, 3, flags.period, flags.rounds) for nodes in (sharing, apart))
+    with cluster() as (_, sharing), cluster("amfast", OFF) as (_, apart), cluster() as (_, fed_at_one):
+        costs_us = await asyncio.gather(
+            *(
+                repeat_us(feed, nodes, targets, flags.period, flags.rounds)
+                for nodes, targets in ((sharing, 3), (apart, 3), (fed_at_one, 1))
+            )
         )
+    with_us, without_us, amfast_us = (round(cost_us, 1) for cost_us in costs_us)
     print(
         f"- A repeat of one of {feed.alerts:,} alerts that is sent to all nodes takes them {with_us:.1f} µs together,",
-        f"{with_us / without_us:.2f} times as much\n  as without sharing.",
+        f"and {without_us:.1f} µs\n  without sharing.",
     )
-
-
-async def to_one(flags: argparse.Namespace) -> None:
-    """Alerts are repeated to one of three amfast nodes, and to each of three Go nodes."""
-    feed = Feed(range(flags.alerts), BATCH)
-    with cluster() as (_, nodes):
-        amfast_us = await repeat_us(feed, nodes, 1, flags.period, flags.rounds)
     print(f"- Sent to one node, it takes the three {amfast_us:.1f} µs.")
     if GO_ALERTMANAGER:
         with cluster("go") as (_, nodes):
@@ -192,24 +189,19 @@ async def to_one(flags: argparse.Namespace) -> None:
                 before_s = cpu_s(nodes)
                 await asyncio.gather(*(client.send(feed) for client in clients))
                 await asyncio.gather(*map(quiet, nodes))
-            go_us = (cpu_s(nodes) - before_s) / feed.alerts * 1e6
+            go_us = round((cpu_s(nodes) - before_s) / feed.alerts * 1e6)
         print(
             f"  Three Alertmanagers that each get it take {go_us:.0f} µs, {go_us / amfast_us:.0f} times as much."
         )
 
 
-async def million(flags: argparse.Namespace) -> None:
-    """The storm with ten times as many alerts."""
-    await storm(argparse.Namespace(alerts=10 * flags.alerts))
-
-
-PARTS = {"single": single, "storm": storm, "million": million, "to-all": to_all, "to-one": to_one}
+PARTS = {"single": single, "storm": storm, "repeats": repeats}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("parts", nargs="*", default=list(PARTS), help=", ".join(PARTS))
-    parser.add_argument("--alerts", type=int, default=100_000)
+    parser.add_argument("--alerts", type=int, default=50_000)
     parser.add_argument("--period", type=float, default=15.0)
     parser.add_argument("--rounds", type=int, default=3)
     flags = parser.parse_args()

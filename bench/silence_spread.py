@@ -77,7 +77,7 @@ def row(kind: str, silences: int) -> str:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--silences", type=int, default=45)
+    parser.add_argument("--silences", type=int, default=30)
     flags = parser.parse_args()
     print("| | median | 95 of 100 within | all within |\n| --- | ---: | ---: | ---: |")
     for kind in kinds():

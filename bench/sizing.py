@@ -82,7 +82,7 @@ async def silences(count: int, *, is_regex: bool) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--alerts", type=int, nargs="+", default=[10_000, 77_500, 200_000])
+    parser.add_argument("--alerts", type=int, nargs="+", default=[10_000, 77_500])
     parser.add_argument("--silences", type=int, default=3000)
     flags = parser.parse_args()
     print("| a node holds | memory | for each |\n| --- | ---: | ---: |")

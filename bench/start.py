@@ -24,7 +24,7 @@ receivers: [{name: hook, webhook_configs: [{url: "http://127.0.0.1:9/"}]}]
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--starts", type=int, default=7)
+    parser.add_argument("--starts", type=int, default=5)
     parser.add_argument("--idle", type=float, default=2.0, help="seconds after which memory is read")
     parser.add_argument(
         "--installed", action="store_true", help="the amfast that this Python has installed, not this tree"

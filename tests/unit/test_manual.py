@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import re
 import shlex
+import subprocess
+import sys
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -169,25 +171,6 @@ def test_the_log_lines_that_the_manual_quotes_are_in_the_source() -> None:
     assert [line for line in lines if line not in source] == []
 
 
-def table_rows(page: str) -> dict[str, list[str]]:
-    """The first row with each first cell."""
-    rows = [
-        line.strip("| ").split(" | ") for line in (ROOT / page).read_text().splitlines() if line[:2] == "| "
-    ]
-    return {cells[0]: cells for cells in reversed(rows)}
-
-
 def test_the_figures_of_the_readme_are_those_of_the_last_measurement() -> None:
-    measured = table_rows("docs/performance.md")
-    rows = table_rows("README.md")
-    outage = [cells for cells in rows.values() if len(cells) == 3 and cells[0] in measured]
-    assert outage == [measured[cells[0]][:3] for cells in outage]
-    shown = {
-        name: cells[1]
-        for name, cells in rows.items()
-        if len(cells) == 2 and re.fullmatch(r"[\d.]+", cells[1])
-    }
-    assert len(shown) == 4
-    for name, figure in shown.items():
-        ratio = float(measured[name][3])
-        assert float(figure) == pytest.approx(ratio, abs=0.51 * 10 ** -len(figure.partition(".")[2])), name
+    summary = subprocess.check_output([sys.executable, ROOT / "bench" / "summary.py"], text=True)
+    assert f"-->\n\n{summary}\n<!-- end -->" in (ROOT / "README.md").read_text()

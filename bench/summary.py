@@ -1,0 +1,46 @@
+"""Prints the figures of the README. It measures nothing, and takes them from docs/performance.md."""
+
+from __future__ import annotations
+
+from blocks import blocks
+from cells import ratio, rows, value
+
+
+def row(block: str, name: str) -> list[str]:
+    """The cells of amfast and Alertmanager, where each has a column."""
+    return [*rows(blocks()[block]).get(name, []), "", ""][:2]
+
+
+def column(block: str, head: str) -> list[str]:
+    """The cells of amfast and Alertmanager, where each has a row."""
+    table = rows(blocks()[block])
+    return [
+        table[name][table[""].index(head)] if name in table else "" for name in ("amfast", "Alertmanager")
+    ]
+
+
+def summary() -> str:
+    leads = {kind: value(ratio(*cells[:2])) for kind, cells in rows(blocks()["receivers"]).items()}
+    weakest = min(filter(leads.get, leads), key=leads.get, default="none")
+    figures = {
+        "an outage of 1,000 alerts, CPU of a node": row("small_outage", "CPU of a node in all"),
+        "an outage of 30,000 alerts, CPU of a node": row("outage", "CPU of a node in all"),
+        "… memory of a node": row("outage", "memory of a node"),
+        "… alerts missing": row("outage", "alerts missing"),
+        "… alerts late": row("outage", "alerts late"),
+        "… duplicate notifications": row("outage", "notifications copied"),
+        "a notification to a webhook, CPU": column("notify_path", "CPU time each"),
+        "… when many are due at once": row("receivers", "webhook"),
+        f"… to the kind where amfast compares worst, {weakest}": row("receivers", weakest),
+        "a start, until the node is ready": column("start", "ready after"),
+        "memory at rest": column("start", "memory"),
+    }
+    lines = ["| work | amfast | Alertmanager | times cheaper |", "| --- | ---: | ---: | ---: |"]
+    for name, cells in figures.items():
+        lines.append(f"| {name} | {' | '.join(cell or 'not measured' for cell in cells)} | {ratio(*cells)} |")
+    lines += [f"\n{line}" for line in blocks()["outage"].splitlines() if line.startswith("Measured on")]
+    return "\n".join(lines) + "\n"
+
+
+if __name__ == "__main__":
+    print(summary(), end="")
