@@ -34,23 +34,21 @@ Table = defaultdict[tuple[str, str], defaultdict[str, list[float]]]
 Work = Callable[[], Awaitable[int]]
 
 
-async def measure(repeats: int, alerts: int, many_repeats: int, many: int) -> Table:
+async def measure(repeats: int, alerts: int) -> Table:
     """Run all repetitions, each with fresh servers."""
     table: Table = defaultdict(lambda: defaultdict(list))
-    for size, count in ((alerts, repeats), (many, many_repeats)):
-        feed = Feed(range(size), 64)
-        for repeat in range(count):
-            say(f"repetition {repeat + 1} of {count}: {size:,} alerts")
-            with Machine() as machine:
-                order = list(kinds())
-                if repeat % 2:
-                    order.reverse()
-                clients = [Client.to(start(machine, kind)) for kind in order]
-                await _fill(clients, feed, table)
-                if size == alerts:
-                    await _resend(clients + [Client.to(node) for node in start_bare(machine)], feed, table)
-                await _lists(clients, size, table)
-                close(clients)
+    feed = Feed(range(alerts), 64)
+    for repeat in range(repeats):
+        say(f"repetition {repeat + 1} of {repeats}")
+        with Machine() as machine:
+            order = list(kinds())
+            if repeat % 2:
+                order.reverse()
+            clients = [Client.to(start(machine, kind)) for kind in order]
+            await _fill(clients, feed, table)
+            await _resend(clients + [Client.to(node) for node in start_bare(machine)], feed, table)
+            await _lists(clients, alerts, table)
+            close(clients)
     return table
 
 
@@ -173,11 +171,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--alerts", type=int, default=10_000)
     parser.add_argument("--repeats", type=int, default=3)
-    parser.add_argument("--many", type=int, default=100_000, help="alerts of the second part")
-    parser.add_argument("--many-repeats", type=int, default=1)
     flags = parser.parse_args()
     os.sched_setaffinity(0, {SENDER_CORE})
-    table = uvloop.run(measure(flags.repeats, flags.alerts, flags.many_repeats, flags.many))
+    table = uvloop.run(measure(flags.repeats, flags.alerts))
     print("| work | amfast | Alertmanager | times cheaper | range | system calls alone |")
     print("| --- | ---: | ---: | ---: | ---: | ---: |")
     for (name, unit), values in table.items():

@@ -5,5 +5,6 @@ from outage import play
 from processes import kinds
 
 if __name__ == "__main__":
-    print(play(kinds(), "--search", "--count-copies", "--alerts=120000", "--trials=4"))
+    # Each trial first waits until the gossip of its silences is over, which takes most of a minute with 300.
+    print(play(kinds(), "--search", "--count-copies", "--alerts=120000", "--silences=30", "--trials=4"))
     print(conditions())

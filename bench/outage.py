@@ -6,8 +6,9 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import threading
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -23,12 +24,18 @@ COMMANDS = {
 }
 
 
-def play(programs: Iterable[str], *flags: str) -> str:
+def play(programs: Iterable[str], *flags: str, on_begin: Callable[[], None] = lambda: None) -> str:
     """The report without its title. That a program does not pass is a result too."""
     command = [sys.executable, "-m", "amfast.load", "outage", *flags, *sys.argv[1:]]
     for kind in programs:
         command += [f"--program={shlex.join(COMMANDS[kind])}", f"--name={NAMES[kind]}"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, cwd=ROOT) as tool:
+    with subprocess.Popen(
+        command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, cwd=ROOT
+    ) as tool:
+        for line in tool.stderr:
+            sys.stderr.write(line)
+            if "the alerts begin" in line:
+                on_begin()
         printed, _ = tool.communicate()
     if tool.returncode not in (0, 1) or not printed.startswith("# "):
         print(printed, end="")
@@ -50,12 +57,19 @@ def print_as_one(reports: list[str]) -> None:
 
 
 def side_by_side(*flags: str, apart_s: float) -> None:
-    """Play an outage in which the nodes mostly wait. One kind begins later, so that its bursts come at other times."""
+    """Play an outage in which the nodes mostly wait.
+
+    The second kind is started ``apart_s`` after the alerts of the first begin, so that its bursts come at other times.
+    Alertmanager then takes about 14 s to be prepared.
+    """
     with ThreadPoolExecutor() as threads:
         plays = []
         for kind in kinds():
             time.sleep(apart_s if plays else 0)
-            plays.append(threads.submit(play, [kind], *flags))
+            begun = threading.Event()
+            plays.append(threads.submit(play, [kind], *flags, on_begin=begun.set))
+            plays[-1].add_done_callback(lambda _, begun=begun: begun.set())
+            begun.wait()
         print_as_one([report.result() for report in plays])
 
 

@@ -125,8 +125,11 @@ class Machine:
 
 
 def free_port() -> int:
-    """A port free for TCP and UDP, below those that the system gives to clients."""
-    for port in range(20_000 + os.getpid() % 5000, 32_000):
+    """A port free for TCP and UDP, below those that the system gives to clients.
+
+    Scripts that start together begin far apart, because a node binds its ports only when it has loaded.
+    """
+    for port in range(20_000 + os.getpid() * 101 % 10_000, 32_000):
         if port in _used_ports:
             continue
         with (
