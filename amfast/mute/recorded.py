@@ -135,8 +135,10 @@ class RecordingInhibitor:
         self._recording = recording
         self._last = last or LastMutes()
 
-    def may_mute(self, _alerts: Alerts) -> bool:
-        return bool(self._inhibitor.rules)
+    def may_mute(self, alerts: Alerts) -> bool:
+        if not self._inhibitor.rules:
+            return False
+        return len(alerts) > STEP_ITEMS or bool(alerts.marked(0, STEP_ITEMS, self._marks()))
 
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are inhibited. The first alert of a cohort is asked about for all."""

@@ -96,10 +96,9 @@ class Pipeline:
     def _announced(self, flush: Flush) -> list[Announced]:
         announced = []
         for delivery in self.deliveries:
-            entry = self.context.nflog.peek(delivery.key(flush))
-            logged = (0, ()) if entry is None else (entry.timestamp_ns, entry.firing)
+            record = delivery.record(flush)
             announced.append(
-                Announced(delivery.record(flush).told_or_owed, *logged, delivery.integration.send_resolved)
+                Announced(record.told_or_owed, record.at_ns, record.firing, delivery.role.send_resolved)
             )
         return announced
 
