@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from itertools import pairwise
 from typing import Any, Final
 
 from amfast._ext.alerts.table import StoredAlert
@@ -43,6 +44,23 @@ class Fates:
     async def __call__(
         self, group: HistoryQuery, named: Collection[str], *, only_named: bool
     ) -> dict[str, object]:
+        return await _Inquiry(self.history, self.stored, self.clock).follow(
+            group, named, only_named=only_named
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class _Inquiry:
+    """The searches for one request, and the members that any of them has not reached."""
+
+    history: HistoryReader | None
+    stored: Callable[[int], StoredAlert | None]
+    clock: Clock
+    _unasked: set[str] = field(default_factory=set)
+
+    async def follow(
+        self, group: HistoryQuery, named: Collection[str], *, only_named: bool
+    ) -> dict[str, object]:
         alerts = {name: alert.labels for name in named if (alert := self.stored(int(name, 16))) is not None}
         changes: list[Any] = []
         unread = None
@@ -55,21 +73,25 @@ class Fates:
                 changes = await self._entries(group, CHANGES)
                 alerts |= _of_last_outage(await self._entries(group, ["notified"]) or changes)
                 unseen = alerts.keys() - _labels_in(changes).keys()
-                if unseen and len(changes) == _ENTRIES and _end_in(changes, ()):
-                    changes += _only_of(unseen, await self._entries(group, CHANGES, limit=_SEARCHED_ENTRIES))
+                is_cut = len(alerts) >= _ALERTS
+                if (unseen or is_cut) and len(changes) == _ENTRIES and _end_in(changes, ()):
+                    more = await self._entries(group, CHANGES, limit=_SEARCHED_ENTRIES)
+                    # Only the numbers since the outage began show an alert that no entry lists.
+                    changes = _since_last_calm(more) if is_cut else changes + _only_of(unseen, more)
         except NoHistory as error:
-            unread = str(error)
+            changes, unread = [], str(error)
         except TooMuch:
-            unread = "the search takes too long"
-        return self._answer(alerts, changes) | {"unread": unread}
+            changes, unread = [], "the search takes too long"
+        return self._answer(alerts, changes) | {"unread": unread, "unasked": sorted(self._unasked)}
 
     async def _entries(
         self, group: HistoryQuery, kinds: Sequence[str], alerts: int = _ALERTS, limit: int = _ENTRIES
     ) -> list[Any]:
         if self.history is None:
             raise NoHistory("the history is switched off")
-        page = await self.history.answer(replace(group, kinds=kinds, limit=limit, alerts=alerts))
-        return list(json.loads(page)["entries"])
+        page = json.loads(await self.history.answer(replace(group, kinds=kinds, limit=limit, alerts=alerts)))
+        self._unasked.update(page["coverage"]["unasked"])
+        return list(page["entries"])
 
     async def _search(self, group: HistoryQuery, named: Collection[str]) -> LabelsByFingerprint:
         recorded = _labels_in(await self._entries(group, ["notified"], _SEARCHED_ALERTS))
@@ -107,6 +129,16 @@ class Fates:
 
 def _of_last_outage(entries: Sequence[Any]) -> LabelsByFingerprint:
     return _labels_in([entry for entry in entries if _time_ns(entries[0]) - _time_ns(entry) < _OUTAGE_NS])
+
+
+def _since_last_calm(changes: list[Any]) -> list[Any]:
+    """Leave out earlier outages: those before a long pause, after which as many alerts have fired as have ended."""
+    unmatched = 0
+    for count, (entry, earlier) in enumerate(pairwise(changes), 1):
+        unmatched += entry["total"] if entry["event"] == "ended" else -entry["total"]
+        if not unmatched and earlier["event"] == "ended" and _time_ns(entry) - _time_ns(earlier) > _OUTAGE_NS:
+            return changes[:count]
+    return changes
 
 
 def _only_of(fingerprints: Collection[str], changes: Sequence[Any]) -> list[Any]:

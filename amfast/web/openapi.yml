@@ -974,7 +974,7 @@ components:
         unasked: &unasked {type: array, items: {$ref: '#/components/schemas/Unasked'}}
     GroupFate:
       type: object
-      required: [alerts, isCut, isInGap, end, unread]
+      required: [alerts, isCut, isInGap, end, unread, unasked]
       properties:
         alerts:
           type: array
@@ -990,6 +990,7 @@ components:
           required: [at, by]
           properties: {at: *time, by: {type: string, enum: [sender, expiry, unknown]}}
         unread: {type: [string, 'null'], description: Why the history could not be asked.}
+        unasked: {type: array, items: {type: string}, description: The members that could not be asked.}
 
     HistoryEvent:
       type: string

@@ -461,6 +461,7 @@ export function history(extraParameters, selection = {}) {
  * @property {boolean} isInGap whether an alert has fired so recently that its incident goes on
  * @property {{ at: string, by: "sender" | "expiry" | "unknown" } | null} end of the last alert, if all have ended
  * @property {string | null} unread why the history could not be asked
+ * @property {string[]} [unasked] the members that could not be asked
  */
 
 /**

@@ -39,6 +39,7 @@ import { formatTime, short, utc } from "../common/times.js";
  * @property {boolean} isAllowed whether the user may act on any of the alerts
  * @property {string} silenceAddress empty if no label is known
  * @property {string | null} [unread] why the history could not be asked
+ * @property {string[]} [unasked] the members that could not be asked
  */
 
 /** The labels of the alerts have to fit into an address. */
@@ -79,7 +80,7 @@ export async function fateOf(id, address, selection, lastShown) {
   const linked = fingerprintIn(address);
   const only = linked && ofGroup.alerts.length === 0 ? [linked] : undefined;
   const answer = only ? await api.fate(link, { id, only }) : ofGroup;
-  const { alerts, isCut, end, unread } = answer;
+  const { alerts, isCut, end, unread, unasked } = answer;
   const isKnown = alerts.length > 0;
   const isInGap = answer.isInGap && Boolean(id || only);
   const labels = shared([...alerts.map((alert) => alert.labels), ...(lastShown ? [lastShown.commonLabels] : [])]);
@@ -95,7 +96,7 @@ export async function fateOf(id, address, selection, lastShown) {
   // Only some alerts of a large group are known, and a silence that names them would miss the others.
   const silenced = isCut ? matchersOf(labels) : matchers;
   return {
-    ...{ id, labels, matchers, moved, alike, end, isInGap, unread },
+    ...{ id, labels, matchers, moved, alike, end, isInGap, unread, unasked },
     isOfOthers: isKnown && !isCut && Boolean(linked && !fingerprints.includes(linked)),
     selection: only && isInGap ? { matchers, words: only } : selection,
     formerAlerts: end && inGap.length > 0 ? inGap : alerts,
@@ -217,7 +218,7 @@ export function isMixed({ formerAlerts, labels }) {
 
 /** @param {Fate} fate */
 export function describe(fate) {
-  const { labels, matchers, moved, alike, end, unread } = fate;
+  const { labels, matchers, moved, alike, end, unread, unasked = [] } = fate;
   const list = (/** @type {Group[]} */ groups) => h("ul", { class: "groups" }, rowsOf(groups, { matchers }).map(row));
   if (moved.length > 0) {
     const text = "The group of this link is gone, as after a change of the routes. Its alerts are in these groups now.";
@@ -240,6 +241,8 @@ export function describe(fate) {
     heading,
     labelList(labels, []),
     h("p", {}, explanation, unread && `The history cannot be asked: ${unread}. `),
+    unasked.length > 0 &&
+      h("p", { class: "part" }, `${unasked.join(", ")} could not be asked, and may have alerts that still fire.`),
     fate.isOfOthers &&
       h("p", { class: "part" }, "The alert of your link was not found among these, which may be another team's."),
     fate.isInGap && differences(fate.formerAlerts, labels, fate.id, fate.selection),

@@ -91,3 +91,34 @@ def test_a_flapping_alert_does_not_resolve_one_that_the_node_has_lost(nodes: Nod
     nodes.start(0)
     flap(nodes)
     assert nodes.get(FATE)["end"] is None
+
+
+@pytest.mark.parametrize(("ends_in_s", "ended_by"), [(0, "sender"), (2, "expiry"), (9000, None)])
+def test_an_unlisted_alert_counts_when_a_large_group_recovers_host_by_host(
+    nodes: Nodes, ends_in_s: int, ended_by: str | None
+) -> None:
+    nodes.post(OTHER, ends_in_s=1)  # This expiry belongs to an earlier outage.
+    nodes.pass_s(4000)
+    hosts = [PAGE | {"instance": f"h{number}"} for number in range(101)]
+    nodes.post(*hosts, ends_in_s=41)
+    nodes.pass_s(40)
+    listed = [alert["labels"] for alert in nodes.get(FATE)["alerts"]]
+    nodes.post(*listed, began_s=40)
+    nodes.post(*[host for host in hosts if host not in listed], ends_in_s=ends_in_s, began_s=40)
+    nodes.pass_s(20)
+    for first in range(0, 100, 5):
+        nodes.post(*listed[first : first + 5], ends_in_s=0)
+        nodes.pass_s(3)
+    end = nodes.get(FATE)["end"]
+    assert (end and end["by"]) == ended_by
+
+
+@pytest.mark.usefixtures("without_sharing")
+def test_a_member_that_could_not_be_asked_is_named(tmp_path: Path) -> None:
+    with Nodes(CONFIG, 2, "chat pager lead").with_histories(tmp_path) as nodes:
+        nodes.post(OTHER, only=1)
+        fire(nodes, PAGE, 60)
+        nodes.pass_s(10)
+        assert nodes.get(FATE)["unasked"] == []
+        nodes.crash(1)
+        assert nodes.get(FATE)["unasked"] == ["node1"]
