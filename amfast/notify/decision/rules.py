@@ -651,7 +651,8 @@ def after_wait(case: Case, before: Alerts) -> Record:
 
 def after_flush(case: Case) -> Record:
     """When nothing is left to send, the notes on the attempts end, so that the same alerts can be news to all again."""
-    record = case.record._replace(owed=_still_owed(case), maybe_fired=NO_HASHES)
+    record = case.record
+    record = record._replace(owed=_still_owed(case), maybe_fired=record.maybe_fired & record.pending)
     return record._replace(last_partial=None) if record.partial and case.alerts else record
 
 

@@ -66,7 +66,7 @@ class Record(NamedTuple):
     owed: Hashes = NO_HASHES
     """Their first message was due, and has had to wait. It stays due when they end."""
     maybe_fired: Hashes = NO_HASHES
-    """An attempt of the message that waits has had them as firing, and has got no answer."""
+    """An attempt without an answer has had them as firing. This holds while its message waits or they are pending."""
     resolved_ns: Times = NO_TIMES
     """When a message before the entry's had them as resolved."""
     ended_ns: Times = NO_TIMES
@@ -163,7 +163,7 @@ class Record(NamedTuple):
             left_out=frozenset(self.firing) - listed or self.left_out - listed or NO_HASHES,
             pending=self.pending and self.pending - listed,
             owed=owed,
-            maybe_fired=NO_HASHES,
+            maybe_fired=self.maybe_fired and (self.maybe_fired & self.pending) - listed,
             resolved_ns=resolved_ns,
         )
 

@@ -3,7 +3,7 @@
 * An alert that the log's entry has as firing was sent then. That counts unless its incident has surely begun later.
 * One that this entry or an earlier one has as resolved had ended by then. That counts if its incident had begun.
 * One that was sent as firing and is left out since, as under a silence, counts although the time is not known.
-* One whose first message is still owed was at most in an attempt without an answer. That does not count.
+* One that is still owed, or was only in an attempt without an answer, does not count. A mute does not change that.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ def receipts_of(delivery: Delivery, key: Key, hashes: Iterable[int]) -> list[Rec
             others = others.difference(*by_time.values())
     if others:
         left_out = (others & record.left_out) | (others & record.pending)
-        sure = left_out - record.owed
+        sure = left_out - record.owed - record.maybe_fired
         perhaps = (left_out | (others & record.maybe_fired)) - sure
         receipts += Receipt(sure, True), Receipt(perhaps, True, is_sure=False)
     if record.pending:

@@ -54,6 +54,23 @@ def test_an_alert_that_came_back_for_a_moment_has_the_interval_as_its_reason(nod
     ]
 
 
+@pytest.mark.parametrize("siblings", [[], [PAGE | {"instance": "b"}]], ids=["alone", "another is delivered"])
+def test_a_silence_does_not_turn_an_attempt_without_an_answer_into_a_page(
+    nodes: Nodes, siblings: list[dict[str, str]]
+) -> None:
+    nodes.receivers["pager"].mode, working = "hangs", nodes.receivers["pager"].mode
+    nodes.post(PAGE, *siblings)
+    nodes.pass_s(100)
+    nodes.silence('instance="a"', for_s=900)
+    nodes.pass_s(300)
+    nodes.receivers["pager"].mode = working
+    nodes.pass_s(610)
+    (group,) = nodes.get("alerts/groups/summary?incidents=true")["groups"]
+    assert group["receivers"][0].get("lacks") == 1
+    _, (made,) = nodes.request("POST", "/acknowledgements?filter=instance%3Da", {"createdBy": "ada"})
+    assert made["notNotified"]["alerts"] == 1
+
+
 def test_a_firing_alert_is_not_denied_after_an_attempt_that_got_no_answer(nodes: Nodes) -> None:
     nodes.receivers["pager"].mode = "hangs"
     nodes.post(PAGE)
