@@ -396,7 +396,8 @@ class SimNode:
         self.core.broadcast(part)
 
     def _send_oversize(self, channel: Channel) -> None:
-        while part := channel.next_for_tcp():
+        while channel.oversize or channel.batched:
+            part = channel.next_for_tcp().part
             request = self.core.user_request(part)
             for member in self.living_members():
                 if member.name != self.name:
