@@ -8,7 +8,7 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 from amfast._ext.codec.pb import (
     decode_full_state,
@@ -74,13 +74,6 @@ class MessageCounts:
         self.sent_bytes += size
 
 
-class TcpUpdate(NamedTuple):
-    """A Part that goes to every member by TCP, and the Parts in which gossip carries the same records."""
-
-    part: bytes
-    gossiped: set[bytes]
-
-
 class Channel:
     """Sends the updates of one state."""
 
@@ -131,19 +124,17 @@ class Channel:
         self._channels.on_oversize(self)
         return True
 
-    def next_for_tcp(self) -> TcpUpdate:
-        """Take the next of the updates that wait for TCP: large updates first, as gossip does not carry them."""
+    def next_for_tcp(self) -> bytes:
+        """Take the next Part that goes by TCP: large updates first, as gossip does not carry them. Empty if none."""
         if self.oversize:
-            return TcpUpdate(self.oversize.popleft(), set())
+            return self.oversize.popleft()
+        if not self.batched:
+            return b""
         data = bytearray()
-        gossiped = set()
         while self.batched and len(data) < STEP_BYTES:
-            record = self.batched.popleft()
-            data += record
-            if len(record) <= GOSSIP_BYTES_MAX:
-                gossiped.add(encode_part(self.key, record))
+            data += self.batched.popleft()
         self.batched_bytes -= len(data)
-        return TcpUpdate(encode_part(self.key, bytes(data)), gossiped)
+        return encode_part(self.key, bytes(data))
 
     def part_of(self, pieces: list[bytes], room: int) -> list[bytes]:
         """Return as many pieces as fit into ``room``. The next call continues after them, so all are sent in time."""

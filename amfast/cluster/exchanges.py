@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable
-from functools import partial
 
 from amfast._ext.gossip.swim import Dial, Member, RemoteError
 from amfast._ext.gossip.wire import SizeError
@@ -20,11 +19,6 @@ from amfast.runtime.slices import STEP_BYTES
 _US = 1_000_000
 _BATCH_S = 0.1
 """A batch that is not full waits this long for more records, because each takes a connection to every member."""
-_WITHDRAW_AFTER_S = 2.0
-"""Gossip would repeat a burst for minutes, so it drops a batch this long after every member has got it.
-
-Until then its queue stays long, and so the rest of the burst goes by TCP too.
-"""
 
 
 class Exchanges:
@@ -95,21 +89,17 @@ class Exchanges:
         while channel.oversize or channel.batched:
             if not channel.oversize and channel.batched_bytes < STEP_BYTES:
                 await self._clock.sleep(_BATCH_S)
-            part, gossiped = channel.next_for_tcp()
-            request = await self._node.user_request(part)
+            request = await self._node.user_request(channel.next_for_tcp())
             others = [member for member in self._node.members() if member.name != self._node.name]
-            arrived = await asyncio.gather(*(self._deliver(channel, request, member) for member in others))
-            if gossiped and others and all(arrived):
-                self._clock.call_later(_WITHDRAW_AFTER_S, partial(self._node.core.withdraw, gossiped))
+            await asyncio.gather(*(self._deliver(channel, request, member) for member in others))
 
-    async def _deliver(self, channel: Channel, request: bytes, member: Member) -> bool:
+    async def _deliver(self, channel: Channel, request: bytes, member: Member) -> None:
         channel.oversize_sent += 1
         started_us = self._clock.monotonic_us()
         if await self._delivered(request, member, key=channel.key):
             channel.oversize_seconds.observe((self._clock.monotonic_us() - started_us) / _US)
-            return True
-        channel.oversize_failed += 1
-        return False
+        else:
+            channel.oversize_failed += 1
 
     async def _delivered(self, request: bytes, member: Member | LiveMember, **attrs: str) -> bool:
         try:

@@ -396,8 +396,7 @@ class SimNode:
         self.core.broadcast(part)
 
     def _send_oversize(self, channel: Channel) -> None:
-        while channel.oversize or channel.batched:
-            part = channel.next_for_tcp().part
+        while part := channel.next_for_tcp():
             request = self.core.user_request(part)
             for member in self.living_members():
                 if member.name != self.name:

@@ -43,9 +43,6 @@ class Broadcasts:
                 self.items.remove(item)
         return [item.message for item in taken]
 
-    def withdraw(self, messages: set[bytes]) -> None:
-        self.items = [item for item in self.items if item.owner >= 0 or item.message not in messages]
-
     def prune(self, keep: int) -> int:
         before = len(self.items)
         self.items = self._sorted()[:keep]

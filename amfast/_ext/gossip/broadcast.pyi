@@ -16,8 +16,6 @@ class Broadcasts:
         """Queue a message. One with an ``owner`` replaces the queued one of that owner."""
     def take(self, overhead: int, limit: int, retransmits: int) -> list[bytes]:
         """Return up to 255 messages that fit in ``limit`` bytes, each charged ``overhead`` bytes more."""
-    def withdraw(self, messages: set[bytes]) -> None:
-        """Drop these messages, unless they have an owner."""
     def prune(self, keep: int) -> int:
         """Drop from the far end until ``keep`` are left; returns how many were dropped."""
     def __len__(self) -> int: ...

@@ -194,18 +194,6 @@ cdef class Broadcasts:
         finally:
             free(room)
 
-    def withdraw(self, set messages not None):
-        cdef Py_ssize_t i, kept = 0
-        # All look-ups come first, so that an error in one leaves the queue whole.
-        is_withdrawn = [self.items[i].message[:self.items[i].size] in messages for i in range(self.count)]
-        for i in range(self.count):
-            if is_withdrawn[i] and self.items[i].owner < 0:
-                free(self.items[i].message)
-            else:
-                self.items[kept] = self.items[i]
-                kept += 1
-        self.count = kept
-
     def prune(self, Py_ssize_t keep):
         cdef Py_ssize_t before_count = self.count
         while self.count > max(keep, 0):

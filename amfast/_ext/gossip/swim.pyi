@@ -84,8 +84,6 @@ class Core:
         Raises ValueError if it can never fit in a packet.
         """
 
-    def withdraw(self, payloads: set[bytes]) -> None:
-        """Send no further copies of these user messages."""
     def hurry(self, now_us: int) -> None:
         """Make the next round of gossip due now, but not within a tenth of the interval after the last such round."""
     def move(self, now_us: int, event: Event) -> None:

@@ -196,9 +196,6 @@ cdef class Core:
             raise ValueError(f"a user message of {len(payload)} bytes does not fit in a packet")
         self.users.push(payload)
 
-    def withdraw(self, payloads):
-        self.users.withdraw(payloads)
-
     def hurry(self, int64_t now_us):
         cdef int64_t due_us = max(now_us, self.hurried_us + self.gossip_interval_us // HURRIED_ROUNDS_MAX)
         if self.table.count > 0 and due_us < self.next_gossip_us:

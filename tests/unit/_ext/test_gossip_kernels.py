@@ -153,7 +153,7 @@ def test_the_checksum_is_crc32(data):
     st.lists(
         st.tuples(st.just("push"), st.binary(max_size=12), st.integers(-1, 5))
         | st.tuples(st.just("take"), st.integers(0, 60), st.integers(0, 5))
-        | st.tuples(st.sampled_from(["prune", "withdraw"]), st.integers(0, 12), st.just(0)),
+        | st.tuples(st.just("prune"), st.integers(0, 12), st.just(0)),
         max_size=60,
     ),
 )
@@ -165,10 +165,6 @@ def test_the_queue_does_what_the_twin_does(count_max, steps):
             twin.push(what, number)
         elif step == "take":
             assert ours.take(2, what, number) == twin.take(2, what, number)
-        elif step == "withdraw":
-            messages = {item.message for item in twin.items[what % 3 :: 2]}
-            ours.withdraw(messages)
-            twin.withdraw(messages)
         else:
             assert ours.prune(what) == twin.prune(what)
         assert len(ours) == len(twin)

@@ -77,9 +77,8 @@ def test_what_gossip_would_bring_too_late_also_goes_by_tcp_in_batches(wires):
     records = [b"%0100d" % number for number in range(1000)]
     for record in records:
         wires.nfl_channel.broadcast(record)
-    batches = [decode_part(wires.nfl_channel.next_for_tcp().part)[1] for _ in range(2)]
-    assert (len(wires.gossiped), b"".join(batches)) == (1000, b"".join(records[10:]))
-    assert all(batches)
+    batches = [decode_part(part)[1] for part in iter(wires.nfl_channel.next_for_tcp, b"")]
+    assert (len(wires.gossiped), len(batches), b"".join(batches)) == (1000, 2, b"".join(records[10:]))
     assert wires.nfl_channel.batched_bytes == 0
 
 

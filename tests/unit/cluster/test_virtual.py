@@ -77,24 +77,6 @@ def test_a_burst_of_updates_reaches_every_node_long_before_its_peer_wait_ends(si
     virtual_cluster(body)
 
 
-@pytest.mark.parametrize("is_tcp_blocked", [False, True])
-def test_gossip_goes_on_with_a_burst_only_if_tcp_has_not_brought_it_to_every_member(is_tcp_blocked):
-    async def body(wire, start):
-        nodes = [await start(1)] + [await start(n, [1]) for n in (2, 3)]
-        await wire.clock.sleep(7)
-        if is_tcp_blocked:
-            wire.tcp_blocked.add(nodes[2].at)
-        for number in range(300):
-            update = record(str(number), 200)
-            nodes[0].sil.seen.add(update)
-            nodes[0].broadcast(update)
-        await wire.clock.sleep(15)
-        assert len(nodes[1].sil.seen) == 300
-        assert nodes[0].peer.core.queued_user_messages() == (300 if is_tcp_blocked else 0)
-
-    virtual_cluster(body)
-
-
 def test_a_late_joiner_gets_everything_by_push_pull():
     async def body(wire, start):
         first = await start(1)
