@@ -37,7 +37,8 @@ def summary() -> str:
     }
     lines = ["| work | amfast | Alertmanager | times cheaper |", "| --- | ---: | ---: | ---: |"]
     for name, cells in figures.items():
-        lines.append(f"| {name} | {' | '.join(cell or 'not measured' for cell in cells)} | {ratio(*cells)} |")
+        times = ratio(*cells) if " " in cells[0] else ""  # A count has no unit, and is no cost.
+        lines.append(f"| {name} | {' | '.join(cell or 'not measured' for cell in cells)} | {times} |")
     lines += [f"\n{line}" for line in blocks()["outage"].splitlines() if line.startswith("Measured on")]
     return "\n".join(lines) + "\n"
 
