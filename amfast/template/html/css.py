@@ -15,8 +15,8 @@ from amfast.template.quoting import quote
 from amfast.template.values import Value
 
 _TOKEN: Final = re.compile(r"""["']|/[/*]|\(""")
-_NAME_CHAR: Final = r"[a-zA-Z0-9_-]|[^\x00-\x7f\ufffe\uffff]"
-_URL_WORD: Final = re.compile(f"(?<!{_NAME_CHAR})[uU][rR][lL]\\Z")
+_IN_IDENTIFIER: Final = r"[a-zA-Z0-9_-]|[^\x00-\x7f\ufffe\uffff]"
+_URL_WORD: Final = re.compile(f"(?<!{_IN_IDENTIFIER})[uU][rR][lL]\\Z")
 _URL_WORD_LENGTH: Final = 3
 _QUOTED_URL_STATES: Final = {'"': HtmlState.CSS_DOUBLE_URL, "'": HtmlState.CSS_SINGLE_URL}
 _TOKEN_STATES: Final = {
