@@ -18,6 +18,7 @@ from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+from about import conditions
 from processes import Machine, Node, cpu_ns, get, memory_kib, wait_for_members
 from sink import Sink
 
@@ -123,6 +124,7 @@ def main() -> None:
     parser.add_argument("--minutes", type=int, default=120, help="how long to run (default 120)")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that nodes are stopped then, too
     asyncio.run(measure(parser.parse_args().minutes))
+    print(f"\n{conditions()}")
 
 
 if __name__ == "__main__":

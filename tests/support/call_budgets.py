@@ -20,10 +20,12 @@ _PACKAGE: Final = f"{Path(amfast.__file__).parent}/"
 _SIMULATED: Final = f"{_PACKAGE}sim/", f"{_PACKAGE}virtual/"
 _ONLY_IN_SOME_PYTHONS: Final = frozenset({"<listcomp>", "<setcomp>", "<dictcomp>", "__annotate__"})
 _GROUPS: Final = 50
+_ALERTS_IN_GROUP: Final = 20
 _INTERVAL_S: Final = 30
 _FLUSHES: Final = 2
 _CONFIG: Final = """
 route: {receiver: page, group_by: [group], group_wait: 10s, group_interval: %ds, repeat_interval: %s}
+inhibit_rules: [{source_matchers: [severity=critical], target_matchers: [severity=info]}]
 receivers:
 - {name: page, webhook_configs: [{url: 'http://page/'}]}
 - {name: spare, webhook_configs: [{url: 'http://spare/'}]}
@@ -61,7 +63,11 @@ def _cluster(size: int = 1, repeat_interval: str = "4h", extra: str = "") -> Ite
 
 def _flush(*, notifies: bool, size: int = 1, extra: str = "") -> float:
     with _cluster(size, "1s" if notifies else "4h", extra) as nodes:
-        nodes.post(*({"alertname": "Down", "group": str(group)} for group in range(_GROUPS)))
+        # With many alerts in a group, one more call for each alert exceeds the budget.
+        hosts = range(_GROUPS * _ALERTS_IN_GROUP)
+        nodes.post(
+            *({"alertname": "Down", "group": str(host % _GROUPS), "host": str(host)} for host in hosts)
+        )
         nodes.pass_s(_INTERVAL_S + 5)
         assert len(nodes.notified) == _GROUPS
         calls = _calls(lambda: nodes.pass_s(_FLUSHES * _INTERVAL_S))
