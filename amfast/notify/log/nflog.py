@@ -177,6 +177,9 @@ class NotificationLog:
         record = None if shared is entry else LogRecord(shared).record
         notified_ns = 0 if old is None else old.notified_ns
         logged = self._logged[key] = LogRecord(entry, notified_ns, record)
+        if (noted := self._noted.get(key)) is not None and noted.entry is not entry:
+            # Deliveries compare entries by identity, so a record must never have another one than the log.
+            self._noted[key] = noted._replace(entry=entry)
         if key[1].endswith(formats.SIDE_SUFFIXES):
             self._note(*formats.read_side_entry(key, entry, self.record_of))
         return logged
@@ -377,9 +380,7 @@ class NotificationLog:
         """Take over a file's records as they stand, the last one of a key winning. Raises ValueError."""
         for shared in decode_entries(data):
             key = shared[:4]
-            logged = self._store(key, revealed(shared), self._logged.get(key), shared)
-            if (record := self._noted.get(key)) is not None:
-                self._note(key, record._replace(entry=logged.entry))
+            self._store(key, revealed(shared), self._logged.get(key), shared)
 
     def is_certain(self, record: bytes) -> bool:
         """Whether the bytes are one delimited record of an entry beyond doubt."""
