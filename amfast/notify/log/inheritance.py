@@ -67,7 +67,9 @@ class Inheritance:
             # This group may have sent a resolution that another one of the integration still owes.
             record = record.with_pending((older & notes.pending).difference(record.resolved))
         if owed_before:
-            record = record.owing(owed_before.intersection(inheritable).difference(record.resolved))
+            # The debt of a group that is gone comes again with each reload, also after this group has sent the alert.
+            sent = _begun_before(unmuted, record.at_ns).intersection(record.firing)
+            record = record.owing(owed_before.intersection(inheritable).difference(record.resolved, sent))
             owed_before.difference_update(unmuted.hashes, flush.muted)
         self._nflog.keep(key, record, flush)
 
