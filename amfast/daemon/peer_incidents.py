@@ -132,15 +132,18 @@ class PeerIncidents:
         """Return the number of incidents that began earlier. A member that has just started may not answer yet."""
         earlier = 0
         due, self._unasked = self._unasked, {}
-        for name, attempts in due.items():
-            member = self._peer.roster.get(name)
+        roster = self._peer.roster
+        names = [name for name in due if (member := roster.get(name)) and understands_requests(member)]
+        if len(names) > 1:
+            # A member that is told may fetch the old end again from one that is not. So all hear it once before.
+            await asyncio.gather(*map(self._tell_resolved, names), return_exceptions=True)
+        for name in names:
             try:
-                if member and understands_requests(member):
-                    await self._tell_resolved(name)
-                    earlier += await self._fetch(name)
+                await self._tell_resolved(name)
+                earlier += await self._fetch(name)
             except (RequestError, ValueError):
-                if attempts > 1:
-                    self._unasked.setdefault(name, attempts - 1)
+                if due[name] > 1:
+                    self._unasked.setdefault(name, due[name] - 1)
         return earlier
 
     async def _tell_resolved(self, name: str) -> None:

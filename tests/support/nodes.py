@@ -89,6 +89,11 @@ class Nodes:
             node.history_folder.mkdir()
         return self
 
+    def with_equal_delays(self) -> Self:
+        """Have each packet take as long as any other."""
+        self._network._delay_draw = lambda: 0.5
+        return self
+
     def get(self, target: str, node: int = 0) -> Any:
         """What a node answers to a request of the API, such as ``history?limit=1``."""
         return self._within(node, get(self.nodes[node].app, target), 0.05)

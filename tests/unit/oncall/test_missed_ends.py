@@ -35,6 +35,15 @@ def test_deaf_members_do_not_join_two_outages(count: int, gc_s: float) -> None:
         assert {(known.of(label_fingerprint(DB1)).began_ns - first_ns) // NS for known in incidents} == {370}
 
 
+def test_a_member_that_was_told_of_a_resolution_does_not_unlearn_it_from_one_that_was_not_told_yet() -> None:
+    """With equal delays, all three fetch at the same moment."""
+    with Nodes(QUIET, 3).with_equal_delays() as nodes:
+        resolve_at_the_first_node_only(nodes)
+        nodes.pass_s(330)
+        nodes.post(DB1, only=0)
+        assert after(nodes, 11) == [("1", "")]
+
+
 def test_a_member_that_returns_with_the_saved_alert_does_not_prolong_its_acknowledgement() -> None:
     with Nodes(QUIET, 2) as nodes:
         resolve_at_the_first_node_only(nodes)
