@@ -677,6 +677,7 @@ NEWS_AGAIN: Final[Sequence[Callable[[Case], Hashes]]] = (
 
 REASONS: Final[Sequence[tuple[Callable[[_DraftMessage], bool], Why, str | None]]] = (
     # The last column is Alertmanager's word, which templates get. Without one, nothing is sent.
+    # Only a message renews an entry, so a row that holds back repeats lets it expire, and the group then begins anew.
     (_begins, Why.NEW, FIRST),
     (_grows, Why.NEW, MORE_FIRING),
     (_is_over, Why.OVER, ALL_RESOLVED),

@@ -217,7 +217,11 @@ def read_row(row: object, saved_ns: int, record_of: Callable[[Key], Record]) -> 
     # An entry that is older than the file may list an alert for an earlier outage.
     if record.at_ns >= saved_ns:
         hashes = hashes.difference(record.firing, record.resolved)
-    return key, record.owing(hashes) if name.endswith(_OWED_ROW) else record.with_pending(hashes)
+    if name.endswith(_OWED_ROW):
+        return key, record.owing(hashes)
+    # A row does not say whether a pending alert has arrived, or was only in an attempt without an answer.
+    unsure = record.maybe_fired | hashes.difference(record.firing)
+    return key, record.with_pending(hashes)._replace(maybe_fired=unsure)
 
 
 # Firing alerts that Go members must not see

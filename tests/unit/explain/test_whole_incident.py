@@ -54,9 +54,10 @@ def test_an_alert_that_came_back_for_a_moment_has_the_interval_as_its_reason(nod
     ]
 
 
+@pytest.mark.parametrize("restarts", [False, True], ids=["running", "restarted"])
 @pytest.mark.parametrize("siblings", [[], [PAGE | {"instance": "b"}]], ids=["alone", "another is delivered"])
 def test_a_silence_does_not_turn_an_attempt_without_an_answer_into_a_page(
-    nodes: Nodes, siblings: list[dict[str, str]]
+    nodes: Nodes, siblings: list[dict[str, str]], restarts: bool
 ) -> None:
     nodes.receivers["pager"].mode, working = "hangs", nodes.receivers["pager"].mode
     nodes.post(PAGE, *siblings)
@@ -64,6 +65,8 @@ def test_a_silence_does_not_turn_an_attempt_without_an_answer_into_a_page(
     nodes.silence('instance="a"', for_s=900)
     nodes.pass_s(300)
     nodes.receivers["pager"].mode = working
+    if restarts:
+        nodes.restart(0)
     nodes.pass_s(610)
     (group,) = nodes.get("alerts/groups/summary?incidents=true")["groups"]
     assert group["receivers"][0].get("lacks") == 1

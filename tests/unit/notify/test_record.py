@@ -99,13 +99,13 @@ def test_the_notes_stay_bounded_however_many_new_alerts_the_entries_have(firing,
 
 @CHEAP
 @given(HASHES, HASHES, TIMES)
-def test_a_restart_gets_the_notes_back_from_the_rows(pending, owed, resolved_ns):
+def test_a_restart_gets_the_notes_back_from_the_rows_and_is_unsure_of_the_pending(pending, owed, resolved_ns):
     record = Record(pending=pending, owed=owed, resolved_ns=resolved_ns)
     with team_with() as team:
         team.nflog.keep(KEY, record)
         restarted = team.new_log()
         restarted.restore_rows(json.loads(json.dumps(list(team.nflog.rows()))), NOW_NS)
-        assert restarted.record_of(KEY) == record
+        assert restarted.record_of(KEY) == record._replace(maybe_fired=pending)
 
 
 @CHEAP
