@@ -75,6 +75,28 @@ def _flush(*, notifies: bool, size: int = 1, extra: str = "") -> float:
     return calls / _GROUPS / _FLUSHES
 
 
+def _muted_flush() -> float:
+    """A quarter of each group is inhibited, and another quarter is silenced."""
+    with _cluster() as nodes:
+        severities = "critical", "info", "warning", "minor"
+        nodes.silence("severity=minor", for_s=3600)
+        nodes.post(
+            *(
+                {
+                    "alertname": "Down",
+                    "group": str(group),
+                    "host": str(host),
+                    "severity": severities[host % 4],
+                }
+                for group in range(_GROUPS)
+                for host in range(_ALERTS_IN_GROUP)
+            )
+        )
+        nodes.pass_s(_INTERVAL_S + 5)
+        assert [len(sent.firing) for sent in nodes.notified] == [_ALERTS_IN_GROUP // 2] * _GROUPS
+        return _calls(lambda: nodes.pass_s(_FLUSHES * _INTERVAL_S)) / _GROUPS / _FLUSHES
+
+
 def _followers_flush() -> float:
     """What a second node adds to a notification of the first, with the gossip between them."""
     return _flush(notifies=True, size=2) - _flush(notifies=True)
@@ -108,6 +130,7 @@ WORK: Final[dict[str, Callable[[], float]]] = {
     "a quiet flush with an unused fallback": partial(
         _flush, notifies=False, extra="receivers: {page: {fallback: spare}}"
     ),
+    "a quiet flush with muted alerts": _muted_flush,
     "a flush of a follower": _followers_flush,
     "a new alert": _new_alert,
     "an idle minute": _idle_minute,
