@@ -108,7 +108,8 @@ def alert(number: int, now: datetime) -> bytes:
         "labels": labels,
         "annotations": annotations,
         "startsAt": now.isoformat(),
-        "endsAt": (now + timedelta(hours=1)).isoformat(),
+        # This is Prometheus' end. An alert with a much later one may never be repeated, and is first written to disk.
+        "endsAt": (now + timedelta(minutes=4)).isoformat(),
         "generatorURL": "http://prometheus.example:9090/graph?g0.expr=latency",
     }
     return json.dumps([posted]).encode()

@@ -52,6 +52,9 @@ EXTRA = "receivers: {lead: {min_age: 1h}}"
 NOTIFIED = 'alertmanager_notifications_total{integration="webhook"}'
 BATCH = 5_000
 SLOWER = 4
+ROWS_REST_MS = 1_000
+TAPS_MAX = 3
+"""The web UI refuses a tap on a row that has just moved, and asks for another."""
 LINE = {"offline": False, "latency": 150, "downloadThroughput": 200_000, "uploadThroughput": 93_750}
 _WATCH = """(selectors) => {
   new MutationObserver(() => {
@@ -225,8 +228,14 @@ def delays_ms(page: Page, api: Api, name: str) -> tuple[float, float]:
     posted_at_ms = time.time() * 1000
     api.post_alerts(*night.FLAPPING._replace(name=name).alerts(datetime.now(UTC)))
     alert_delay_ms = shown_at_ms() - posted_at_ms
-    page.evaluate(_WATCH_ROW, [name, "grace"])
-    page.locator(".row", has_text=name).get_by_role("button", name="Acknowledge").click()
+    refusal = page.get_by_text("the rows have just moved")
+    for _ in range(TAPS_MAX):
+        page.wait_for_timeout(ROWS_REST_MS)
+        page.evaluate(_WATCH_ROW, [name, "grace"])
+        page.locator(".row", has_text=name).get_by_role("button", name="Acknowledge").click()
+        if not refusal.count():
+            break
+        refusal.wait_for(state="hidden")
     return alert_delay_ms, shown_at_ms() - page.evaluate("window.clickedAt")
 
 
