@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from typing import Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast.alerts.incidents import Incidents
@@ -17,6 +17,13 @@ from amfast.runtime.clock import Clock
 
 LastWord = Literal["firing", "resolved", "fired", "muted"]
 """An integration without ``send_resolved`` knows only that an alert has fired. A muted one was notified before."""
+_RINGING_SERVICES: Final = {
+    "incidentio": "incident.io",
+    "opsgenie": "Opsgenie",
+    "pagerduty": "PagerDuty",
+    "victorops": "VictorOps",
+}
+"""The services of these kinds call and escalate by themselves, and learn of no acknowledgement in amfast."""
 
 
 class _Routed(NamedTuple):
@@ -79,6 +86,20 @@ class HeardAlerts:
             [labels for hashed, labels in by_hash.items() if hashed in cancelled],
             sorted(receiver for receiver, hashes in owed.items() if (hashes & notified) - heard[receiver]),
         )
+
+    async def still_ringing(self, alerts: Sequence[Labels]) -> list[str]:
+        """Name the services that ring by themselves, and have or may have last got one of the alerts as firing."""
+        services = set[str]()
+        by_hash = {alert_hash(labels): labels for labels in alerts}
+        async for _, group_key, receiver, hashes in self._by_group(by_hash):
+            for integration in (*receiver.integrations, *receiver.stand_ins):
+                if integration.kind not in _RINGING_SERVICES:
+                    continue
+                attempt = integration.progress(group_key).attempt
+                is_paged = any(receipt.fires for receipt in integration.receipts(group_key, hashes))
+                if is_paged or (attempt is not None and attempt.may_have_arrived):
+                    services.add(_RINGING_SERVICES[integration.kind])
+        return sorted(services, key=str.lower)
 
     async def last_words(
         self, alerts: Mapping[int, Labels], began_ns: Mapping[int, int]

@@ -142,11 +142,12 @@ class OnCall:
             alerts, author, comment, self._allowed_ns(at_most_ns), user, grants
         )
         await self._incident_ends.look()
+        ringing = await self.heard.still_ringing(alerts)
         other_authors = sorted({silence.created_by for silence in earlier} - {author})
         recovered = len({*map(id, in_gaps)} & {*map(id, alerts)})
         return [
             NewAcknowledgement(
-                silence, left_out, not_notified, other_authors, not_allowed, recovered, heartbeats
+                silence, left_out, not_notified, other_authors, not_allowed, recovered, heartbeats, ringing
             )
             for silence in silences
         ]

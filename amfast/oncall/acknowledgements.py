@@ -70,6 +70,8 @@ class NewAcknowledgement(NamedTuple):
     """How many alerts the whole request has taken that do not fire at the moment."""
     heartbeats: Sequence[str]
     """The names of the heartbeats that the whole request has left out."""
+    still_ringing: Sequence[str]
+    """The services, such as PagerDuty, that go on ringing for alerts of the whole request."""
 
 
 class TakenBack(NamedTuple):

@@ -134,6 +134,8 @@ def _lines(silences: Any, call: Call) -> Iterator[str]:  # noqa: ANN401 - JSON
 
 def _remarks(answer: Any) -> Iterator[str]:  # noqa: ANN401 - JSON
     """What the person may not expect of the whole request. An earlier version of the node says less."""
+    for service in answer.get("stillRinging", ()):
+        yield f"{service} goes on ringing until you acknowledge there too."
     for state, count in answer.get("leftOut", {}).items():
         if count:
             verb = "is" if count == 1 else "are"

@@ -922,6 +922,12 @@ components:
         recovered:
           type: integer
           description: How many alerts the whole request has taken that do not fire at the moment, if any.
+        stillRinging:
+          type: array
+          description: >-
+            The services, such as PagerDuty, that have or may have got an alert of the whole request and go on ringing
+            until somebody acknowledges there, if any.
+          items: *string
         notNotified:
           type: object
           description: >-

@@ -10,6 +10,7 @@ import pytest
 
 from amfast.tool.__main__ import main
 from tests.support.reference import OurAlertmanager
+from tests.support.sink import Answer, Sink
 
 
 def test_ack_names_an_alert_that_nobody_was_notified_of(
@@ -29,6 +30,46 @@ receivers: [{name: a, webhook_configs: [{url: "http://pager.invalid/"}]}]
         "Nobody has been notified of 1 alert among these, which unack would let page:",
         '  alertname="Disk" instance="db2"',
     ]
+
+
+RINGING = """
+route:
+  receiver: chat
+  group_by: [instance]
+  group_wait: 0s
+  routes:
+  - {matchers: [instance=db0], receiver: services}
+  - {matchers: [instance=db1], receiver: services, group_wait: 1h}
+  - {matchers: [instance=db2], receiver: hanging}
+receivers:
+- {name: chat, webhook_configs: [{url: SINK}]}
+- {name: hanging, pagerduty_configs: [{url: SINKhanging, routing_key: secret}]}
+- name: services
+  pagerduty_configs: [{url: SINK, routing_key: secret}]
+  opsgenie_configs: [{api_url: SINK, api_key: secret}]
+  victorops_configs: [{api_url: SINK, api_key: secret, routing_key: db}]
+"""
+
+
+def test_ack_names_the_services_that_go_on_ringing_if_they_have_or_may_have_got_the_alert(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    def ringing(instance: str) -> list[str]:
+        assert main([f"--alertmanager.url={node.url}", "ack", f"instance={instance}"]) == 0
+        return [line for line in capsys.readouterr().out.splitlines() if "ringing" in line]
+
+    with (
+        closing(Sink(answer=lambda path, _: Answer(after_s=600 if path == "/hanging" else 0))) as sink,
+        closing(OurAlertmanager(tmp_path, RINGING.replace("SINK", sink.url()))) as node,
+    ):
+        node.post_alerts(disks(4))
+        sink.posts(at_least=5)
+        assert ringing("db0") == [
+            f"{service} goes on ringing until you acknowledge there too."
+            for service in ("Opsgenie", "PagerDuty", "VictorOps")
+        ]
+        assert ringing("db2") == ["PagerDuty goes on ringing until you acknowledge there too."]
+        assert ringing("db1") == ringing("db3") == []
 
 
 ROUTED = """

@@ -160,6 +160,7 @@ async function askName() {
  * @param {import("./api.js").Acknowledged} answer
  */
 function remarks({
+  stillRinging = [],
   recovered = 0,
   leftOut = {},
   notAllowed = 0,
@@ -169,6 +170,7 @@ function remarks({
 }) {
   const muted = Object.values(leftOut).reduce((sum, number) => sum + number, 0);
   return [
+    ...stillRinging.map((service) => ` ${service} goes on ringing until you acknowledge there too.`),
     recovered > 0 ? ` That includes ${alertCount(recovered)} not firing at the moment.` : "",
     notAllowed > 0 ? ` Left out as not yours to acknowledge: ${alertCount(notAllowed)}.` : "",
     heartbeats.length > 0 ? ` Left out as heartbeats: ${heartbeats.join(", ")}.` : "",

@@ -81,10 +81,36 @@ import { matchersFor, writeMatcher } from "./matchers.js";
 /** @typedef {{ node: string, reason: string, retired?: boolean }} Unasked */
 /** @typedef {{ node: string, asked: string[], unasked: Unasked[] }} Coverage */
 /** @typedef {{ from: string, to: string, reason: string }} Gap a time of which no node has a record */
+/** @typedef {{ state: string, sentences: string[], groups: ExplainedGroup[] }} Explained */
 /**
- * @typedef {object} Explained
- * @property {string[]} sentences
- * @property {{ id: string | null, receiver: { name: string }, nextFlush: string | null, minAge?: string | null, integrations: { sentence: string }[] }[]} groups
+ * @typedef {object} ExplainedGroup
+ * @property {string | null} id
+ * @property {{ name: string }} receiver
+ * @property {string | null} nextFlush
+ * @property {string | null} [foreseenUntil] when the forecast has stopped
+ * @property {string | null} [minAge]
+ * @property {{ receiver: { name: string }, dueAt: string | null } | null} [fallback]
+ * @property {ExplainedIntegration[]} integrations
+ */
+/**
+ * @typedef {object} ExplainedIntegration
+ * @property {string} name
+ * @property {number} index
+ * @property {string} sentence
+ * @property {{ at: string | null, state: string, cut?: boolean, warning?: string } | null} lastTold
+ * @property {string | null} [notKnown] why there may have been a notification that is not recorded
+ * @property {{ at: string, earliest: string, state: string } | null} nextTold
+ * @property {Attempt | null} attempt
+ * @property {Attempt[]} [otherAttempts] of other nodes
+ */
+/** @typedef {{ error: string, next: string | null }} Attempt the last one of a notification that has not arrived */
+/**
+ * @typedef {object} IntegrationHealth
+ * @property {string} name
+ * @property {number} index
+ * @property {string} [failingSince]
+ * @property {string | null} lastNotifyAttempt
+ * @property {string} lastNotifyAttemptError
  */
 /**
  * @typedef {object} Entry
@@ -334,6 +360,7 @@ export function changeWindow(action, id) {
  * @property {string[]} [heartbeats] the names of those that were left out
  * @property {number} [recovered] how many of the alerts do not fire at the moment
  * @property {number} [notAllowed] how many alerts were left out because the rules give them to other people
+ * @property {string[]} [stillRinging] the services that have got an alert, and learn of no acknowledgement
  * @property {{ alerts: number, receivers: string[] }} [notNotified]
  * @property {string[]} [replaces] the other people whose acknowledgements it has replaced
  */

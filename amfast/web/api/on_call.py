@@ -165,6 +165,7 @@ def _acknowledged(outcome: NewAcknowledgement) -> dict[str, object]:
         **unless_empty("notAllowed", outcome.not_allowed),
         **unless_empty("heartbeats", outcome.heartbeats),
         **unless_empty("recovered", outcome.recovered),
+        **unless_empty("stillRinging", outcome.still_ringing),
         "notNotified": {"alerts": len(alerts), "examples": alerts[:_EXAMPLES], "receivers": receivers},
         "replaces": outcome.replaces,
         "alsoCovers": _COVERS_NO_OTHERS,
