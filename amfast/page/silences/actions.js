@@ -16,6 +16,8 @@ const HOUR = 3_600_000;
 /** The next silence moves up when one expires. The second half of a double tap must not expire that one, too. */
 const SECOND_TAP_MS = 800;
 let expiredMs = 0;
+/** A row is made anew every minute, and must not fold up under the user's thumb. @type {Set<string>} */
+const unfoldedIds = new Set();
 
 /**
  * Buttons for a silence, if the user may change it. Each action can be undone.
@@ -45,29 +47,48 @@ export function actions(parts, next) {
     }
     return h("p", { class: "actions" }, longer, edit(id, "Edit"), end);
   }
-  const isRunning = silence.status?.state === "active";
-  const pendingId = isRunning ? next : id;
+  const endSeries = button("End series", () => expire(silence, next));
+  if (silence.status?.state !== "active") {
+    return h("p", { class: "actions" }, skipButton(id), edit(id, "Edit series"), endSeries);
+  }
   return h(
     "p",
     { class: "actions" },
-    windowButtons(silence, pendingId),
-    isRunning && [longer, edit(id, "Edit window")],
-    pendingId && edit(pendingId, "Edit series"),
-    button("End series", () => expire(silence, next)),
+    longer,
+    finishButton(silence),
+    moreButton(id),
+    skipButton(next),
+    edit(id, "Edit window"),
+    next && edit(next, "Edit series"),
+    endSeries,
   );
 }
 
 /**
- * The buttons that change one window, and let its series go on.
+ * A button that shows or hides those after it. Maintenance mostly ends early or takes longer, so the rest is rare.
  *
- * @param {Silence} silence
- * @param {string} [pendingId] of the first window that has not begun
+ * @param {string} id of the running window
  */
-export function windowButtons(silence, pendingId) {
-  return [
-    silence.status?.state === "active" && button("End this window", () => finish(silence)),
-    pendingId && button("Skip the next", () => skip(pendingId)),
-  ];
+function moreButton(id) {
+  const more = h("button", { class: "folding", "aria-expanded": String(unfoldedIds.has(id)), onclick: toggle }, "More");
+  return more;
+
+  function toggle() {
+    if (!unfoldedIds.delete(id)) {
+      unfoldedIds.add(id);
+    }
+    more.setAttribute("aria-expanded", String(unfoldedIds.has(id)));
+  }
+}
+
+/** @param {Silence} running */
+export function finishButton(running) {
+  return button("End this window", () => finish(running));
+}
+
+/** @param {string} [pendingId] of the first window that has not begun */
+export function skipButton(pendingId) {
+  return pendingId && button("Skip the next", () => skip(pendingId));
 }
 
 /**

@@ -8,7 +8,7 @@ import { midnight, writer } from "../common/days.js";
 import { draw, h, show } from "../common/dom.js";
 import { fromSilence, readMatchers, writeMatcher } from "../common/matchers.js";
 import { isAcknowledgement } from "./acknowledgements.js";
-import { windowButtons } from "./actions.js";
+import { finishButton, skipButton } from "./actions.js";
 import { folded } from "./folding.js";
 import { seriesId } from "./repetition.js";
 import * as user from "../common/user.js";
@@ -100,7 +100,7 @@ export async function open(container, address) {
         repeats && h("span", { class: "repeats" }, "repeats"),
         day.running
           .filter(({ silence }) => silence.id === id && day.now > 0 && from <= Date.parse(silence.startsAt))
-          .map(({ silence, next }) => h("p", { class: "actions" }, windowButtons(silence, next))),
+          .map(({ silence, next }) => h("p", { class: "actions" }, finishButton(silence), skipButton(next))),
       ),
     );
     return h(

@@ -42,6 +42,11 @@ def day(ahead: int, hour: int = 0) -> datetime:
     return datetime.now(UTC).replace(hour=hour, minute=0, second=0, microsecond=0) + timedelta(days=ahead)
 
 
+def unfold(page: Page) -> None:
+    """Show the rarer buttons of a running window."""
+    page.get_by_role("button", name="More", exact=True).click()
+
+
 def send(page: Page, notice: str) -> None:
     page.locator("form.silence [type=submit]").click()
     expect(page.locator(".view.silence")).to_be_visible()
@@ -118,6 +123,21 @@ def test_a_series_is_made_changed_and_changed_back(node: Node, visitor: Visitor)
     )
 
 
+def test_a_running_window_has_two_buttons_and_the_others_one_tap_away(node: Node, page: Page) -> None:
+    notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
+    node.api.add_silence(silence(matcher("job", "buttons")) | {"annotations": notes})
+    eventually(lambda: len(coming(node)) == 2, "the next window is made")
+    page.goto(f"{node.api.base_url}/#/silences?filter=job%3Dbuttons")
+    buttons = page.locator(".silences .actions > :visible")
+    usual = ["+1 h", "End this window", "More"]
+    expect(buttons).to_have_text(usual)
+    unfold(page)
+    page.locator("#zone").click()  # This makes the row anew, which must leave it unfolded.
+    expect(buttons).to_have_text([*usual, "Skip the next", "Edit window", "Edit series", "End series"])
+    page.get_by_role("button", name="More", expanded=True).click()
+    expect(buttons).to_have_text(usual)
+
+
 def test_a_series_whose_window_runs_is_listed_once_and_a_copy_does_not_bring_it_back(
     node: Node, page: Page
 ) -> None:
@@ -125,6 +145,7 @@ def test_a_series_whose_window_runs_is_listed_once_and_a_copy_does_not_bring_it_
     first = node.api.add_silence(silence(matcher("job", "copy")) | {"annotations": notes})
     page.goto(f"{node.api.base_url}/#/silences?filter=job%3Dcopy")
     eventually(lambda: len(coming(node)) == 2, "the next window is made")
+    unfold(page)
     expect(page.get_by_role("link", name="Edit series")).to_be_visible()
     page.get_by_role("link", name="History").click()
     expect(page.locator(".entries")).to_contain_text("by the node, as the next window of its series")
@@ -181,6 +202,7 @@ def test_a_running_window_is_finished_and_the_end_of_its_series_is_taken_back(no
     notes = {"amfast_repeat": "daily 00:00-24:00 UTC", "amfast_until": f"{day(30):%Y-%m-%d}"}
     first = node.api.add_silence(silence(matcher("job", "early")) | {"annotations": notes})
     page.goto(f"{node.api.base_url}/#/silences/{first}")
+    unfold(page)
     page.get_by_role("button", name="End series").click()
     expect(page.locator("#notices")).to_contain_text("The series has ended")
     assert coming(node) == []
@@ -234,6 +256,7 @@ def test_a_form_does_not_take_back_what_a_colleague_has_done_meanwhile(
     first = node.api.add_silence(silence(matcher("job", "stale")) | {"annotations": notes})
     eventually(lambda: len(coming(node)) == 2, "the next window is made")
     page.goto(f"{node.api.base_url}/#/silences/{first}")
+    unfold(page)
     page.get_by_role("link", name=form).click()
     page.get_by_label("Why").fill("Too late")
     if deed == "skip":
@@ -305,6 +328,7 @@ def test_a_series_whose_first_window_is_no_longer_stored_is_found_and_ended_by_i
     expect(page.locator(".tabs button").first).to_have_text("active 1")
     page.goto(f"{node.api.base_url}/#/silences/{series_id}")
     expect(page.locator(".windows li")).to_have_count(5)
+    unfold(page)
     page.get_by_role("button", name="End series").click()
     expect(page.get_by_role("link", name="Silence again")).to_be_visible()
     assert coming(node) == []
@@ -319,6 +343,7 @@ def test_an_edit_of_a_colleague_s_series_takes_neither_her_name_nor_the_running_
     first = node.api.add_silence(silence(matcher("job", "hers")) | hers)
     eventually(lambda: len(coming(node)) == 2, "the next window is made")
     page.goto(f"{node.api.base_url}/#/silences/{first}")
+    unfold(page)
     page.get_by_role("link", name="Edit series").click()
     page.get_by_label("Another matcher").fill("instance=db1")
     send(page, "The series is planned")
