@@ -145,15 +145,18 @@ export function search(address, onTyping) {
   };
   aimSilence();
   field.addEventListener("input", aimSilence);
+  const filterChips = chips(address).filter(Boolean);
+  // A phone keeps an unused field small. It does not shrink again, as the rows would move away under a tap.
+  field.addEventListener("focus", () => field.form?.classList.remove("unused"));
   return h(
     "form",
-    { class: "search", role: "search", onsubmit: submit },
+    { class: filterChips.length > 0 || address.wall ? "search" : "search unused", role: "search", onsubmit: submit },
     completing(field, {
       among: () => matchers,
       choose: add,
       terms: async (typed) => (await import("./search_terms.js")).suggestions(typed),
     }),
-    chips(address),
+    filterChips,
     matchers.length > 0 && !address.unread && user.scopesFor(matchers).length > 0 && silence,
   );
 }

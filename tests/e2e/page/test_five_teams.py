@@ -15,6 +15,7 @@ from tests.support.waiting import eventually
 from .accessibility import AXE, faults
 from .conftest import PHONE
 from .five_teams import FiveTeams
+from .layout import BOX, measured
 
 LAPTOP = {"width": 1366, "height": 768}
 ORDER = [
@@ -86,6 +87,17 @@ def test_the_first_screen_shows_many_different_problems(
     open_list(page, teams, screen)
     eventually(lambda: len(page.evaluate(NAMES_IN_FULL_VIEW)) >= problems, f"{problems} rows are painted")
     assert page.evaluate("document.documentElement.scrollWidth") <= screen["width"]
+
+
+def test_on_a_phone_less_than_a_quarter_of_the_screen_lies_above_the_first_alert(
+    teams: FiveTeams, page: Page
+) -> None:
+    open_list(page, teams, PHONE)
+    assert measured(page.locator(".row").first, BOX)["top"] < PHONE["height"] / 4
+    field = page.get_by_label("Filter", exact=True)
+    field.click()
+    field.blur()
+    assert measured(field, BOX)["width"] > PHONE["width"] * 2 / 3
 
 
 @pytest.mark.skipif(not AXE.exists(), reason="needs axe-core, which `make page` installs")
