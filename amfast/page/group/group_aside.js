@@ -1,5 +1,5 @@
 /**
- * What stands beside a group: its notifications, its last day and its history. The first view does not wait for it.
+ * What the first view of a group does not wait for: its notifications, and beside it its last day and its history.
  */
 
 import { alertsAddress, groupAddress } from "../common/address.js";
@@ -8,8 +8,9 @@ import { h, show } from "../common/dom.js";
 import { alertCount, badge, sumOf } from "../common/labels.js";
 import { matchersFor } from "../common/matchers.js";
 import { knownSinceMs, lastDay } from "./last_day.js";
-import { notificationSections } from "../history/notifications.js";
+import { liveHistory } from "../history/notifications.js";
 import { paced } from "./pacing.js";
+import { receiverTable } from "./receiver_table.js";
 
 /** @typedef {import("../common/api.js").OpenGroup | undefined} Group */
 
@@ -22,11 +23,12 @@ const DAY_PAUSE_MS = 10_000;
  *
  * @param {HTMLElement} container
  * @param {string} id of the group
- * @param {HTMLElement} rest for a note on those alerts of the incident that the group lacks
+ * @param {HTMLElement} rest for a note on those alerts of the incident that the group lacks. The receivers follow it
  * @param {import("../common/matchers.js").Matcher[]} [matchers] for the labels of the group, if a link has them
  */
 export function aside(container, id, rest, matchers = []) {
-  const sections = notificationSections(id);
+  const receivers = receiverTable();
+  const { history, update } = liveHistory(id, receivers);
   const day = h("section", { class: "day" });
   const historyStart = knownSinceMs();
   /** @type {Group} */
@@ -34,11 +36,12 @@ export function aside(container, id, rest, matchers = []) {
   let ofLabels = matchers;
   const askForDay = paced(showDay, container, DAY_PAUSE_MS);
   const askForRest = paced(() => (group ? showRest(rest, group) : showStillFiring(rest, ofLabels)), container);
-  container.append(sections.reasons, day, sections.history);
+  rest.after(receivers.section);
+  container.append(day, history);
   return (/** @type {Group} */ current, /** @type {Group} */ part) => {
     group = current;
     ofLabels = current ? matchersFor(current.labels) : ofLabels;
-    sections.update(part);
+    update(part);
     askForDay();
     askForRest();
   };

@@ -56,27 +56,31 @@ export async function historyOf(id, group, { limit, alerts }) {
 }
 
 /**
- * When each receiver was and will be notified, and when that may change. The worst active alert stands for the group.
+ * When each receiver was and will be notified, by route and in sentences. The worst active alert stands for the group.
  * A receiver that does not get that alert is explained by one that it gets.
  *
- * @param {OpenGroup | undefined} group
+ * @param {OpenGroup} group
  */
 export async function explanationOf(group) {
-  const alert = group?.worst.find(({ status }) => status.state === "active") ?? group?.worst[0];
+  const alert = group.worst.find(({ status }) => status.state === "active") ?? group.worst[0];
   const explained = alert && (await api.explain(alert.labels));
-  if (!group || !explained) {
-    return { sentences: [], changesMs: Infinity };
-  }
-  const unexplained = group.receivers.filter(({ name }) => !explained.groups.some((to) => to.receiver.name === name));
-  const otherGroups = (await Promise.all(unexplained.map(({ groups }) => explainPart(groups[0], group)))).flat();
-  const ofOthers = otherGroups.flatMap(({ integrations }) => integrations.map(({ sentence }) => sentence));
-  const dueMs = [...explained.groups, ...otherGroups].map(({ nextFlush }) =>
-    nextFlush ? Date.parse(nextFlush) : Infinity,
-  );
+  const ownRoutes = routesOf(explained);
+  const unexplained = group.receivers.filter(({ name }) => !ownRoutes.some((to) => to.receiver.name === name));
+  const otherRoutes = (await Promise.all(unexplained.map(({ groups }) => explainPart(groups[0], group)))).flat();
+  const ofOthers = otherRoutes.flatMap(({ integrations }) => integrations.map(({ sentence }) => sentence));
   return {
-    sentences: [...new Set([...explained.sentences, ...ofOthers])].filter(Boolean),
-    changesMs: Math.min(...dueMs),
+    routes: [...ownRoutes, ...otherRoutes],
+    sentences: [...new Set([...(explained?.sentences ?? []), ...ofOthers])].filter(Boolean),
   };
+}
+
+/**
+ * A node that lacks the alert says what would happen to one, which tells nothing of what has.
+ *
+ * @param {api.Explained | undefined} explained
+ */
+function routesOf(explained) {
+  return !explained || explained.state === "absent" ? [] : explained.groups;
 }
 
 /**
@@ -86,5 +90,5 @@ export async function explanationOf(group) {
 async function explainPart(id, { commonLabels }) {
   const alert = (await api.group(id, 1, { matchers: matchersOf(commonLabels) }))?.worst[0];
   const explained = alert && (await api.explain(alert.labels));
-  return explained?.groups.filter((group) => group.id === id) ?? [];
+  return routesOf(explained).filter((route) => route.id === id);
 }

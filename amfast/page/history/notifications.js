@@ -1,5 +1,5 @@
 /**
- * Shows when the receivers of a group's alerts were and will be notified, what prevents it, and what has happened.
+ * Shows what has happened to the alerts of a group, and keeps that and the table of its receivers up to date.
  */
 
 import { nowMs } from "../common/clock.js";
@@ -7,7 +7,7 @@ import { h, show, withLinks } from "../common/dom.js";
 import { alertCount, besides, labelList, nameOf, LOCATION_LABELS, shared } from "../common/labels.js";
 import { formatTime, utc } from "../common/times.js";
 import { commentOf } from "../group/acknowledgement.js";
-import { ENTRIES_MAX, explanationOf, historyOf } from "../group/incident_record.js";
+import { ENTRIES_MAX, historyOf } from "../group/incident_record.js";
 import { paced } from "../group/pacing.js";
 
 /** @typedef {import("../common/api.js").OpenGroup} OpenGroup */
@@ -30,15 +30,14 @@ const [SOONEST_MS, LATEST_MS, FLUSH_MS] = [5_000, 60_000, 2_000];
 const [LARGE, SOONEST_OF_LARGE_MS] = [1_000, 30_000];
 
 /**
- * Two sections that keep themselves up to date for as long as they are in the web UI.
+ * The section of the history. It and the receivers are kept up to date for as long as it is in the web UI.
  *
  * @param {string} id of the group
+ * @param {ReturnType<typeof import("../group/receiver_table.js").receiverTable>} receivers
  */
-export function notificationSections(id) {
-  const sentences = h("ul", { class: "explanation" });
+export function liveHistory(id, receivers) {
   const entries = h("ul", { class: "history" });
   const more = h("button", { class: "more", onclick: showMore }, "Show more");
-  const reasons = h("section", { hidden: true }, h("h2", {}, "Notifications"), sentences);
   const gaps = h("div");
   const history = h("section", { hidden: true }, h("h2", {}, "History"), gaps, entries, more);
   let count = PAGE;
@@ -47,8 +46,8 @@ export function notificationSections(id) {
   let group;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let timer;
-  const ask = paced(load, reasons);
-  return { reasons, history, update };
+  const ask = paced(load, history);
+  return { history, update };
 
   /**
    * Ask the node about the alerts of the group, but not too often while more of them arrive.
@@ -67,22 +66,12 @@ export function notificationSections(id) {
   async function load() {
     askedMs = nowMs();
     // If one request fails, the rest of the view still works.
-    const [flushMs] = await Promise.all([
-      explain().catch(showExplanationFailure),
-      showHistory().catch(showHistoryFailure),
-    ]);
+    const [flushMs] = await Promise.all([receivers.load(group), showHistory().catch(showHistoryFailure)]);
     clearTimeout(timer);
     timer = setTimeout(
-      () => reasons.isConnected && ask(),
+      () => history.isConnected && ask(),
       Math.min(Math.max(flushMs - nowMs() + FLUSH_MS, SOONEST_MS) || LATEST_MS, LATEST_MS),
     );
-  }
-
-  /** @param {Error} error */
-  function showExplanationFailure(error) {
-    sentences.replaceChildren(h("li", { class: "problem" }, `It is not known who was notified. ${error.message}`));
-    reasons.hidden = false;
-    return Number.NaN;
   }
 
   /** @param {Error} error */
@@ -90,19 +79,6 @@ export function notificationSections(id) {
     gaps.replaceChildren(h("p", { class: "facts" }, `The history cannot be shown: ${error.message}`));
     history.hidden = false;
     more.hidden = true;
-  }
-
-  /** Gives the time at which the answer may change. */
-  async function explain() {
-    const { sentences: lines, changesMs } = await explanationOf(group);
-    show(
-      sentences,
-      lines.map((text) => ({ text, zone: formatTime(new Date(0)) })),
-      ({ text }) => text,
-      ({ text }) => h("li", {}, withTimes(text)),
-    );
-    reasons.hidden = lines.length === 0;
-    return changesMs;
   }
 
   async function showHistory() {

@@ -35,7 +35,7 @@ def test_axe_finds_nothing_in_any_view(installation: Installation, browser: Brow
         page.goto(f"{installation.url}/#/alerts?search=long")
         page.locator(".chip").wait_for()
         page.locator(".row").click()
-        page.locator(".explanation li").wait_for()
+        page.locator(".deliveries tbody tr").wait_for()
         found["group"] = faults(page)
         page.goto(f"{installation.url}/#/group?receiver=people&filter=severity%3D%22many%22")
         page.get_by_label("Find alerts of this group").fill("many-11")

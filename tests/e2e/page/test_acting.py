@@ -146,7 +146,7 @@ def test_a_group_tells_of_all_receivers_and_not_of_reloads(installation: Install
     notified(installation, "story", "db1")
     installation.reload(CONFIG)
     follow_link(page, installation, "story", "receiver=chat")
-    for part in (".notes", ".explanation", ".history"):
+    for part in (".notes", ".deliveries table", ".explanation", ".history"):
         expect(page.locator(part)).to_contain_text(re.compile("pager.*chat|chat.*pager"))
     expect(page.locator(".history")).not_to_contain_text("configuration")
     assert_accessible(page)
@@ -259,7 +259,7 @@ def test_a_shared_group_names_its_teams_and_a_filter_narrows_its_buttons(
     page.set_viewport_size({"width": 390, "height": 844})
     follow_link(page, installation, "narrowed", shared_by_teams(installation, "narrowed")[1])
     expect(page.locator(".whose")).to_have_text("These are alerts of team a, b.")
-    expect(page.locator(".explanation:below(.listed)")).to_be_visible()
+    expect(page.locator(".deliveries:below(.listed)")).to_be_visible()
     page.locator(".whose").get_by_role("link", name="b").click()
     expect(page.locator(".part")).to_contain_text("The group has 1 more")
     page.get_by_role("button", name="Acknowledge 1 alert").click()
@@ -275,7 +275,7 @@ def test_a_storm_does_not_ask_a_slow_history_again(installation: Installation, p
     notified(installation, "storm", "db1")
     page.route(re.compile(r"/history\?.*group="), lambda route, _: held.append(route))
     follow_link(page, installation, "storm")
-    expect(page.locator(".explanation")).to_be_visible()
+    expect(page.locator(".deliveries table")).to_be_visible()
     for count in (2, 3):
         installation.post_alerts([alert("storm", host=f"db{count}")])
         expect(page.locator(".about .facts")).to_contain_text(f"{count} alerts since")

@@ -228,7 +228,7 @@ def test_values_of_100_kb_leave_every_view_in_shape(nodes: Installation, page: P
     page.locator(".row").click()
     expect(page.get_by_role("heading", name="Long")).to_be_visible()
     expect(page.get_by_role("link", name="Silence…")).to_be_in_viewport(ratio=1)
-    page.locator(".explanation li").first.wait_for()
+    page.locator(".deliveries tbody tr").first.wait_for()
     assert size()[0] == 390
     assert size()[1] < 3000
     page.get_by_role("link", name="Silence…").click()
