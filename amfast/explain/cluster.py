@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
 from amfast.explain.sentences import attempt_elsewhere
-from amfast.explain.wording import UNANSWERED, denial_of, doubt_of, moment
+from amfast.explain.wording import UNANSWERED, denial_of, doubt_of, doubts_last, moment
 from amfast.matching.matcher import Matcher
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.reading.health import SeenAttempt
@@ -31,7 +31,7 @@ def view_in(reply: bytes) -> View:
     view = View(int(total), [alert for alert in alerts if alert["state"] in ("firing", "resolved")])
     for alert in view.alerts:
         alert["fingerprint"] = str(alert["fingerprint"])
-        alert["sentences"] = list(alert["sentences"])
+        alert["sentences"] = list(map(str, alert["sentences"]))
         alert["labels"] = {str(name): str(value) for name, value in dict(alert["labels"]).items()}
         # Comparing the alert with a copy of itself raises now what would otherwise fail while views are joined.
         list(_differences(json.loads(json.dumps(alert)), "", alert))
@@ -68,7 +68,7 @@ def merged(
         for peer_alert in view.alerts:
             if (alert := by_fingerprint.get(peer_alert["fingerprint"])) is not None:
                 differences = list(_differences(alert, node, peer_alert))
-                alert["sentences"] = list(dict.fromkeys([*alert["sentences"], *differences]))
+                alert["sentences"] = doubts_last(dict.fromkeys([*alert["sentences"], *differences]))
             elif has_all and peer_alert["state"] == "resolved" and peer_alert["fingerprint"] in remembered:
                 # This node has read the history of the whole cluster, and the other has not.
                 total += 1
@@ -76,16 +76,13 @@ def merged(
                     "node": name
                 }
                 attempts = list(_attempts(alert, node, peer_alert))
-                alert["sentences"] = [*alert["sentences"], *attempts]
+                alert["sentences"] = doubts_last([*alert["sentences"], *attempts])
             elif has_all:
                 total += 1
-                sentences = [
-                    f"{name} does not have this alert. {node} has it, and answers:",
-                    *peer_alert["sentences"],
-                ]
+                source = f"This is the answer of {node}, as {name} does not have this alert."
                 by_fingerprint[peer_alert["fingerprint"]] = peer_alert | {
                     "node": node,
-                    "sentences": sentences,
+                    "sentences": doubts_last([*peer_alert["sentences"], source]),
                 }
     if not by_fingerprint:
         return own_view.total, [alert | {"node": name} for alert in own_view.alerts]

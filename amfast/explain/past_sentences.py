@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import islice
 from typing import Final, NamedTuple
@@ -18,6 +18,8 @@ from amfast.explain.explanation import (
 from amfast.explain.why_not import muted_by, was_no_news, why_not, why_not_former_receiver
 from amfast.explain.wording import (
     ARRIVAL_NS,
+    EARLIER_MISSING,
+    LATER_MISSING,
     LISTED_MAX,
     ON_AND_OFF,
     ON_TIME_NS,
@@ -43,14 +45,12 @@ _RESENT_NS: Final = 600 * NS
 _NO_REASON: Final = "the cause is not known"
 
 
-def past_sentences(about: Explanation) -> Iterator[str]:
-    """Who was notified while the alert fired, why the others were not, and of whom that is not known."""
-    if about.ended_by == "expiry":
-        yield _expired(about)
+def past_sentences(about: Explanation, ending: Iterable[str]) -> Iterator[str]:
+    """Who was notified while the alert fired, why the others were not, and of whom that is not known.
+
+    That is the answer, so the sentences of the alert's ``ending`` follow it.
+    """
     past = about.past or LastFiring()
-    yield from _earlier_expiry(past)
-    yield from _late_arrival(about, past)
-    yield from _gap_before_page(about, past)
     for notified in past.notified:
         yield from _page(about, past, notified)
     yield from _early_resolutions(about, past, past.ends_at_ns or 0)
@@ -80,10 +80,17 @@ def past_sentences(about: Explanation) -> Iterator[str]:
         yield from (_not_notified("/".join(name), lack) for name, lack in unrecorded.items())
     yield from _other_messages(about, past)
     yield from _failed_fallbacks(about, past)
-    if unnamed_mutes and past.since_ns is not None:
+    was_muted_earlier = bool(unnamed_mutes) and past.since_ns is not None
+    if was_muted_earlier:
         mutes = listed(unnamed_mutes[:LISTED_MAX])
         yield f"It had fired before, from {moment(past.first_starts_ns)} on, and was {mutes} then."
-    elif about.incident_began_ns is None and _began_earlier(past):
+    yield from ending
+    if about.ended_by == "expiry":
+        yield _expired(about)
+    yield from _earlier_expiry(past)
+    yield from _late_arrival(about, past)
+    yield from _gap_before_page(about, past)
+    if not was_muted_earlier and about.incident_began_ns is None and _began_earlier(past):
         yield f"It had fired already at {moment(past.incident_began_ns or 0)}, within the same incident."
     if past.previous is not None and not past.was_notified:
         yield _previous_incident(past.previous)
@@ -112,19 +119,19 @@ def _later_gap(about: Explanation, past: LastFiring) -> Iterator[str]:
     gaps = [gap for gap in about.coverage.gaps if gap.until_ns > past.ends_at_ns]
     if gaps:
         gap = max(gaps, key=lambda gap: gap.until_ns - gap.since_ns)
-        yield f"A later firing may be missing: the history has no record {period_of(gap)}."
+        yield f"{LATER_MISSING}: the history has no record {period_of(gap)}."
 
 
 def _late_arrival(about: Explanation, past: LastFiring) -> Iterator[str]:
     """That an alert was recorded long after its start, which says something of the alert only within the coverage."""
     if past.starts_at_ns is None or about.coverage is None:
         if past.was_notified and about.doubt:
-            yield f"Earlier notifications may be missing here: {about.doubt}."
+            yield f"{EARLIER_MISSING}: {about.doubt}."
         return
     late_ns = past.arrived_ns - past.starts_at_ns
     if hole := hole_in(about.coverage, past.starts_at_ns, past.arrived_ns):
         if late_ns > ARRIVAL_NS and past.was_notified:
-            yield f"Earlier notifications may be missing here: {hole}."
+            yield f"{EARLIER_MISSING}: {hole}."
     elif late_ns >= QUIET_S * NS:
         came = "last came back" if _began_earlier(past) else "arrived, or came back, only"
         yield f"It {came} at {moment(past.arrived_ns)}."
@@ -138,7 +145,7 @@ def _gap_before_page(about: Explanation, past: LastFiring) -> Iterator[str]:
     began_ns = past.incident_began_ns or past.arrived_ns
     if late_ns and began_ns and about.coverage is not None:
         for gap in islice(about.coverage.gaps_within(began_ns, max(late_ns)), 1):
-            yield f"Earlier notifications may be missing here: the history has no record {period_of(gap)}."
+            yield f"{EARLIER_MISSING}: the history has no record {period_of(gap)}."
 
 
 def late_pages(about: Explanation) -> Iterator[str]:
@@ -167,8 +174,11 @@ def _start_before_record(about: Explanation, past: LastFiring) -> Iterator[str]:
     starts_ns = about.starts_at_ns
     if about.coverage is None or not (arrived_ns and starts_ns) or arrived_ns - starts_ns <= ARRIVAL_NS:
         return
-    if hole := hole_in(about.coverage, starts_ns, arrived_ns):
-        yield f"Earlier notifications may be missing here: {hole}."
+    named_doubts = {
+        integration.doubt for group in about.groups for integration in group.integrations if integration.next
+    }
+    if (hole := hole_in(about.coverage, starts_ns, arrived_ns)) and hole not in named_doubts:
+        yield f"{EARLIER_MISSING}: {hole}."
 
 
 def _delays_so_far(about: Explanation, past: LastFiring) -> Iterator[str]:

@@ -14,6 +14,7 @@ from amfast.explain.explanation import (
     ExplainedGroup,
     ExplainedInhibition,
     ExplainedIntegration,
+    ExplainedSilence,
     Explanation,
     Interval,
     LastFiring,
@@ -23,7 +24,16 @@ from amfast.explain.explanation import (
 )
 from amfast.explain.past_sentences import late_pages, may_others_know, past_sentences
 from amfast.explain.twins import with_twins_joined
-from amfast.explain.wording import ARRIVAL_NS, LISTED_MAX, NO_NEWS, UNANSWERED, listed, moment, notified_at
+from amfast.explain.wording import (
+    ARRIVAL_NS,
+    LISTED_MAX,
+    NO_NEWS,
+    UNANSWERED,
+    doubts_last,
+    listed,
+    moment,
+    notified_at,
+)
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.goquote import quote
@@ -36,36 +46,32 @@ from amfast.notify.reading.health import SeenAttempt
 
 _CLOCKS_NS: Final = 5 * NS
 """A start that lies this little ahead comes from the sender's clock, and needs no explanation."""
+_NO_SUCH_ALERT: Final = "This node knows no alert with these labels"
 _ENDED: Final = {"sender": "Resolved by its sender", "expiry": "Expired", None: "Ended"}
 
 
 def sentences(about: Explanation) -> list[str]:
-    """All sentences, the most important first."""
+    """All sentences. The first is the answer, and doubts about the record are the last."""
     texts = list(dict.fromkeys(_all(replace(about, groups=with_twins_joined(about.groups)))))
     # A sentence that only names the end of the alert is left out if another begins with that.
     beginnings = {f"{text.partition('; ')[0]}." for text in texts if "; " in text}
-    return [text for text in texts if text not in beginnings]
+    return doubts_last(text for text in texts if text not in beginnings)
 
 
 def _all(about: Explanation) -> Iterator[str]:
-    yield from _which_alert(about)
+    if about.is_other_time:
+        yield from _other_time(about)
+        return
+    if about.unknown is not None:
+        yield from _no_such_alert(about, about.unknown)
+    yield from _notifications(about)
     if about.wrong_clock:
         doubt = "It may have ended" if about.state == "firing" else "It may still fire"
         yield f"{doubt}, because {about.wrong_clock}."
-    if about.is_other_time:
-        yield from _other_time(about)
-        yield from _failures(about)
-        return
-    if about.state == "absent":
-        yield from past_sentences(about)
-    if about.state != "resolved" or _is_anything_owed(about):
-        yield from _mutes(about)
-    yield from _groups(about)
-    if about.state == "resolved":
-        yield from past_sentences(about)
-    elif about.state == "firing":
-        yield from late_pages(about)
     yield from _failures(about)
+    yield from _restored(about)
+    if about.state == "firing" and (about.starts_at_ns or 0) > about.now_ns + _CLOCKS_NS:
+        yield f"It fires already, although its sender has put its start at {moment(about.starts_at_ns or 0)}."
     yield from _incident(about)
     since_ns, until_ns = about.firing_ns or (about.now_ns, about.now_ns)
     delay = about.delay
@@ -74,6 +80,38 @@ def _all(about: Explanation) -> Iterator[str]:
     is_due = any(integration.next for group in about.groups for integration in group.integrations)
     if about.turn is not None and is_due:
         yield from _turn(about, about.turn)
+    if about.unknown is not None:
+        yield _assumed_labels(about)
+    yield from _lacks_of_history(about)
+
+
+def _notifications(about: Explanation) -> Iterator[str]:
+    """Who was and will be notified, and what holds that back."""
+    if about.state == "absent":
+        yield from past_sentences(about, _last_firing(about))
+        yield from _mutes_and_groups(about)
+    elif about.state == "firing":
+        yield from _mutes_and_groups(about)
+        yield from late_pages(about)
+    else:
+        unconfirmed = [_unconfirmed(*group.unconfirmed) for group in about.groups if group.unconfirmed]
+        yield from unconfirmed
+        ending = _mutes_and_groups(about) if _is_anything_owed(about) else _groups(about)
+        has_doubt = any(integration.doubt for group in about.groups for integration in group.integrations)
+        if unconfirmed or (has_doubt and about.coverage is None):
+            # The end is the answer if it is in question, or if nothing else is known for lack of a history.
+            yield from ending
+            ending = iter(())
+        yield from past_sentences(about, ending)
+
+
+def _mutes_and_groups(about: Explanation) -> Iterator[str]:
+    """A silence that has not begun holds nothing back yet, so it comes after the notifications."""
+    yield from _mutes(about, [silence for silence in about.silences if silence.starts_at_ns <= about.now_ns])
+    yield from _groups(about)
+    yield from _silences(
+        about, [silence for silence in about.silences if silence.starts_at_ns > about.now_ns]
+    )
 
 
 def _is_anything_owed(about: Explanation) -> bool:
@@ -116,12 +154,6 @@ def _unconfirmed(member: str, until_ns: int | None) -> str:
 
 def _groups(about: Explanation) -> Iterator[str]:
     for group in about.groups:
-        if group.unconfirmed is not None and about.state == "resolved":
-            yield _unconfirmed(*group.unconfirmed)
-        elif group.is_restored:
-            yield "This node has not received it since it started."
-            if about.state == "firing" and (ends_ns := (about.past or LastFiring()).ends_at_ns) is not None:
-                yield f"The history has its end at {moment(ends_ns)}, which the node had not saved before it stopped."
         if about.state == "absent":
             yield _where_to(about, group)
         elif not group.integrations:
@@ -137,6 +169,15 @@ def _groups(about: Explanation) -> Iterator[str]:
                     for integration in group.fallback.integrations
                 ),
             )
+
+
+def _restored(about: Explanation) -> Iterator[str]:
+    if any(
+        group.is_restored and not (group.unconfirmed and about.state == "resolved") for group in about.groups
+    ):
+        yield "This node has not received it since it started."
+        if about.state == "firing" and (ends_ns := (about.past or LastFiring()).ends_at_ns) is not None:
+            yield f"The history has its end at {moment(ends_ns)}, which the node had not saved before it stopped."
 
 
 def _failures(about: Explanation) -> Iterator[str]:
@@ -190,49 +231,65 @@ def sentence(about: Explanation, group: ExplainedGroup, integration: ExplainedIn
 # Which alert this is
 
 
-def _which_alert(about: Explanation) -> Iterator[str]:
-    past, unknown = about.past, about.unknown
-    if unknown is not None:
-        for at_ns, receiver in unknown.retests[:LISTED_MAX]:
-            yield f"A retest has sent a made-up alert with these labels to {receiver} at {moment(at_ns)}."
-        is_unrecorded = about.coverage is not None and not unknown.retests
-        nor = ", and the history has none" if is_unrecorded else ""
-        yield f"This node knows no alert with these labels{nor}."
-        if about.coverage is not None:
-            yield "One that has reached the node only after its end leaves no entry."
-            yield about.coverage.sentence()
-    elif about.state == "absent" and past is not None:
-        since = "" if past.starts_at_ns is None else f" from {moment(past.starts_at_ns)}"
-        until = "to" if since else "until"
-        to = "; the history has no end"
-        if past.ends_at_ns is not None:
-            to = f" {until} {moment(past.ends_at_ns)}"
-        by = ", when its sender resolved it" if about.ended_by == "sender" else ""
-        yield f"This node does not have this alert now. It last fired{since}{to}{by}."
-    elif about.state == "firing" and (about.starts_at_ns or 0) > about.now_ns + _CLOCKS_NS:
-        yield f"It fires already, although its sender has put its start at {moment(about.starts_at_ns or 0)}."
-    if about.no_history and unknown is not None:
-        yield f"It is not known whether one has fired before: {about.no_history}."
-    elif about.no_history:
-        yield f"{about.no_history[0].upper()}{about.no_history[1:]}."
-    if unknown is not None:
-        yield from _unknown(about, unknown)
+def _last_firing(about: Explanation) -> Iterator[str]:
+    if (past := about.past) is None or about.unknown is not None:
+        return
+    since = "" if past.starts_at_ns is None else f" from {moment(past.starts_at_ns)}"
+    until = "to" if since else "until"
+    to = "; the history has no end"
+    if past.ends_at_ns is not None:
+        to = f" {until} {moment(past.ends_at_ns)}"
+    by = ", when its sender resolved it" if about.ended_by == "sender" else ""
+    yield f"This node does not have this alert now. It last fired{since}{to}{by}."
 
 
-def _unknown(about: Explanation, unknown: Unknown) -> Iterator[str]:
+def _no_such_alert(about: Explanation, unknown: Unknown) -> Iterator[str]:
+    for at_ns, receiver in unknown.retests[:LISTED_MAX]:
+        yield f"A retest has sent a made-up alert with these labels to {receiver} at {moment(at_ns)}."
+    nor = ""
+    if about.coverage is not None and not unknown.retests:
+        nor = f", and the history has none since {moment(about.coverage.since_ns)}"
+    yield f"{_NO_SUCH_ALERT}{nor}.{_meant(unknown)}"
     if unknown.limited_ns:
         dropped_at = moment(unknown.limited_ns)
         yield f"It may have been dropped: --alerts.per-alertname-limit last dropped one at {dropped_at}."
     if unknown.limit:
-        yield f"By --alerts.per-alertname-limit, a node drops such an alert while {unknown.limit} of its name fire."
-    if unknown.near:
-        yield f"Did you mean {' or '.join(f'{name}={quote(value)}' for name, value in unknown.near)}?"
+        yield _limit(unknown)
+
+
+def _limit(unknown: Unknown) -> str:
+    return (
+        f"By --alerts.per-alertname-limit, a node drops such an alert while {unknown.limit} of its name fire."
+    )
+
+
+def _meant(unknown: Unknown) -> str:
+    if not unknown.near:
+        return ""
+    return f" Did you mean {' or '.join(f'{name}={quote(value)}' for name, value in unknown.near)}?"
+
+
+def _lacks_of_history(about: Explanation) -> Iterator[str]:
+    """Why the history may not have the alert."""
+    if about.unknown is None:
+        if about.no_history:
+            yield f"{about.no_history[0].upper()}{about.no_history[1:]}."
+    elif about.no_history:
+        yield f"It is not known whether one has fired before: {about.no_history}."
+    elif about.coverage is not None:
+        if not (about.unknown.near or about.unknown.retests):
+            yield "An alert that has reached the node only after its end leaves no entry in the history."
+        if about.coverage.gaps or about.coverage.unasked:
+            yield about.coverage.sentence()
+
+
+def _assumed_labels(about: Explanation) -> str:
     routed_names = [refusal.mismatch.name for group in about.groups for refusal in group.refusals]
     routed_names += [matcher.name for group in about.groups for matcher in group.matchers]
     missing = [name for name in dict.fromkeys(routed_names) if name not in about.labels][:LISTED_MAX]
     labels = ", ".join(f"{name}={quote(value)}" for name, value in about.labels.items())
     routes = f"; routes also ask for {listed(missing)}" if missing else ""
-    yield f"What follows assumes no other labels than {{{labels}}}{routes}."
+    return f"This assumes no other labels than {{{labels}}}{routes}."
 
 
 def _incident(about: Explanation) -> Iterator[str]:
@@ -247,13 +304,8 @@ def _incident(about: Explanation) -> Iterator[str]:
 
 
 def _other_time(about: Explanation) -> Iterator[str]:
-    yield f"Suppose that it begins to fire at {moment(about.now_ns)}, as the first alert of its group."
-    last_ns = max([about.now_ns, *(group.would_notify_ns or about.now_ns for group in about.groups)])
-    yield from _mutes(
-        replace(
-            about, silences=tuple(silence for silence in about.silences if silence.starts_at_ns <= last_ns)
-        )
-    )
+    if about.unknown is not None and about.unknown.near:
+        yield f"{_NO_SUCH_ALERT}.{_meant(about.unknown)}"
     unless = "" if about.inhibited is None else ", if nothing inhibits it then"
     for group in about.groups:
         if not group.integrations:
@@ -263,13 +315,21 @@ def _other_time(about: Explanation) -> Iterator[str]:
         else:
             until = ", unless somebody acknowledges" if group.min_age_ns else ""
             yield f"{group.receiver} would be notified at {moment(group.would_notify_ns)}{unless}{until}."
+    last_ns = max([about.now_ns, *(group.would_notify_ns or about.now_ns for group in about.groups)])
+    yield from _mutes(about, [silence for silence in about.silences if silence.starts_at_ns <= last_ns])
+    yield from _failures(about)
+    yield f"This supposes that it begins to fire at {moment(about.now_ns)}, as the first alert of its group."
+    if about.unknown is not None:
+        if about.unknown.limit:
+            yield _limit(about.unknown)
+        yield _assumed_labels(about)
 
 
 # What mutes the alert
 
 
-def _mutes(about: Explanation) -> Iterator[str]:
-    for silence in about.silences:
+def _silences(about: Explanation, silences: Sequence[ExplainedSilence]) -> Iterator[str]:
+    for silence in silences:
         begins = ""
         if silence.starts_at_ns > about.now_ns:
             begins = f"from {moment(silence.starts_at_ns)} "
@@ -280,6 +340,10 @@ def _mutes(about: Explanation) -> Iterator[str]:
         else:
             since = moment(silence.acknowledged_at_ns)
             yield f"Acknowledged{by} since {since}{why}, until {moment(silence.ends_at_ns)} at most."
+
+
+def _mutes(about: Explanation, silences: Sequence[ExplainedSilence]) -> Iterator[str]:
+    yield from _silences(about, silences)
     if about.inhibited is not None:
         yield f"Inhibited as long as {_alert(about.inhibited.labels)} fires, {_rule(about.inhibited)}."
     is_heard = any(group.integrations and not group.intervals for group in about.groups)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from amfast.explain.explanation import LastNotification
@@ -24,6 +24,9 @@ LISTED_MAX: Final = 5
 NO_NEWS: Final = "without send_resolved, the node still took the alert for notified"
 ON_AND_OFF: Final = " on and off"
 UNANSWERED: Final = "an attempt without an answer may have arrived"
+EARLIER_MISSING: Final = "Earlier notifications may be missing here"
+LATER_MISSING: Final = "A later firing may be missing"
+_DOUBTS: Final = (EARLIER_MISSING, LATER_MISSING)
 _CUT: Final = " in a cut message, which may only have counted this alert"
 _CHANGED: Final = " (this integration was changed or moved since, so that may have gone to another address)"
 _ONLY_CHANGES: Final = " in a message that listed only what had changed"
@@ -33,6 +36,11 @@ def listed(names: Sequence[object]) -> str:
     """Join names as in "a, b and c"."""
     *leading, last = map(str, names)
     return f"{', '.join(leading)} and {last}" if leading else last
+
+
+def doubts_last(sentences: Iterable[str]) -> list[str]:
+    """Move the doubts about an alert's record to the end. This goes by the words, as peers send nothing else."""
+    return sorted(sentences, key=lambda sentence: sentence.startswith(_DOUBTS))
 
 
 def notified_at(last: LastNotification, subject: str = "") -> str:

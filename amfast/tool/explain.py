@@ -23,7 +23,8 @@ from amfast.tool.coverage import CoverageWatch
 from amfast.tool.typed_times import Tense
 
 _ABOUT: Final = """\
-Say when the receivers of an alert were notified, when they will be next, and what holds that back.
+Say why somebody was notified of an alert, or was not. The answer has the last and the next notification of each
+receiver, and what holds that back.
 
 Labels choose the alert; a first word without = is the alertname. An alert that is over is looked up in the history.
 
@@ -199,7 +200,10 @@ def _what_was_searched(call: Call) -> str:
 
 
 def _lines(answer: Any, output: str) -> Iterator[str]:  # noqa: ANN401 - JSON
-    """Alerts with the same explanation share it, and a sentence that holds for all of them stands once at the end."""
+    """Alerts with the same explanation share it, and a sentence that holds for all of them stands once at the end.
+
+    A first sentence is the answer, so it stays with its alert.
+    """
     alike: dict[tuple[str, ...], list[str]] = {}
     for alert in answer["alerts"]:
         lines = [f"  {sentence}" for sentence in alert["sentences"]]
@@ -208,7 +212,7 @@ def _lines(answer: Any, output: str) -> Iterator[str]:  # noqa: ANN401 - JSON
         alike.setdefault(tuple(lines), []).append(f"{formats.labels(alert['labels'])}{_state(alert, answer)}")
     common = []
     if len(alike) > 1:
-        common = [line for line in next(iter(alike)) if all(line in explanation for explanation in alike)]
+        common = [line for line in next(iter(alike)) if all(line in explanation[1:] for explanation in alike)]
     for explanation, headings in alike.items():
         yield from (*headings, *(line for line in explanation if line not in common), "")
     if common:

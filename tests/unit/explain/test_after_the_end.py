@@ -26,7 +26,7 @@ def test_an_end_whose_cause_the_history_doubts_is_not_called_an_expiry(nodes: No
     nodes.pass_s(59.5)
     nodes.post(PAGE, ends_in_s=0.5, began_s=59.5)
     nodes.pass_s(20)
-    assert text(nodes).startswith("Ended at 08:01:30Z")
+    assert "that it fired. Ended at 08:01:30Z" in text(nodes)
 
 
 @pytest.mark.parametrize("flaps", [False, True])

@@ -95,8 +95,8 @@ def test_an_alert_that_resolves_before_its_first_notification_is_never_notified(
         nodes.pass_s(10)
         nodes.post(HOST_A, ends_in_s=0)
         assert explained(nodes) == [
-            "Resolved by its sender at 08:00:40Z.",
             "Nobody was notified that it fired: it fired for only 10s, less than the group_wait of 30s.",
+            "Resolved by its sender at 08:00:40Z.",
         ]
 
 
@@ -192,8 +192,8 @@ def test_a_silence_that_is_still_to_begin_is_named():
         nodes.post(HOST_A)
         nodes.silence('instance="a"', from_s=600, for_s=3600)
         assert explained(nodes) == [
-            "Silenced from 08:10:30Z until 09:10:30Z by ops@example.org (node drain).",
             "Nobody has been notified yet: the group waits until 08:01:00Z.",
+            "Silenced from 08:10:30Z until 09:10:30Z by ops@example.org (node drain).",
         ]
 
 
@@ -359,8 +359,8 @@ def test_a_restored_alert_that_was_posted_for_long_is_repeated_although_it_is_no
         nodes.restart(0)
         nodes.pass_s(30)
         assert explained(nodes) == [
-            "This node has not received it since it started.",
             "page/webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z.",
+            "This node has not received it since it started.",
         ]
 
 
@@ -370,8 +370,8 @@ def test_a_restored_alert_that_prometheus_may_have_sent_is_not_repeated_until_it
         nodes.pass_s(60)
         nodes.restart(0)
         assert explained(nodes) == [
-            "This node has not received it since it started.",
             "page/webhook[0] was notified at 08:01:00Z.",
+            "This node has not received it since it started.",
         ]
         nodes.post(HOST_A)
         assert explained(nodes)[0] == "page/webhook[0] was notified at 08:01:00Z; this repeats at 12:06:00Z."
@@ -467,16 +467,16 @@ def test_an_alert_that_is_not_there_has_a_way_that_it_would_go():
         _total, (alert,) = nodes.explain('alertname="HostDown"', 'rack="7"')
         assert without_date(alert["sentences"]) == [
             "This node knows no alert with these labels.",
-            NO_PAST,
-            'What follows assumes no other labels than {alertname="HostDown", rack="7"}.',
             "One would be sent to page 30s after it arrives.",
+            'This assumes no other labels than {alertname="HostDown", rack="7"}.',
+            NO_PAST,
         ]
         _total, (alert,) = nodes.explain('alertname="HostDown"', 'rack="8"')
         assert without_date(alert["sentences"]) == [
             "This node knows no alert with these labels.",
-            NO_PAST,
-            'What follows assumes no other labels than {alertname="HostDown", rack="8"}.',
             "One would go to nobody, which has no integrations and notifies nobody.",
+            'This assumes no other labels than {alertname="HostDown", rack="8"}.',
+            NO_PAST,
         ]
 
 
@@ -484,7 +484,7 @@ def test_an_alert_that_is_not_there_would_be_silenced():
     with started() as nodes:
         nodes.silence('rack="7"', for_s=3600)
         _total, (alert,) = nodes.explain('alertname="HostDown"', 'rack="7"')
-        assert without_date(alert["sentences"])[3:4] == [
+        assert without_date(alert["sentences"])[1:2] == [
             "Silenced until 09:00:30Z by ops@example.org (node drain).",
         ]
 
@@ -499,10 +499,10 @@ def test_the_log_knows_what_was_notified_of_an_alert_that_is_forgotten():
         assert (total, alert["state"]) == (0, "absent")
         assert without_date(alert["sentences"]) == [
             "This node knows no alert with these labels.",
-            NO_PAST,
-            'What follows assumes no other labels than {alertname="HostDown", instance="a", rack="7"}.',
             "One would be sent to page 30s after it arrives.",
             "page/webhook[0] was notified at 08:06:00Z that such an alert has ended.",
+            'This assumes no other labels than {alertname="HostDown", instance="a", rack="7"}.',
+            NO_PAST,
         ]
 
 

@@ -64,9 +64,9 @@ def test_an_alert_that_is_forgotten_has_its_labels_and_notifications_from_the_hi
     nodes.pass_s(1900)
     assert (answer(nodes)["labels"], answer(nodes)["state"]) == (PAGE, "absent")
     assert said(nodes) == [
+        "pager/webhook[0] was notified at 08:01:00Z that it fired.",
         "This node does not have this alert now. It last fired from 08:00:30Z to 08:01:30Z, "
         "when its sender resolved it.",
-        "pager/webhook[0] was notified at 08:01:00Z that it fired.",
         "One would be sent to pager 30s after it arrives.",
         "pager/webhook[0] was notified at 08:06:00Z that such an alert has ended.",
     ]
@@ -77,14 +77,17 @@ def test_assumed_labels_and_near_names_are_named(nodes: Nodes) -> None:
     nodes.pass_s(1900)
     nodes.post({"alertname": "DiskFull", "instance": "db1"})
     assert said(nodes, "filter=alertname=hostdown") == [
-        "This node knows no alert with these labels, and the history has none.",
-        "One that has reached the node only after its end leaves no entry.",
-        "The history begins at 08:00:00Z.",
+        "This node knows no alert with these labels, and the history has none since 08:00:00Z. "
         'Did you mean alertname="HostDown"?',
-        'What follows assumes no other labels than {alertname="hostdown"}; routes also ask for severity and team.',
         "One would be sent to chat 30s after it arrives.",
+        'This assumes no other labels than {alertname="hostdown"}; routes also ask for severity and team.',
     ]
-    assert said(nodes, "filter=alertname=DiskFull&filter=instanse=db1")[3] == 'Did you mean instance="db1"?'
+    assert said(nodes, "filter=alertname=DiskFull&filter=instanse=db1")[0].endswith(
+        'Did you mean instance="db1"?'
+    )
+    assert said(nodes, "filter=alertname=Other")[-1].endswith(
+        "only after its end leaves no entry in the history."
+    )
 
 
 # Why nobody was notified
@@ -107,8 +110,8 @@ def test_that_needs_no_history_while_the_group_has_the_alert(later_s: int, why: 
         fire(nodes, PAGE, 10)
         nodes.pass_s(later_s)
         assert said(nodes) == [
-            "Resolved by its sender at 08:00:40Z.",
             f"Nobody was notified that it fired: {why}.",
+            "Resolved by its sender at 08:00:40Z.",
         ]
 
 
@@ -116,7 +119,7 @@ def test_that_needs_no_history_while_the_group_has_the_alert(later_s: int, why: 
 def test_an_alert_that_arrives_resolved_says_so(nodes: Nodes, later_s: int) -> None:
     nodes.post(PAGE, ends_in_s=-20)
     nodes.pass_s(later_s)
-    assert said(nodes)[-1] == "Nobody was notified that it fired: it was resolved already when it arrived."
+    assert said(nodes)[0] == "Nobody was notified that it fired: it was resolved already when it arrived."
 
 
 def test_the_notification_of_an_earlier_firing_does_not_count(nodes: Nodes) -> None:
@@ -125,8 +128,8 @@ def test_the_notification_of_an_earlier_firing_does_not_count(nodes: Nodes) -> N
     fire(nodes, PAGE, 10)
     nodes.pass_s(60)
     assert said(nodes) == [
-        "Resolved by its sender at 08:06:40Z.",
         f"Nobody was notified that it fired: {WAIT}.",
+        "Resolved by its sender at 08:06:40Z.",
         "It had an earlier incident, until 08:01:30Z, in which pager/webhook[0] was notified at 08:01:00Z.",
     ]
 
@@ -137,8 +140,8 @@ def test_an_alert_that_fires_between_two_flushes_says_so(nodes: Nodes) -> None:
     fire(nodes, PAGE, 120)
     nodes.pass_s(400)
     assert said(nodes, "filter=instance=a") == [
-        "Resolved by its sender at 08:03:10Z; pager/webhook[0] was notified at 08:06:00Z.",
         "Nobody was notified that it fired: it fired for only 2m, and changes of its group are sent every 5m.",
+        "Resolved by its sender at 08:03:10Z; pager/webhook[0] was notified at 08:06:00Z.",
     ]
 
 
@@ -166,7 +169,7 @@ def test_what_kept_an_alert_back_is_known_when_it_is_over(nodes: Nodes, cause: s
 def test_an_alert_that_ends_before_min_age_says_so(nodes: Nodes) -> None:
     nodes.pass_s(900)
     fire(nodes, {"alertname": "HostDown", "team": "slow"}, 600)
-    assert said(nodes)[1].endswith("it fired for only 10m, less than the min_age of 15m.")
+    assert said(nodes)[0].endswith("it fired for only 10m, less than the min_age of 15m.")
 
 
 def test_min_age_is_compared_with_the_incident_and_not_with_an_old_start(nodes: Nodes) -> None:
@@ -279,7 +282,7 @@ def test_the_beginning_of_the_incident_is_said_if_it_is_not_the_start(
 
 def test_a_start_in_the_future_is_explained(nodes: Nodes) -> None:
     assert nodes.request("POST", "/alerts", [{"labels": PAGE, "endsAt": "2027-01-15T10:00:00Z"}])[0] == 200
-    assert said(nodes)[0] == "It fires already, although its sender has put its start at 10:00:00Z."
+    assert said(nodes)[1] == "It fires already, although its sender has put its start at 10:00:00Z."
 
 
 def test_an_acknowledged_alert_has_who_since_when_and_the_deadline(nodes: Nodes) -> None:
@@ -317,7 +320,7 @@ def test_what_is_said_of_another_time_comes_true(team: str, at: str, expected: s
         alert = answer(nodes, f"filter=alertname=HostDown&filter=team={team}&at=2027-01-{at}:00Z")
         notify_at = alert["groups"][0]["wouldNotifyAt"]
         assert notify_at == f"2027-01-{expected}.000Z"
-        assert f"2027-01-{expected}Z" in alert["sentences"][-1]
+        assert f"2027-01-{expected}Z" in alert["sentences"][0]
         nodes.until((parse_rfc3339(f"2027-01-{at}:00Z").ns - START_NS) / NS)
         nodes.post(alert["labels"])
         nodes.until((parse_rfc3339(notify_at).ns - START_NS) / NS - 2)
@@ -328,17 +331,18 @@ def test_what_is_said_of_another_time_comes_true(team: str, at: str, expected: s
 
 def test_a_window_that_is_no_silence_yet_counts_at_its_time(nodes: Nodes) -> None:
     nodes.request("POST", "/silences", SERIES)
-    assert said(nodes, "filter=alertname=HostDown&at=2027-01-17T09:21:00Z")[-2:] == [
-        "Silenced until 2027-01-17T09:30:00Z by ada (Backup).",
+    assert said(nodes, "filter=alertname=HostDown&at=2027-01-17T09:21:00Z")[:2] == [
         "chat would be notified at 2027-01-17T09:31:30Z.",
+        "Silenced until 2027-01-17T09:30:00Z by ada (Backup).",
     ]
 
 
 def test_an_acknowledgement_does_not_cover_the_incident_of_another_time(nodes: Nodes) -> None:
     nodes.post(PAGE)
     nodes.request("POST", "/acknowledgements?filter=instance=a", {"createdBy": "ada"})
-    assert said(nodes, "filter=alertname=HostDown&at=2027-01-15T10:00:00Z")[1:] == [
-        "pager would be notified at 10:00:30Z."
+    assert said(nodes, "filter=alertname=HostDown&at=2027-01-15T10:00:00Z") == [
+        "pager would be notified at 10:00:30Z.",
+        "This supposes that it begins to fire at 10:00:00Z, as the first alert of its group.",
     ]
 
 

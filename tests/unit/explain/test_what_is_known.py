@@ -231,7 +231,7 @@ def test_a_cut_message_may_only_have_counted_the_alert(tmp_path: Path, max_alert
         assert (cut in said(nodes, "filter=instance=b")[0]) == is_cut
         nodes.post(PAGE, PAGE | {"instance": "b"}, ends_in_s=0)
         nodes.pass_s(4000)
-        assert (cut in said(nodes, "filter=instance=b")[1]) == is_cut
+        assert (cut in said(nodes, "filter=instance=b")[0]) == is_cut
 
 
 # The configuration changes
@@ -474,7 +474,7 @@ def test_a_node_that_was_away_when_an_alert_was_resolved_names_the_time_that_the
         nodes.start(1)
         nodes.until(2000)
         (alert,) = nodes.get("explain?filter=alertname=HostDown", 1)["alerts"]
-        assert "08:07:00" in alert["sentences"][0]
+        assert "08:07:00" in alert["sentences"][1]
 
 
 def test_without_a_history_a_page_that_got_no_answer_is_not_denied() -> None:

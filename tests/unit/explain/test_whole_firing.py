@@ -224,7 +224,9 @@ def test_a_mute_after_the_end_of_a_blip_is_neither_named_nor_counted(nodes: Node
     elif kind == "silenced":
         nodes.silence("instance=a", for_s=3600)
     nodes.pass_s(60)
-    assert said(nodes, "filter=instance=a")[0].startswith("Resolved by its sender")
+    reason, end = said(nodes, "filter=instance=a")
+    assert reason.endswith("it fired for only 10s, less than the group_wait of 30s.")
+    assert end.startswith("Resolved by its sender")
     assert [entry["over"] for entry in nodes.get(f"history?event={kind}")["entries"]] == [True]
     assert nodes.get("history/counts?steps=1")["muted"] == [0]
 

@@ -709,14 +709,19 @@ def test_an_alert_that_began_before_the_history_is_not_taken_to_have_had_no_earl
 ) -> None:
     nodes.post(PAGE, began_s=1800)
     nodes.pass_s(60)
-    assert any(sentence.startswith("Earlier notifications may be missing here") for sentence in said(nodes))
+    assert said(nodes)[0].startswith(
+        "It is not known whether pager/webhook[0] has been notified: the history begins"
+    )
+    nodes.pass_s(900)
+    assert said(nodes)[-1].startswith("Earlier notifications may be missing here")
 
 
 def test_a_silence_after_the_end_is_not_named_if_the_receiver_gets_no_resolutions(nodes: Nodes) -> None:
     fire(nodes, {"alertname": "HostDown", "instance": "a"}, 120)
     nodes.pass_s(30)
     nodes.silence("instance=a", for_s=3600)
-    assert said(nodes)[0].startswith("Resolved by its sender")
+    _page, end = said(nodes)
+    assert end.startswith("Resolved by its sender")
 
 
 def test_a_group_that_only_holds_a_resolution_back_makes_a_new_alert_wait_for_group_wait(

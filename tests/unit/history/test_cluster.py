@@ -188,8 +188,8 @@ def test_an_alert_that_only_another_node_has_is_explained_by_that_node(tmp_path:
             "firing",
         )
         assert (
-            answer["alerts"][0]["sentences"][0]
-            == "node0 does not have this alert. node1 has it, and answers:"
+            answer["alerts"][0]["sentences"][-1]
+            == "This is the answer of node1, as node0 does not have this alert."
         )
         (fired,) = nodes.get("history?event=fired", 0)["entries"]
         assert fired["alerts"][0]["labels"] == DOWN

@@ -117,14 +117,15 @@ def test_sentences_have_the_time_of_the_reader_and_a_date_unless_it_is_today(nod
     assert nodes.asked == [("127.0.0.1", "/am/api/v2/explain", filters, None)]
 
 
-def test_what_holds_for_several_alerts_is_said_once(nodes, capsysbinary):
-    said = {"a": ["Waits."], "b": ["Waits."], "c": ["Silenced.", "Waits."]}
+def test_each_alert_keeps_its_answer_and_what_else_holds_for_several_is_said_once(nodes, capsysbinary):
+    said = {"a": ["Waits.", "Old."], "b": ["Waits.", "Old."], "c": ["Silenced.", "Waits.", "Old."]}
     alerts = [ALERT | {"labels": {"i": name}, "sentences": said[name], "state": "resolved"} for name in said]
     nodes.answer = ANSWER | {"alerts": alerts[:2], "total": 2}
-    assert explain(nodes, capsysbinary, "X")[1] == 'i="a" is over\ni="b" is over\n  Waits.\n\n'
+    assert explain(nodes, capsysbinary, "X")[1] == 'i="a" is over\ni="b" is over\n  Waits.\n  Old.\n\n'
     nodes.answer = ANSWER | {"alerts": alerts}
     assert explain(nodes, capsysbinary, "X")[1] == (
-        'i="a" is over\ni="b" is over\n\ni="c" is over\n  Silenced.\n\nFor each of these 3 alerts:\n  Waits.\n\n'
+        'i="a" is over\ni="b" is over\n  Waits.\n\ni="c" is over\n  Silenced.\n  Waits.\n\n'
+        "For each of these 3 alerts:\n  Old.\n\n"
     )
 
 
