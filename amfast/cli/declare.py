@@ -109,7 +109,10 @@ class Command:
 
     name: str
     about: str = ""
-    """Paragraphs with empty lines between them. Indented lines are shown as they are."""
+    """Paragraphs with empty lines between them. Indented lines are shown as they are.
+
+    The list of commands shows the words before the first full stop, colon or semicolon, and has room for 63 characters.
+    """
     flags: Mapping[str, Flag] = field(default_factory=dict)
     """The flags, by the names of the fields that take their values."""
     words: Mapping[str, Flag] = field(default_factory=dict)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import platform
+import re
 import shutil
 import sys
 import textwrap
@@ -17,6 +18,9 @@ _EFFECTS = {
 }
 _HELP_FLAG = Flag("help", "switch", None, "Show this help (also try --help-long and --help-man).", short="h")
 _VERSION_FLAG = Flag("version", "switch", None, "Show the version of the program.")
+_HELP_COMMAND = Command(
+    "help", "Show the flags and examples of a command.", words={"command": Flag("command", "words", None, "")}
+)
 _LABEL_WIDTH_MAX = 29
 _TEXT_WIDTH_MIN = 20
 _INDENT_MIN = 4
@@ -149,21 +153,30 @@ def _flag_lines(rows: list[tuple[str, Flag]], width: int, margin: str = "  ") ->
 
 
 def _command_lines(path: Sequence[Command], width: int, *, everything: bool) -> Iterator[str]:
-    if len(path) == 1:
-        yield "  help [<command>...]"
-        commands: Iterable[Command] = path[0].commands.values()
-    else:
-        commands = path[-1:]
-    yield from _tree(commands, "  ", width, everything=everything)
-
-
-def _tree(commands: Iterable[Command], margin: str, width: int, *, everything: bool) -> Iterator[str]:
-    for command in commands:
-        words = [] if command.commands else _words(command, nested=True)
-        yield margin + " ".join([command.name, *words])
-        if everything and command.flags:
+    commands = path[-1:] if len(path) > 1 else [_HELP_COMMAND, *path[0].commands.values()]
+    tree = list(_tree(commands, "  "))
+    column = max(len(margin + command.name) for margin, command in tree) + 2
+    for margin, command in tree:
+        if everything:
+            words = [] if command.commands else _words(command, nested=True)
+            yield margin + " ".join([command.name, *words])
+            yield from _summary_lines(command, margin + "    ", width)
             yield from _flag_lines(_own_rows(command), width, margin + "    ")
-        yield from _tree(command.commands.values(), margin + "  ", width, everything=everything)
+        else:
+            yield from _summary_lines(command, (margin + command.name).ljust(column), width)
+
+
+def _tree(commands: Iterable[Command], margin: str) -> Iterator[tuple[str, Command]]:
+    for command in commands:
+        yield margin, command
+        yield from _tree(command.commands.values(), margin + "  ")
+
+
+def _summary_lines(command: Command, label: str, width: int) -> list[str]:
+    """What a command does, by the beginning of its help."""
+    summary = re.split(r"[.:;](?:\s|$)", command.about, maxsplit=1)[0] + "."
+    width = max(width, len(label) + _TEXT_WIDTH_MIN)
+    return textwrap.wrap(summary, width, initial_indent=label, subsequent_indent=" " * len(label))
 
 
 def man_text(program: Command) -> str:

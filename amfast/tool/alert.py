@@ -16,7 +16,7 @@ from amfast.tool.commands import command, group
 from amfast.tool.typed_times import Tense
 
 _QUERY: Final = """\
-List alerts, those that are active or acknowledged unless flags say otherwise.
+List alerts: those that are active or acknowledged, unless flags say otherwise.
 
 Matchers choose them by labels; a first word without an operator is the alertname.
 

@@ -13,7 +13,7 @@ from amfast.tool.commands import EXPAND_ENV, command, group
 
 _BUILD: Final = ("buildUser", "goVersion", "revision", "version", "branch", "buildDate")
 _TEST: Final = """\
-Print the receivers that an alert with these labels goes to, in the order of the routes.
+Print the receivers that an alert with these labels goes to. They are in the order of the routes.
 
   amfast-tool config routes test --config.file=alertmanager.yml --verify.receivers=db,pager service=database"""
 
@@ -106,7 +106,7 @@ COMMAND: Final = group(
     ),
     group(
         "routes",
-        "See where alerts go, by the configuration of a file or of a node.",
+        "See where alerts go, by a file or by a node's configuration.",
         command("show", "Print the routing tree.", TreeOptions, show_routes),
         command("test", _TEST, RoutesTestOptions, test_routes),
         default="show",

@@ -44,7 +44,7 @@ _OTHER_WORDS: Final = {
 """Some entries of these kinds are printed with another word than their kind."""
 _ENDS: Final = {"sender": " (resolved by the sender)", "expiry": " (expired: nobody sent it again)"}
 _ABOUT: Final = """\
-List what fired, who was notified, what failed and what was muted by what, the latest first, in the whole cluster.
+List what fired, was notified, failed and was muted. The list is of the whole cluster, and has the latest first.
 
 Matchers choose it by the labels of alerts; a first word without an operator is the alertname.
 

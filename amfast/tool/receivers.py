@@ -157,11 +157,11 @@ def _outcome(integration: Mapping[str, str]) -> str:
 
 COMMAND: Final = group(
     "receivers",
-    "Work with receivers.",
+    "Try whether receivers can be reached.",
     command("test", "Send an alert through receivers, and say what came of it.", ReceiversTestOptions, test),
     command(
         "retest",
-        "Have the node send a test alert to the integrations that are failing.",
+        "Have the node send a test alert to its failing integrations.",
         RetestOptions,
         retest,
     ),

@@ -48,6 +48,6 @@ def render(options: RenderOptions, call: Call) -> None:
 
 COMMAND: Final = group(
     "template",
-    "Work with templates.",
+    "Try the templates of notifications.",
     command("render", "Render a text with the templates of files, and print it.", RenderOptions, render),
 )

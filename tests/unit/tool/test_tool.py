@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import json
+import re
 import shlex
 import shutil
 import subprocess
@@ -248,8 +249,20 @@ def test_the_help_shows_what_is_there_and_nothing_else(capsysbinary):
         "help",
         *MODULES,
     ]
+    listed = run(capsysbinary, "--help-long")[1]
     assert "\n    render --template.glob=TEMPLATE.GLOB --template.text=TEMPLATE.TEXT [<flags>]\n" in listed
     assert "\n  check-config [<flags>] [<file>...]\n" in listed
+
+
+@pytest.mark.parametrize("name", ["amfast-tool", "amtool"])
+def test_the_help_describes_each_command_in_one_line_of_a_small_terminal(name, capsysbinary, monkeypatch):
+    monkeypatch.setattr(sys, "argv", [name])
+    monkeypatch.setenv("COLUMNS", "80")
+    lines = run(capsysbinary, "--help")[1].partition("Commands:\n")[2].rstrip().splitlines()
+    assert "    render      Render a text with the templates of files, and print it." in lines
+    assert [
+        line for line in lines if not re.fullmatch(r" +[a-z-]+  +[A-Z].+\.", line) or len(line) > 80
+    ] == []
 
 
 def test_each_command_has_a_help_of_its_own(capsysbinary):
