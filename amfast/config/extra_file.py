@@ -27,11 +27,30 @@ def _advice(top: Rows, receiver: Rows, text: str) -> Advice:
     return {(above, row.name): text for above, keys in ((None, top), ("receivers", receiver)) for row in keys}
 
 
-IN_EXTRA: Final = _advice(
-    rows_of(Extra), rows_of(ReceiverExtra), "write it in amfast.yml, the file of --config.extra"
-)
-IN_FIRST: Final = _advice(rows(), ReceiverKind.ROWS, "write it in the file of --config.file")
-"""These two are the advice for a key that stands in the wrong one of the two files."""
+_GUESSES: Final = {
+    "escalate escalate_after escalate_delay escalate_in escalate_timeout escalate_to escalates_after escalation "
+    "escalation_after escalation_delay escalation_policy escalation_time escalation_timeout escalations "
+    "ack_timeout unacked_after unacknowledged_after call_after notify_after page_after delay for wait "
+    "min_duration": "to escalate, write min_age for the receiver that is to be called later",
+    "backup_after fail_after failover_after failover_delay failover_timeout failure_timeout fallback_delay "
+    "fallback_in fallback_timeout fallback_wait give_up_after retry_for retry_timeout": "write fallback_after",
+    "backup backup_receiver failover failover_to fallback_receiver fallback_to on_error on_failure": "write fallback",
+    "after": "write min_age to escalate, or fallback_after for a receiver that fails",
+}
+"""People try these keys for a receiver. By spelling alone, ``escalate_after`` would be taken for ``fallback_after``."""
+_FOR_GUESSES: Final[Advice] = {
+    ("receivers", name): text for names, text in _GUESSES.items() for name in names.split()
+}
+_THE_EXTRA_FILE: Final = "in amfast.yml, the file of --config.extra"
+IN_EXTRA: Final[Advice] = {
+    **_advice(rows_of(Extra), rows_of(ReceiverExtra), f"write it {_THE_EXTRA_FILE}"),
+    **{guess: f"{text} ({_THE_EXTRA_FILE})" for guess, text in _FOR_GUESSES.items()},
+}
+IN_FIRST: Final[Advice] = {
+    **_advice(rows(), ReceiverKind.ROWS, "write it in the file of --config.file"),
+    **_FOR_GUESSES,
+}
+"""These two are the advice for a key that stands in the wrong one of the two files, or that somebody has guessed."""
 
 
 @dataclass(frozen=True, slots=True)

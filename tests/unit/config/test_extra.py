@@ -1,5 +1,7 @@
 """``amfast.yml``: how it is read, and joined with the configuration file."""
 
+import re
+
 import pytest
 
 from amfast.config.extra import Extra, ReceiverExtra, SilenceRules
@@ -106,3 +108,23 @@ def test_file_names_start_from_the_folder_of_the_file_that_has_them():
     config = loads(first, "/a/am.yml", extra=ROBOT.replace("}]", f"}}, {own}]"), extra_name="/b/c/amfast.yml")
     found = [(one.url_file, one.http_config.tls_config.ca_file) for one in config.receivers[1].integrations]
     assert found == [("/b/c/url", "/a/ca"), ("/url", "/b/ca")]
+
+
+@pytest.mark.parametrize(
+    ("guess", "meant"),
+    [
+        *(
+            (guess, {"min_age"})
+            for guess in ("escalate_after", "escalation_delay", "escalate_to", "delay", "for")
+        ),
+        *((guess, {"fallback_after"}) for guess in ("failover_after", "fallback_timeout", "fallback_delay")),
+        *((guess, {"fallback"}) for guess in ("failover", "backup", "on_failure")),
+        ("after", {"min_age", "fallback_after"}),
+    ],
+)
+def test_a_guessed_key_for_escalation_or_fallback_is_pointed_to_the_one_that_does_that(guess, meant):
+    (in_extra,) = errors(f"receivers: {{sms: {{{guess}: 15m}}}}")
+    (in_first,) = errors("", FIRST.replace("{name: sms}", f"{{name: sms, {guess}: 15m}}"))
+    for error in (in_extra, in_first):
+        assert set(re.findall(r"min_age|fallback\w*", error.partition("unknown key")[2])) == meant
+    assert "amfast.yml" in in_first
