@@ -68,21 +68,45 @@ class Grants:
 
     def covers(self, silence: Silence) -> bool:
         """Whether each set of matchers asks for the labels of a scope by equality. Further matchers only narrow it."""
-        return all(
-            self.covers_alert({spec.name: spec.pattern for spec in specs if spec.type == _EQUAL})
-            for specs in silence.matcher_sets
-        )
+        return all(map(self.covers_alert, _asked_labels(silence)))
 
     def check(self, silence: Silence) -> None:
-        """Raise OutOfScopeError unless the client may make, change or end a silence."""
+        """Raise OutOfScopeError unless the client may change or end a silence that is stored."""
         if not self.covers(silence):
-            raise self.refusal(
-                "a silence needs exactly these matchers among its own, before and after a change"
-            )
+            raise self.refusal("this silence can mute the alerts of others")
+
+    def check_posted(self, silence: Silence) -> None:
+        """Raise OutOfScopeError, which names the matchers to add, unless the client may store a silence."""
+        for labels in _asked_labels(silence):
+            if self.covers_alert(labels):
+                continue
+            lacks = [
+                {name: value for name, value in scope.items() if labels.get(name) != value}
+                for scope in self.scopes
+            ]
+            advice = f"add {' or '.join(map(_as_matchers, lacks))} to the matchers"
+            # With two values for one label, the silence would be taken and mute nothing.
+            in_the_way = {
+                name: value for name, value in labels.items() if all(name in lack for lack in lacks)
+            }
+            if in_the_way:
+                advice += f", in place of {_as_matchers(in_the_way)}"
+            raise self.refusal(advice)
 
     def refusal(self, why: str) -> OutOfScopeError:
         scopes = " or ".join(map(format_labels, self.scopes))
         return OutOfScopeError(f"{self.user or _ANONYMOUS} may silence only {scopes}: {why}")
+
+
+def _asked_labels(silence: Silence) -> list[Labels]:
+    """For each set of matchers, the labels that it asks for by equality."""
+    return [
+        {spec.name: spec.pattern for spec in specs if spec.type == _EQUAL} for specs in silence.matcher_sets
+    ]
+
+
+def _as_matchers(labels: Labels) -> str:
+    return format_labels(labels)[1:-1]
 
 
 ALL_GRANTS: Final = Grants(None, frozenset(Permission), ({},))

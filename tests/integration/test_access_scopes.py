@@ -51,6 +51,22 @@ def test_a_team_makes_changes_and_ends_only_its_own_silences(node: GuardedNode, 
         assert await node.status(f"DELETE /api/v2/silence/{others}", SAM) == 200
 
 
+def test_a_silence_outside_the_scope_is_told_which_matcher_to_add(node: GuardedNode) -> None:
+    @node.with_rules(TEAMS)
+    async def _() -> None:
+        async def advice(who: list[str], matcher: dict[str, Any], **more: Any) -> str:
+            return json.loads((await node.silence(who, matcher, **more)).text)["message"].partition("}: ")[2]
+
+        host = team("db1") | {"name": "instance"}
+        assert await advice(ADA, host) == 'add team="db" to the matchers'
+        assert await advice(ADA, team("db", isRegex=True)) == 'add team="db" to the matchers'
+        assert await advice(ADA, team("web")) == 'add team="db" to the matchers, in place of team="web"'
+        assert await advice(person("cy", "db, web"), host) == 'add team="db" or team="web" to the matchers'
+        # No matcher would help with the silence of another team.
+        others = json.loads((await node.silence(BOB, team("web"))).text)["silenceID"]
+        assert await advice(ADA, team("web"), id=others) == "this silence can mute the alerts of others"
+
+
 def test_an_acknowledgement_is_narrowed_to_the_alerts_of_its_user(node: GuardedNode) -> None:
     @node.with_rules(TEAMS)
     async def _() -> None:

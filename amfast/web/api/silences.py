@@ -167,12 +167,12 @@ class SilencesApi:
 
     def _within_scope(self, posted: Silence, grants: Grants) -> Silence:
         """Check all that a silence could change, and return what to store. Raises OutOfScopeError, SilenceNotFound."""
-        grants.check(posted)
-        if posted.id:
-            # An import may otherwise bring its own id, which could be that of another team's next window.
-            if (old := self._store.get(posted.id)) is None:
-                raise SilenceNotFound(posted.id)
+        if (old := self._store.get(posted.id)) is not None:
             grants.check(old)
+        grants.check_posted(posted)
+        if posted.id and old is None:
+            # An import may otherwise bring its own id, which could be that of another team's next window.
+            raise SilenceNotFound(posted.id)
         if self._series is not None:
             posted = self._series.detached(posted, grants)
             self._series.check_reach(posted, grants)
