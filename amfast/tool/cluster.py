@@ -5,8 +5,10 @@ from __future__ import annotations
 import ipaddress
 from dataclasses import dataclass
 from http import HTTPStatus
+from operator import itemgetter
 from typing import Any, Final
 
+from amfast.model.members import shown_name
 from amfast.tool import formats
 from amfast.tool.api import ApiError
 from amfast.tool.call import AMTOOL, Call
@@ -44,20 +46,24 @@ def show(_options: ClusterShowOptions, call: Call) -> None:
 
 
 def check(options: ClusterShowOptions, call: Call) -> int:
-    """Print whether all is well in the whole cluster, and return that as the exit status. Raises AmfastError.
+    """Print who notifies first and whether all is well, and return the latter as the exit status. Raises AmfastError.
 
-    Scripts that were written for amtool or Alertmanager get what ``show`` prints.
+    Scripts that were written for amtool get what ``show`` prints.
     """
     health = None if call.program == AMTOOL else _health(call)
-    if health is None:
+    if call.program == AMTOOL or (health is None and call.common.output == "json"):
         show(options, call)
         return 0
+    is_extended = call.common.output == "extended"
     with formats.expected():
         cluster = call.api.status["cluster"]
+        if health is None:
+            call.write(_order_text(cluster, is_extended=is_extended))
+            return 0
         if call.common.output == "json":
             call.write(formats.json_line(cluster | health))
         else:
-            call.write(_health_text(cluster, health, is_extended=call.common.output == "extended"))
+            call.write(_health_text(cluster, health, is_extended=is_extended))
         return _EXIT_STATUS[health["health"]]
 
 
@@ -75,17 +81,39 @@ def _health(call: Call) -> Any:  # noqa: ANN401 - JSON
     return None
 
 
+def _order_text(cluster: Any, *, is_extended: bool) -> str:  # noqa: ANN401 - JSON
+    """Alertmanager does not name the positions of its members, but takes them from the order of their names."""
+    members = sorted(cluster.get("peers") or (), key=itemgetter("name"))
+    text = _table(_first_rows(cluster, members))
+    if is_extended and members:
+        rows = [[member["address"], member["name"], str(position)] for position, member in enumerate(members)]
+        text += "\n" + _table([["Address", "Name", "Position"], *rows])
+    return text
+
+
+def _first_rows(cluster: Any, members: Any) -> list[list[str]]:  # noqa: ANN401 - JSON
+    """The members are in the order in which they notify."""
+    rows = [["Cluster Status:", cluster["status"]], ["Node Name:", _named(cluster.get("name", ""), members)]]
+    if members and cluster["status"] != "disabled":
+        rows.append(["Notifies First:", shown_name(members[0]["name"], members[0]["address"])])
+    return rows
+
+
+def _named(text: str, nodes: Any) -> str:  # noqa: ANN401 - JSON
+    """Put addresses in place of the names that nodes have made for themselves, as the web UI does."""
+    for name, address in map(itemgetter("name", "address"), nodes):
+        if name and shown_name(name, address) != name:
+            text = text.replace(f"{name} ({address})", name).replace(name, address)
+    return text
+
+
 def _health_text(cluster: Any, health: Any, *, is_extended: bool) -> str:  # noqa: ANN401 - JSON
-    rows = [
-        ["Cluster Status:", cluster["status"]],
-        ["Node Name:", cluster.get("name", "")],
-        ["Health:", _VERDICTS[health["health"]]],
-    ]
-    text = _table(rows)
+    text = _table([*_first_rows(cluster, health["members"]), ["Health:", _VERDICTS[health["health"]]]])
     findings = [finding["text"] for finding in (*health["problems"], *health["unknown"])]
     findings += (f"Warning: {finding['text']}" for finding in health.get("warnings", ()))
     if findings:
-        text += "\n" + "".join(f"- {formats.printable(finding)}\n" for finding in findings)
+        nodes = [*health["members"], *health["absent"]]
+        text += "\n" + "".join(f"- {formats.printable(_named(finding, nodes))}\n" for finding in findings)
     if any(finding.get("kind") == "receiver" for finding in health["problems"]):
         text += _HOW_A_FAILURE_ENDS
     if is_extended and cluster["status"] != "disabled":
@@ -124,10 +152,11 @@ def _order(peer: Any) -> tuple[bytes, int]:  # noqa: ANN401 - JSON
 
 COMMAND: Final = group(
     "cluster",
-    "See the cluster.",
+    "See the nodes of the cluster, and how they are.",
     command(
         "check",
-        "Ask all nodes whether all is well. The exit status is 2 if not, and 3 if that is not known.",
+        "Say which node notifies first, and whether all is well. "
+        "The exit status is 2 if not, and 3 if that is not known.",
         ClusterShowOptions,
         check,
     ),

@@ -47,6 +47,9 @@ def test_the_exit_status_says_whether_all_is_well(programs: Programs, capsysbina
     assert [one["answer"] for one in answer["members"]] == ["cannotSay", "answered", "answered"]
     assert [one["position"] for one in answer["members"]] == [0, 1, 2]
     assert (answer["status"], len(answer["peers"])) == ("ready", 3)
+    go.wait_ready(3)
+    for node in (first, go):
+        assert f"Notifies First:  {go.gossip_address}\n" in cluster(capsysbinary, node)[1]
 
     second.kill()
     eventually(lambda: "has been lost since" in cluster(capsysbinary, first)[1], "the killed node is lost")
