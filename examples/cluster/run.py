@@ -154,7 +154,10 @@ async def say_hello(nodes: Running) -> None:
 
 async def play_night(nodes: Running) -> None:
     urls = [url for url, _ in nodes.values()]
-    tell("demo", "posting the alerts, and waiting about ten seconds for the first notifications")
+    tell(
+        "demo",
+        "posting the alerts, and waiting about twenty seconds for the first notifications and a fallback",
+    )
     try:
         await asyncio.to_thread(demo.begin, urls[0])
     except OSError as error:
@@ -210,7 +213,8 @@ def run_demo(arguments: list[str]) -> int:
     ):
         config_file = Path(folder, "alertmanager.yml")
         config_file.write_text(demo.config(server.server_port))
-        arguments = [f"--config.extra={demo.EXTRA_FILE}", *arguments]
+        # A fallback waits until each node has had its turn, which takes 35 s with the default timeout.
+        arguments = [f"--config.extra={demo.EXTRA_FILE}", "--cluster.peer-timeout=2s", *arguments]
         status = asyncio.run(run(Cluster(arguments, nodes, config_file, Path(folder), "error"), play_night))
         server.shutdown()
     tell("cluster", "everything is stopped, and the demo's data is removed")

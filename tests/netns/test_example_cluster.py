@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shutil
 import subprocess
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
+from urllib.request import urlopen
 
 import pytest
 
 from tests.e2e.api import Api
 from tests.support.programs import real_program
-from tests.support.waiting import eventually
+from tests.support.waiting import PATIENCE_S, eventually
 
 if TYPE_CHECKING:
     from tests.support.programs import Programs
@@ -60,6 +62,14 @@ def test_the_demo_has_its_night_on_all_three_nodes(programs: Programs) -> None:
         assert "incomplete" not in example.log_tail
         nodes = [Api(url) for url in re.findall(r"am\d  (\S+)  PID", example.log_tail)]
         eventually(lambda: [len(node.alerts()) for node in nodes] == [340] * 3, "all nodes list the night")
+
+        def asked(path: str) -> Any:
+            with urlopen(f"{nodes[0].base_url}/api/v2/{path}", timeout=PATIENCE_S) as answer:
+                return json.load(answer)
+
+        eventually(lambda: sum(asked("history/counts")["fired"]) >= 340, "the history counts their starts")
+        (explained,) = asked("explain?filter=alertname=PaymentsFailing")["alerts"]
+        assert "The fallback payments-sms/webhook[0] was notified" in " ".join(explained["sentences"])
     finally:
         status = example.terminate()
     assert status == 0

@@ -25,15 +25,20 @@ def config(sink_port: int) -> str:
 
 
 def begin(url: str) -> None:
-    """Post the silences and the alerts, and acknowledge some once they have paged."""
+    """Post the silences and the alerts, acknowledge some once they have paged, and wait for the fallback."""
     now = datetime.now(UTC)
     for name, author, comment in night.SILENCES:
         _ask(url, "silences", _silence(name, author, comment, now, now + timedelta(hours=9)))
     _ask(url, "silences", _running_window(now))
-    _ask(url, "alerts", [alert for problem in night.PROBLEMS for alert in problem.alerts(now)])
+    alerts = []
+    for rank, problem in enumerate(night.PROBLEMS):
+        # The list of the web UI goes by the starts, so different ones give it the same order in each run.
+        alerts += problem.alerts(now - timedelta(milliseconds=rank))
+    _ask(url, "alerts", alerts)
     for name, author, comment in night.ACKNOWLEDGEMENTS:
         _wait_until_notified(url, name)
         _ask(url, f"acknowledgements?filter=alertname%3D{name}", {"createdBy": author, "comment": comment})
+    _wait_until_notified(url, night.UNDELIVERED)
 
 
 async def flap(urls: list[str]) -> None:
@@ -69,12 +74,12 @@ def _running_window(now: datetime) -> dict[str, Any]:
 
 
 def _wait_until_notified(url: str, name: str) -> None:
-    """Wait for the pager and the chat, because an acknowledgement would cancel their first notifications."""
+    """Wait for the pager or its fallback, and for the chat. An acknowledgement would cancel their notifications."""
     until_s = time.monotonic() + _PATIENCE_S
     while time.monotonic() < until_s:
         rows = _ask(url, f"alerts/groups/summary?incidents=true&filter=alertname%3D{name}")["groups"]
         if rows and all(
-            "notifiedAt" in receiver or "minAge" in receiver for receiver in rows[0]["receivers"]
+            receiver.keys() & {"notifiedAt", "fallback", "minAge"} for receiver in rows[0]["receivers"]
         ):
             return
         time.sleep(0.2)

@@ -47,6 +47,7 @@ receivers:
   - {name: shop-chat, webhook_configs: [{url: "http://127.0.0.1:5001/"}]}
   # The sink answers this path with status 503.
   - {name: payments-pager, webhook_configs: [{url: "http://127.0.0.1:5001/down"}]}
+  - {name: payments-sms, webhook_configs: [{url: "http://127.0.0.1:5001/"}]}
   - {name: payments-lead, webhook_configs: [{url: "http://127.0.0.1:5001/"}]}
   - {name: payments-chat, webhook_configs: [{url: "http://127.0.0.1:5001/"}]}
   - {name: db-pager, webhook_configs: [{url: "http://127.0.0.1:5001/"}]}

@@ -1,5 +1,7 @@
 receivers:
   shop-lead: {min_age: 30m}
+  # This pager is down. A real team would give it minutes.
+  payments-pager: {fallback: payments-sms, fallback_after: 5s}
   payments-lead: {min_age: 15m}
   # This is far too short for a real team. It lets the demo show an escalation right after its start.
   db-lead: {min_age: 3s}

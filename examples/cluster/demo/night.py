@@ -11,7 +11,6 @@ class Problem(NamedTuple):
     name: str
     team: str
     severity: str
-    age_minutes: int
     summary: str
     label: str
     values: list[str]
@@ -28,11 +27,11 @@ class Problem(NamedTuple):
                     "summary": self.summary.format(value),
                     "runbook_url": f"https://runbooks.example.org/{self.name}",
                 },
-                "startsAt": (now - timedelta(minutes=self.age_minutes, seconds=-number)).isoformat(),
+                "startsAt": now.isoformat(),
                 "endsAt": (now + lasting).isoformat(),
                 "generatorURL": "https://prometheus.example.org/graph?g0.expr=ALERTS",
             }
-            for number, value in enumerate(self.values)
+            for value in self.values
         ]
 
 
@@ -48,62 +47,66 @@ def _pods(deployment: str, count: int) -> list[str]:
 _EXTERNAL_LABELS = {"cluster": "eu-west", "env": "production", "prometheus": "monitoring/k8s"}
 
 # fmt: off
-FLAPPING = Problem("SearchLatencyHigh", "search", "critical", 0,
+FLAPPING = Problem("SearchLatencyHigh", "search", "critical",
                    "One search in a hundred takes more than 2 s", "service", ["search-api"])
+# The latest is first. All begin with the demo, because a new history does not count alerts that began before it.
 PROBLEMS = [
     FLAPPING,
-    Problem("PaymentsFailing", "payments", "critical", 6,
+    Problem("PaymentsFailing", "payments", "critical",
             "14 % of card payments fail", "provider", ["cards-eu"]),
-    Problem("PostgresDown", "db", "critical", 24,
-            "Postgres on {} does not answer", "instance", ["orders-db-1"]),
-    Problem("ReplicationStopped", "db", "critical", 22,
-            "{} gets nothing from its primary", "instance", _hosts("replica", 2)),
-    Problem("KubePodCrashLooping", "shop", "critical", 19,
-            "Pod is crash looping", "pod", _pods("cart", 80) + _pods("checkout", 50)),
-    Problem("HighErrorRate", "shop", "critical", 17,
-            "9 % of requests to {} fail", "service", ["checkout", "cart"]),
-    Problem("KubeNodeNotReady", "infra", "critical", 41,
-            "{} has not been ready for 15 minutes", "node", _hosts("worker", 3)),
-    Problem("SearchClusterRed", "search", "critical", 53,
-            "The index {} lacks a primary shard", "index", ["products"]),
-    Problem("IngressErrors", "infra", "critical", 12,
-            "{} answers 6 % of requests with status 502", "instance", _hosts("edge", 2)),
-    Problem("KubePodNotReady", "shop", "warning", 15,
-            "Pod has not been ready for 15 minutes", "pod", _pods("storefront", 48)),
-    Problem("KubeHpaMaxedOut", "shop", "warning", 11,
-            "{} runs with as many replicas as it may", "deployment", ["storefront", "catalog"]),
-    Problem("OrderQueueGrowing", "shop", "warning", 14,
-            "More than 10,000 messages wait in {}", "queue", ["orders", "invoices", "mails"]),
-    Problem("RefundsDelayed", "payments", "warning", 9,
+    Problem("RefundsDelayed", "payments", "warning",
             "Refunds wait for more than 10 minutes", "queue", ["refunds"]),
-    Problem("KafkaConsumerLag", "payments", "warning", 16,
+    Problem("KubeHpaMaxedOut", "shop", "warning",
+            "{} runs with as many replicas as it may", "deployment", ["storefront", "catalog"]),
+    Problem("IngressErrors", "infra", "critical",
+            "{} answers 6 % of requests with status 502", "instance", _hosts("edge", 2)),
+    Problem("OrderQueueGrowing", "shop", "warning",
+            "More than 10,000 messages wait in {}", "queue", ["orders", "invoices", "mails"]),
+    Problem("KubePodNotReady", "shop", "warning",
+            "Pod has not been ready for 15 minutes", "pod", _pods("storefront", 48)),
+    Problem("KafkaConsumerLag", "payments", "warning",
             "The ledger is 5 minutes behind", "partition", _hosts("ledger", 24)),
-    Problem("TooManyConnections", "db", "warning", 21,
-            "{} uses 95 % of its connections", "instance", _hosts("pgbouncer", 4)),
-    Problem("SlowQueries", "db", "warning", 20,
+    Problem("HighErrorRate", "shop", "critical",
+            "9 % of requests to {} fail", "service", ["checkout", "cart"]),
+    Problem("KubePodCrashLooping", "shop", "critical",
+            "Pod is crash looping", "pod", _pods("cart", 80) + _pods("checkout", 50)),
+    Problem("SlowQueries", "db", "warning",
             "Queries on {} take three times as long as usual", "instance", _hosts("stock-db", 3)),
-    Problem("DiskBusy", "db", "warning", 28,
+    Problem("TooManyConnections", "db", "warning",
+            "{} uses 95 % of its connections", "instance", _hosts("pgbouncer", 4)),
+    Problem("ReplicationStopped", "db", "critical",
+            "{} gets nothing from its primary", "instance", _hosts("replica", 2)),
+    Problem("PostgresDown", "db", "critical",
+            "Postgres on {} does not answer", "instance", ["orders-db-1"]),
+    Problem("DiskBusy", "db", "warning",
             "The disk of {} is busy all the time", "instance", _hosts("backup", 4)),
-    Problem("IndexingLag", "search", "warning", 48,
-            "{} is 20 minutes behind", "instance", _hosts("indexer", 6)),
-    Problem("HeapNearlyFull", "search", "warning", 130,
-            "The heap of {} is 92 % full", "instance", _hosts("search", 9)),
-    Problem("TargetDown", "infra", "warning", 39,
-            "Prometheus cannot reach {}", "instance", _hosts("exporter", 27)),
-    Problem("DiskWillFill", "infra", "warning", 190,
-            "The disk of {} is full in 9 hours", "instance", _hosts("logs", 6)),
-    Problem("ClockSkew", "infra", "warning", 310,
-            "The clock of {} is 0.4 s off", "instance", _hosts("build", 12)),
-    Problem("MemoryPressure", "infra", "warning", 33,
+    Problem("MemoryPressure", "infra", "warning",
             "{} has less than 5 % of its memory left", "node", _hosts("batch", 14)),
-    Problem("CPUThrottlingHigh", "search", "info", 260,
+    Problem("TargetDown", "infra", "warning",
+            "Prometheus cannot reach {}", "instance", _hosts("exporter", 27)),
+    Problem("KubeNodeNotReady", "infra", "critical",
+            "{} has not been ready for 15 minutes", "node", _hosts("worker", 3)),
+    Problem("IndexingLag", "search", "warning",
+            "{} is 20 minutes behind", "instance", _hosts("indexer", 6)),
+    Problem("SearchClusterRed", "search", "critical",
+            "The index {} lacks a primary shard", "index", ["products"]),
+    Problem("HeapNearlyFull", "search", "warning",
+            "The heap of {} is 92 % full", "instance", _hosts("search", 9)),
+    Problem("DiskWillFill", "infra", "warning",
+            "The disk of {} is full in 9 hours", "instance", _hosts("logs", 6)),
+    Problem("CPUThrottlingHigh", "search", "info",
             "Pod is throttled a third of the time", "pod", _pods("ranker", 32)),
-    Problem("CertificateExpires", "infra", "info", 440,
+    Problem("ClockSkew", "infra", "warning",
+            "The clock of {} is 0.4 s off", "instance", _hosts("build", 12)),
+    Problem("CertificateExpires", "infra", "info",
             "The certificate of {} has 13 days left", "host", ["shop.example.org"]),
-    Problem("Watchdog", "infra", "none", 9000,
+    Problem("Watchdog", "infra", "none",
             "This alert always fires, to show that alerting works", "job", ["prometheus"]),
 ]
 # fmt: on
+
+UNDELIVERED = "PaymentsFailing"
+"""The pager of this problem is down, so its fallback is notified."""
 
 # These have the name of the alerts, the author and the comment.
 ACKNOWLEDGEMENTS = [
