@@ -330,10 +330,17 @@ class Options:
         "cluster.advertise-address", "string", None, "Address under which the other nodes reach this one."
     )
     cluster_peer_name: str = flag(
-        "cluster.peer-name", "string", "", "Name of this node in the cluster. Random if left out."
+        "cluster.peer-name",
+        "string",
+        "",
+        "Name of this node. Members notify in the order of their names, and default names sort by start time.",
     )
     cluster_peer: tuple[str, ...] = flag(
-        "cluster.peer", "strings", None, "Another node to join at the start. May be given several times."
+        "cluster.peer",
+        "strings",
+        None,
+        "Another node to join at the start. May be given several times. "
+        "All members need the same receivers, or pages are lost.",
     )
     cluster_peer_timeout_s: float = flag(
         "cluster.peer-timeout",

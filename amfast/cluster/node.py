@@ -37,7 +37,7 @@ _COMPRESSED_SHARE_MAX = 0.85
 """A large message is compressed if its samples shrink to this share. The hashes of alerts do not shrink at all."""
 
 _LABEL_TYPE = 244
-_EMPTY_PUSH_PULL = b"\x06\x83\xa4Join\xc2\xa5Nodes\x00\xacUserStateLen\x00"
+EMPTY_PUSH_PULL = b"\x06\x83\xa4Join\xc2\xa5Nodes\x00\xacUserStateLen\x00"
 
 _SERIES_MAX = 1024
 """A metric has at most this many series, because its labels contain names from the network."""
@@ -86,7 +86,7 @@ class GossipNode:
 
     def empty_push_pull_request(self) -> bytes:
         """Return a push/pull without members and state. The peer answers with its own, and learns nothing."""
-        return wrap_stream(_EMPTY_PUSH_PULL, self._label)
+        return wrap_stream(EMPTY_PUSH_PULL, self._label)
 
     async def user_request(self, part: bytes) -> bytes:
         """Return the request that brings an update to a member by TCP."""

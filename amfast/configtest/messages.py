@@ -50,8 +50,12 @@ class Messages:
     Integrations may wait for threads, which virtual time would not. So they run on an event loop of their own.
     """
 
-    def __init__(self, config: Config) -> None:
-        """Raises AmfastError if a file of templates is wrong, or settings of TLS with which no node starts."""
+    def __init__(self, config: Config, *, takes_masks: bool = False) -> None:
+        """Raises AmfastError if a file of templates is wrong, or settings of TLS with which no node starts.
+
+        With ``takes_masks``, a secret may be the text that a node prints in its place.
+        """
+        self._takes_masks = takes_masks
         _check_tls_of_all(config)
         self._now_ns = 0
         self.templates = load_templates(config.templates, lambda: gotime.GoTime(self._now_ns, zones.LOCAL))
@@ -70,7 +74,7 @@ class Messages:
 
         Raises NotifyError, and AmfastError if this installation cannot build the integration.
         """
-        if any(secret.reveal() == SECRET_TEXT for _, secret in secrets_in(config)):
+        if not self._takes_masks and any(secret.reveal() == SECRET_TEXT for _, secret in secrets_in(config)):
             raise NotifyError(f"a secret is {SECRET_TEXT}, as in a copy of what a node prints", retry=False)
         # Jira is built anew, as it would remember the issues of the last test.
         if whom not in self._integrations or config.kind == "jira":

@@ -6,6 +6,7 @@ A part keeps its own integers and hands them out as :class:`Family` values when 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Literal, Protocol
@@ -54,3 +55,9 @@ class Measured(Protocol):
     """A part that can be asked what it counted."""
 
     def metrics(self) -> Iterator[Family]: ...
+
+
+def gauge_in(text: str, name: str) -> float | None:
+    """The value of a metric without labels in the text of ``/metrics``; None if it is not there."""
+    sample = re.search(rf"^{name} (\d+(?:\.\d+)?(?:e\+\d+)?)$", text, re.MULTILINE)
+    return None if sample is None else float(sample[1])

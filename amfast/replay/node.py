@@ -25,7 +25,7 @@ from amfast.daemon.own_alerts import Watchers
 from amfast.dispatch.route import RouteOptions, build_routes
 from amfast.model.alert import Alert
 from amfast.model.errors import AmfastError
-from amfast.model.labels import Labels
+from amfast.model.labels import Labels, format_labels, label_key
 from amfast.model.notification import Integration, Notification
 from amfast.model.pace import DestinationOf
 from amfast.model.timestamp import NS, Time, format_nano
@@ -222,6 +222,7 @@ class DryNode:
         self._tasks.every(_OPTIONS.alerts_gc_interval_s, self._collect)
 
     def _adapted(self, parts: LastingParts) -> LastingParts:
+        self._queries = parts.queries
         return replace(
             parts,
             load_templates=lambda _config: self._templates,
@@ -319,6 +320,28 @@ class DryNode:
                 encode_silence(replace(silence, updated_at_ns=updated_ns), silence.ends_at_ns + FAR_NS)
             )
 
+    def take_log(self, entries: bytes) -> None:
+        """Begin with the entries of a notification log, as a node does that takes the place of another."""
+
+        async def merge() -> None:
+            self.app.nflog.merge(entries)
+
+        self.call(merge())
+
+    def mute_of(self, labels: Labels, receiver: str) -> str:
+        """What mutes such an alert for a receiver now, in words; empty if nothing does."""
+        mutes, now_ns = self._queries.mutes, self.now_ns
+        if silence_ids := mutes.active(mutes.matching(labels, label_key(labels))):
+            return f"silenced by {silence_ids[0]}"
+        if (verdict := mutes.inhibitor.verdict(labels, now_ns=now_ns)) is not None:
+            return f"inhibited by {format_labels(verdict[1].labels)}"
+        by_route = [
+            self._queries.intervals.muting(route.active_time_intervals, route.mute_time_intervals, now_ns)
+            for route in self._coordinator.routes.match(labels)
+            if route.options.receiver == receiver
+        ]
+        return f"muted by the time interval {', '.join(by_route[0])}" if by_route and all(by_route) else ""
+
     def reload(self, config: Config) -> None:
         """Put another configuration in force, as the daemon does."""
         self.call(self._reload(config))
@@ -384,6 +407,7 @@ def _body(change: AlertChange) -> dict[str, object]:
     return {
         "labels": change.labels,
         "annotations": change.annotations,
+        "generatorURL": change.generator_url,
         "startsAt": format_nano(Time(min(change.starts_ns, ends_ns))),
         "endsAt": format_nano(Time(ends_ns)),
     }

@@ -30,6 +30,7 @@ class AlertChange:
     annotations: Mapping[str, str] = field(default_factory=dict)
     is_resolution: bool = False
     """Whether the sender has reported this end. Otherwise the alert has expired."""
+    generator_url: str = ""
 
 
 def with_repeats(changes: Sequence[AlertChange]) -> list[AlertChange]:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import json
-import re
 import time
 from base64 import b64encode
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
+from email.utils import mktime_tz, parsedate_tz
 from functools import cached_property
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
@@ -20,6 +20,8 @@ from amfast import __version__
 from amfast.client.errors import why
 from amfast.model.error_code import ERROR_HEADER, ErrorCode
 from amfast.model.errors import AmfastError
+from amfast.model.metric import gauge_in
+from amfast.model.timestamp import NS
 from amfast.runtime.host_names import ascii_if_international
 from amfast.runtime.tls import client_context, trust
 from amfast.tool import wrong_server
@@ -34,6 +36,7 @@ _PROMETHEUS: Final = "/api/v1/status/buildinfo"
 _NO_SUCH_PATH: Final = (404, 405)
 _CHUNK_BYTES: Final = 1 << 20
 _ERROR_STATUS: Final = 400
+_SAME_TIME_NS: Final = 2 * NS
 _GET_AFTER: Final = (301, 302, 303)
 _SAME_AFTER: Final = (307, 308)
 _CODES_OF_OLD_404: Final = {
@@ -173,6 +176,11 @@ class Api:
         self._end_s = time.monotonic() + timeout_s
         self._check_status = check_status
         self._note = note
+        self.where = f"{_where(self._url)}{self._url.path.rstrip('/')}"
+        """The URL without its password."""
+        self.host = self._url.hostname or "localhost"
+        self.clock_ahead_ns = 0
+        """How far the node's clock is ahead of this machine's, by its last answer. A second or two count as 0."""
 
     @cached_property
     def status(self) -> Any:  # noqa: ANN401 - JSON
@@ -204,9 +212,11 @@ class Api:
 
     def gauge(self, name: str) -> float | None:
         """The value of a metric without labels; None if the node does not give it."""
-        answer = self._follow("GET", "/metrics", None)
-        sample = re.search(rb"^%b (\d+(?:\.\d+)?(?:e\+\d+)?)$" % name.encode(), answer.content, re.MULTILINE)
-        return None if sample is None else float(sample[1])
+        return gauge_in(self.metrics(), name)
+
+    def metrics(self) -> str:
+        """The text of ``/metrics``. A proxy may refuse it, and the text then has no metric."""
+        return self._follow("GET", "/metrics", None).content.decode(errors="replace")
 
     def post(self, path: str, value: object) -> Any:  # noqa: ANN401 - JSON
         """Post a value, and give the decoded answer; None if it is empty."""
@@ -307,6 +317,7 @@ class Api:
         size = 0
         parts: list[bytes] = []
         with connection.getresponse() as answer:
+            self._compare_clocks(answer.headers.get("Date", ""))
             if stream is None or answer.status != HTTPStatus.OK:
                 stream = _Stream(parts.append)
             take, bytes_max = stream
@@ -321,6 +332,14 @@ class Api:
         location = answer.headers.get("Location", "")
         error_code = answer.headers.get(ERROR_HEADER, "")
         return _Answer(answer.status, answer.reason, location, error_code, b"".join(parts), size, is_cut)
+
+    def _compare_clocks(self, date: str) -> None:
+        if (fields := parsedate_tz(date)) is not None:
+            with suppress(ValueError, OverflowError):
+                # The header has whole seconds, so on average it is half a second behind.
+                ahead_ns = mktime_tz(fields) * NS + NS // 2 - time.time_ns()
+                if abs(ahead_ns - self.clock_ahead_ns) > _SAME_TIME_NS:
+                    self.clock_ahead_ns = ahead_ns if abs(ahead_ns) > _SAME_TIME_NS else 0
 
     def _left_s(self) -> float:
         left_s = self._end_s - time.monotonic()

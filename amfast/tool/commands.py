@@ -39,6 +39,7 @@ MODULES: Final = {
     "unack": "unack",
     "history": "history",
     "replay": "replay",
+    "shadow": "shadow",
     "test": "test",
     "silence": "silence",
     "explain": "explain",

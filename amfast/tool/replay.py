@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from amfast.replay.verdict import ReplayVerdict
     from amfast.tool.replay_templates import TemplateComparison
 
-_EXIT_STATUS: Final = {"unchanged": 0, "changes": 2, "unknown": 3}
+EXIT_STATUS: Final = {"unchanged": 0, "changes": 2, "unknown": 3}
 _BAR: Final = 30
 _NAMES_SHOWN: Final = 10
 _SAME_EXTRA: Final = "The present amfast.yml is taken to stay as it is; --config.extra tries another"
@@ -42,7 +42,7 @@ _DIGESTS: Final = (
     "templates",
 )
 _ABOUT: Final = """\
-Say what another configuration would have notified, and what its reload would send.
+Say what another configuration would have notified. Also say what its reload would send.
 
 The alerts that a node remembers go through the configuration that it has now and through another one, on virtual time.
 Nothing is sent, and the node is only asked. The status is 0 if nothing changes, 2 if something does, 1 after an error,
@@ -98,7 +98,7 @@ def run(options: ReplayOptions, call: Call) -> int:
         call.write(formats.json_line(replay_report.as_json(verdict)))
     else:
         call.write(replay_report.in_words(verdict))
-    return _EXIT_STATUS[verdict.outcome]
+    return EXIT_STATUS[verdict.outcome]
 
 
 def _verdict(options: ReplayOptions, call: Call) -> ReplayVerdict:
@@ -115,7 +115,7 @@ def _verdict(options: ReplayOptions, call: Call) -> ReplayVerdict:
     is_chosen = _chosen(options.receivers, [*old.receivers, *new.receivers])
     past = _past(options, call)
     flaws, are_templates_changed, caveat = _templates(options, call, old, past.templates_digest)
-    with _progress() as show_progress:
+    with progress() as show_progress:
         differences = compare(old, new, past, show_progress)
     digests = None if options.present else partial(_digests, call)
     verdict = judge(
@@ -323,7 +323,7 @@ def _chosen(text: str, receivers: Sequence[Receiver]) -> Callable[[str], bool]:
 
 
 @contextmanager
-def _progress() -> Iterator[Callable[[float], None]]:
+def progress() -> Iterator[Callable[[float], None]]:
     """Show the progress if the output is a terminal."""
     if not sys.stderr.isatty():
         yield lambda _part: None

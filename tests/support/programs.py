@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 AMFAST = (sys.executable, "-m", "amfast")
+TOOL = (sys.executable, "-m", "amfast.tool")
 _LOG_TAIL_BYTES = 6000
 
 

@@ -68,6 +68,7 @@ ALLOWED = {
     "sim": EVERYTHING,
     "replay": (*DRY_NODE, "cli.flags", "history.extent", "mute", "virtual"),
     "configtest": (*DRY_NODE, "client", "replay", "web.ports"),
+    "shadow": (*DRY_NODE, "cluster", "configtest", "replay"),
     "svg": (),
     "virtual": (),
     "load": ("model", "runtime", "matching", "svg", "config.client_token"),

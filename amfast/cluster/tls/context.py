@@ -17,7 +17,7 @@ class GossipTlsContexts:
     def __init__(self, tls: ClusterTls, log: logging.Logger, *, checks_name: bool = True) -> None:
         """Raises AmfastError when a file cannot be used. Without ``checks_name``, the dialler must check the name."""
         self._server = _ContextSource(server_source(tls.server), log)
-        self._client = _ContextSource(_client_source(tls.client, checks_name=checks_name), log)
+        self._client = _ContextSource(client_source(tls.client, checks_name=checks_name), log)
 
     def server(self) -> ssl.SSLContext:
         """Return the context for the next accepted connection."""
@@ -61,7 +61,7 @@ class _ContextSource:
         return context
 
 
-def _client_source(client: ClientTls, *, checks_name: bool) -> RenewedContext:
+def client_source(client: ClientTls, *, checks_name: bool) -> RenewedContext:
     authorities = (client.authorities,) if client.authorities else ()
     pems = (*(client.pair or ()), *authorities)
     return RenewedContext(pems, lambda texts: _client_context(client, texts, checks_name=checks_name))

@@ -1,0 +1,291 @@
+"""Pairs the news of the cluster with that of a rehearsal, and has the rules judge where they disagree."""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing
+from dataclasses import dataclass, field
+from operator import itemgetter
+from typing import Final, NamedTuple
+
+from amfast.config.types import Config
+from amfast.configtest.messages import Messages
+from amfast.dispatch.route import Route, build_routes
+from amfast.model.labels import Labels
+from amfast.model.own_alerts import is_own_alert
+from amfast.model.span import Span
+from amfast.model.timestamp import NS
+from amfast.replay.node import named
+from amfast.shadow.observed import NEVER_NS, Observed, Told, WatchedFiring, WatchedReceiver
+from amfast.shadow.rehearsal import MessageFlaw, Probe, Rehearsal, Rehearsed
+from amfast.shadow.rules import Judgement, NewsCase, NewsOutcome, judge, routed_otherwise
+
+_SLACK_NS: Final = 5 * NS
+"""The cluster dates a notification by the service's answer, and may be busy."""
+_RESOLUTIONS_REPEATED_NS: Final = 900 * NS
+"""Prometheus repeats a resolution for this long, and each repeat makes the alert's group anew."""
+_UNROUTED: Final = WatchedReceiver(30 * NS, 300 * NS, {})
+_BY_RATE: Final = "A storm waits for the [rate limit]"
+
+
+class NewsFinding(NamedTuple):
+    """News that is not the same on both sides. A side that has not told it has None."""
+
+    whom: str
+    what: Told
+    labels: Labels
+    cluster_ns: int | None
+    amfast_ns: int | None
+    judgement: Judgement
+
+    @property
+    def is_withheld_page(self) -> bool:
+        """Whether the cluster has paged somebody whom amfast would page later, or not at all."""
+        is_sure = self.judgement.outcome is not NewsOutcome.NOT_KNOWN
+        return (
+            is_sure
+            and self.what is Told.FIRING
+            and (self.cluster_ns or NEVER_NS) < (self.amfast_ns or NEVER_NS)
+        )
+
+
+@dataclass(slots=True)
+class ShadowVerdict:
+    """All that a report shows."""
+
+    observed: Observed
+    is_same_file: bool
+    """Whether the node has loaded the very bytes of the file that was tried."""
+    same: int = 0
+    shifted: int = 0
+    """So many of the same news have come with another flush of their group."""
+    findings: list[NewsFinding] = field(default_factory=list)
+    escalations: list[NewsFinding] = field(default_factory=list)
+    messages: int = 0
+    flaws: Sequence[MessageFlaw] = ()
+    delays: list[tuple[str, str, int, int]] = field(default_factory=list)
+    """For each integration whose rate holds news back: that rate, how much news, and the longest wait."""
+
+    @property
+    def is_compared(self) -> bool:
+        return self.observed.log_since_ns != NEVER_NS
+
+    @property
+    def counts(self) -> Counter[NewsOutcome]:
+        counts = Counter(finding.judgement.outcome for finding in self.findings)
+        counts[NewsOutcome.SAME] = self.same
+        return counts
+
+    @property
+    def outcome(self) -> str:
+        """One of the outcomes of a replay. A page that is withheld counts as a change even if that is on purpose."""
+        counts = self.counts
+        has_failures = any(flaw.is_failure for flaw in self.flaws)
+        if (
+            counts[NewsOutcome.DIFFERENT]
+            or has_failures
+            or any(each.is_withheld_page for each in self.findings)
+        ):
+            return "changes"
+        return "unknown" if counts[NewsOutcome.NOT_KNOWN] or not self.same else "unchanged"
+
+
+def compare(
+    observed: Observed, config: Config, peer_timeout_ns: int, on_progress: Callable[[float], object]
+) -> ShadowVerdict:
+    """Raises AmfastError if the templates are wrong."""
+    pairing = _Pairing(observed, config, peer_timeout_ns)
+    plays = 0
+
+    def show(part: float) -> None:
+        on_progress((plays + min(part, 1)) / 2)
+
+    with closing(Messages(config, takes_masks=True)) as messages:
+        rehearsal = Rehearsal(observed, config, messages, show)
+        unpaced = rehearsal.without_rates()
+        disputed = [case for case in pairing.cases(unpaced) if not _agrees(case)]
+        probes = [
+            Probe(at_ns, case.firing, case.receiver)
+            for case in disputed
+            if not routed_otherwise(case)
+            for at_ns in case.probes_ns()
+        ]
+        plays = 1
+        paced = rehearsal.with_rates(probes) if probes or rehearsal.rates else unpaced
+    verdict = ShadowVerdict(observed, pairing.is_same_file, messages=unpaced.messages)
+    verdict.flaws = [flaw for flaws in unpaced.flaws.values() for flaw in flaws.values()]
+    verdict.delays = list(_delays(unpaced, paced, rehearsal.rates))
+    verdict.escalations = list(pairing.escalations(paced))
+    for case in pairing.cases(unpaced):
+        _judge_into(verdict, case, pairing, paced)
+    between_looks = Judgement(NewsOutcome.NOT_KNOWN, "the alert came and went between two looks")
+    verdict.findings += (
+        NewsFinding(whom, Told.FIRING, {}, at_ns, None, between_looks)
+        for (whom, hashed), at_ns in observed.unseen.items()
+        if hashed not in observed.latest
+    )
+    return verdict
+
+
+def _agrees(case: NewsCase, patience_ns: int = 0) -> bool:
+    """Whether both sides have told the news, with the first flush that they had."""
+    change = case.firing.ended if case.what is Told.RESOLVED else case.firing.arrived
+    # The arrival of an alert from before the watch does not matter, as both sides begin with it.
+    unsure_ns = min(change.until_ns - change.since_ns, case.patience_ns)
+    return abs(case.amfast_ns - case.cluster_ns) <= (patience_ns or case.patience_ns) + unsure_ns
+
+
+def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced: Rehearsed) -> None:
+    unpaced_ns, agrees_without_rates = case.amfast_ns, _agrees(case)
+    case.amfast_ns = paced.told[case.firing].get((case.whom, case.what), NEVER_NS)
+    is_held_by_rate = case.amfast_ns > max(unpaced_ns, case.cluster_ns) + case.margin_ns
+    judgement = Judgement(NewsOutcome.SAME)
+    if agrees_without_rates and is_held_by_rate:
+        judgement = Judgement(NewsOutcome.ON_PURPOSE, "it waits for the rate limit of its service", _BY_RATE)
+    elif not (agrees_without_rates or _agrees(case)):
+        case.amfast_ns = unpaced_ns
+        pairing.add_circumstances(case)
+        case.mutes = [
+            (at_ns, paced.mutes.get(Probe(at_ns, case.firing, case.receiver), ""))
+            for at_ns in case.probes_ns()
+        ]
+        judgement = judge(case)
+        # A new group is held to its group_wait only if nothing is in doubt.
+        if judgement.outcome is NewsOutcome.NOT_KNOWN and _agrees(
+            case, pairing.longest_wait_ns(case.receiver)
+        ):
+            judgement = Judgement(NewsOutcome.SAME)
+    if judgement.outcome is NewsOutcome.SAME:
+        verdict.same += 1
+        verdict.shifted += abs(case.amfast_ns - case.cluster_ns) > case.margin_ns
+    else:
+        cluster_ns, amfast_ns = (
+            None if at_ns == NEVER_NS else at_ns for at_ns in (case.cluster_ns, case.amfast_ns)
+        )
+        labels = case.firing.labels
+        verdict.findings.append(NewsFinding(case.whom, case.what, labels, cluster_ns, amfast_ns, judgement))
+
+
+def _delays(
+    unpaced: Rehearsed, paced: Rehearsed, rates: Mapping[str, str]
+) -> Iterator[tuple[str, str, int, int]]:
+    waits_ns = defaultdict(list)
+    for firing, told in paced.told.items():
+        for (whom, what), at_ns in told.items():
+            if (
+                whom in rates
+                and (wait_ns := at_ns - unpaced.told[firing].get((whom, what), at_ns)) > _SLACK_NS
+            ):
+                waits_ns[whom].append(wait_ns)
+    for whom, waits in sorted(waits_ns.items()):
+        yield whom, rates[whom], len(waits), max(waits)
+
+
+class _Pairing:
+    """Knows both configurations, and what else has happened in a watch."""
+
+    def __init__(self, observed: Observed, config: Config, peer_timeout_ns: int) -> None:
+        self._observed = observed
+        states = [state for _, state in observed.states]
+        loaded = [state for state in states if state.config_hash == config.hash]
+        self.is_same_file = bool(loaded)
+        # A file that the node has never loaded, such as a copy without secrets, is held against its last one.
+        digest = (loaded or states)[-1].config_digest
+        ends_ns = [at_ns for at_ns, _ in observed.states[1:]] + [NEVER_NS]
+        self._other_configs = [
+            Span(at_ns - observed.spacing_ns, end_ns)
+            for (at_ns, state), end_ns in zip(observed.states, ends_ns, strict=True)
+            if state.config_digest != digest
+        ]
+        self._watched = observed.receivers[digest]
+        peers = max(max(len(state.members) for state in states) - 1, 0)
+        self._margin_ns = observed.spacing_ns + peers * peer_timeout_ns + _SLACK_NS
+        self._send_resolved = {
+            whom: integration.send_resolved
+            for receiver in config.receivers
+            for whom, _, integration in named(receiver)
+        }
+        self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
+        self._is_amfast = "+amfast" in states[-1].version
+        self._root = build_routes(config.route)
+
+    def longest_wait_ns(self, receiver: str) -> int:
+        watched = self._watched.get(receiver, _UNROUTED)
+        return max(watched.group_wait_ns, watched.group_interval_ns) + self._margin_ns
+
+    def cases(self, rehearsed: Rehearsed) -> Iterator[NewsCase]:
+        """All news of the time in which the notification log was read, except for what follows from other news."""
+        observed = self._observed
+        busy_until_ns: dict[tuple[Route, tuple[str, ...]], int] = {}
+        for firing in observed.firings:
+            routes = self._root.match(firing.labels)
+            last_ends_ns: dict[str, int] = {}
+            for route in routes:
+                group, receiver = (route, route.group_values(firing.labels)), route.options.receiver
+                last_end_ns = busy_until_ns.get(group, observed.begin_ns - _RESOLUTIONS_REPEATED_NS)
+                last_ends_ns[receiver] = max(last_end_ns, last_ends_ns.get(receiver, 0))
+                busy_until_ns[group] = max(last_end_ns, firing.ended.until_ns)
+            if not is_own_alert(firing.labels):
+                yield from self._cases_of(firing, rehearsed.told[firing], last_ends_ns)
+
+    def _cases_of(
+        self,
+        firing: WatchedFiring,
+        by_amfast: Mapping[tuple[str, Told], int],
+        last_ends_ns: Mapping[str, int],
+    ) -> Iterator[NewsCase]:
+        """``last_ends_ns`` says by receiver when the last of the earlier alerts of its group has ended."""
+        log_since_ns = self._observed.log_since_ns
+        for whom in sorted({whom for whom, _ in (*firing.told, *by_amfast)}):
+            receiver = whom.rpartition("/")[0]
+            if receiver in self._leads and not self._is_amfast:
+                continue  # Alertmanager cannot escalate.
+            watched = self._watched.get(receiver, _UNROUTED)
+            own = self._send_resolved.get(whom)
+            # A node does not print the integrations of amfast.yml among the others.
+            sends_resolved = watched.send_resolved.get(whom, own if self._is_amfast else None), own
+            for what in Told.FIRING, Told.RESOLVED:
+                cluster_ns, amfast_ns = (
+                    told.get((whom, what), NEVER_NS) for told in (firing.told, by_amfast)
+                )
+                if what is Told.RESOLVED and not sends_resolved[0]:
+                    cluster_ns = NEVER_NS  # The log has the resolutions that were not sent, too.
+                patience_ns = self.longest_wait_ns(receiver)
+                quiet_ns = firing.arrived.since_ns - last_ends_ns.get(receiver, NEVER_NS)
+                is_new_group = what is Told.FIRING and quiet_ns > _RESOLUTIONS_REPEATED_NS + patience_ns
+                first_flush_ns = firing.arrived.until_ns + watched.group_wait_ns + self._margin_ns
+                if is_new_group and cluster_ns < min(amfast_ns, first_flush_ns):
+                    patience_ns = watched.group_wait_ns + self._margin_ns
+                if log_since_ns <= min(cluster_ns, amfast_ns) < NEVER_NS:
+                    times = cluster_ns, amfast_ns, self._margin_ns, patience_ns
+                    yield NewsCase(whom, firing, what, *times, list(last_ends_ns), sends_resolved)
+                if cluster_ns == NEVER_NS or (amfast_ns == NEVER_NS and cluster_ns >= log_since_ns):
+                    break  # A side that has not paged has nothing to resolve.
+
+    def add_circumstances(self, case: NewsCase) -> None:
+        observed = self._observed
+        since_ns, until_ns = case.around
+        case.has_other_config = any(
+            span.since_ns <= until_ns and min(since_ns, case.firing.arrived.since_ns) <= span.until_ns
+            for span in self._other_configs
+        )
+        near = (
+            what
+            for span, what in observed.disturbances
+            if span.since_ns <= until_ns and since_ns <= span.until_ns
+        )
+        case.disturbance = next(near, "")
+        case.is_at_end = until_ns > observed.end_ns
+        kind = case.whom.rpartition("/")[2].partition("[")[0]
+        first = bisect_left(observed.failures, since_ns, key=itemgetter(0))
+        last = bisect_right(observed.failures, until_ns + case.patience_ns, key=itemgetter(0))
+        case.failures = sum(count for _, failed, count in observed.failures[first:last] if failed == kind)
+
+    def escalations(self, rehearsed: Rehearsed) -> Iterator[NewsFinding]:
+        called = Judgement(NewsOutcome.SAME)
+        for firing, told in rehearsed.told.items():
+            for (whom, what), at_ns in told.items():
+                if what is Told.FIRING and whom.rpartition("/")[0] in self._leads:
+                    yield NewsFinding(whom, what, firing.labels, firing.told.get((whom, what)), at_ns, called)

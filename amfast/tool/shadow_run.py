@@ -1,0 +1,145 @@
+"""Runs ``shadow``: the looks with their pauses and signals, and then the report."""
+
+from __future__ import annotations
+
+import signal
+import sys
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from pathlib import Path
+from typing import Final
+
+from amfast.config.cluster_tls import load_cluster_tls
+from amfast.config.files import read_bytes
+from amfast.config.load import loads, read_extra_bytes
+from amfast.config.types import Config
+from amfast.configtest.messages import Messages
+from amfast.model.duration import format_duration
+from amfast.model.errors import AmfastError
+from amfast.model.timestamp import NS
+from amfast.shadow import report
+from amfast.shadow.compare import compare
+from amfast.shadow.gossip import GossipPort
+from amfast.shadow.journal import ShadowJournal, continued
+from amfast.shadow.observed import Observed
+from amfast.shadow.watch import FIRINGS_MAX, Watch
+from amfast.template.rendering import problem
+from amfast.tool import formats
+from amfast.tool.call import Call
+from amfast.tool.replay import EXIT_STATUS, progress
+from amfast.tool.shadow_options import ShadowOptions
+
+_LOG_LINE_S: Final = 600
+"""Without a terminal, the progress is printed this often."""
+
+
+def watch_and_report(options: ShadowOptions, call: Call) -> int:
+    """Raises AmfastError."""
+    config = _load(options, call)
+    observed = Observed()
+    if not (options.duration_s or Path(options.file).exists()):
+        raise AmfastError(f"there is no {options.file} to report on. Give a --duration to watch")
+    with continued(Path(options.file), observed.take) as journal:
+        is_over = observed.looks and observed.end_ns >= observed.begin_ns + options.duration_s * NS
+        if is_over and options.duration_s:
+            call.warn(f"The watch in {options.file} is over. A longer --duration goes on with it.\n")
+        elif not is_over:
+            _watch(options, call, observed, journal)
+    with progress() as show_progress:
+        verdict = compare(observed, config, int(options.cluster_peer_timeout_s * NS), show_progress)
+    if options.json or call.common.output == "json":
+        call.write(formats.json_line(report.as_json(verdict)))
+    else:
+        call.write("".join(f"{formats.printable(line)}\n" for line in report.in_words(verdict)))
+    return EXIT_STATUS[verdict.outcome]
+
+
+def _load(options: ShadowOptions, call: Call) -> Config:
+    """Whatever is wrong with the files has to show now, and not after a week."""
+    config = loads(
+        read_bytes(options.config_file, "the configuration file"),
+        options.config_file,
+        call.words.mode,
+        problem,
+        extra=read_extra_bytes(options.config_extra) if options.config_extra else None,
+        extra_name=options.config_extra,
+        keeps_variables=True,
+    )
+    for line in config.unsupported:
+        call.warning(f"amfast would refuse this file: {line}")
+    with closing(Messages(config)):
+        return config
+
+
+def _watch(options: ShadowOptions, call: Call, observed: Observed, journal: ShadowJournal) -> None:
+    url = call.api.where
+    if observed.url not in ("", url):
+        raise AmfastError(f"{options.file} has a watch of {observed.url}. Name another --file")
+    tls = load_cluster_tls(options.cluster_tls_config).client if options.cluster_tls_config else None
+    gossip = GossipPort(options.gossip_address, call.api.host, options.cluster_label, tls)
+    watch = Watch(call.api, gossip, observed, journal.add, int(options.interval_s * NS))
+    said, said_at_s = "", -float(_LOG_LINE_S)
+    with _stopping() as stop:
+        while True:
+            trouble = _look(watch, url, observed)
+            journal.flush()
+            if trouble != said:
+                call.warn(f"{formats.printable(trouble) or 'The watch is whole again.'}\n")
+                said = trouble
+            left_ns = observed.begin_ns + int(options.duration_s * NS) - watch.now_ns()
+            if len(observed.firings) + len(observed.unseen) >= FIRINGS_MAX:
+                call.warning(f"the watch ends early, as it holds at most {FIRINGS_MAX:,} firings")
+                return
+            if left_ns <= 0:
+                return
+            if sys.stderr.isatty() or time.monotonic() - said_at_s >= _LOG_LINE_S:
+                said_at_s = time.monotonic()
+                _show(observed, left_ns)
+            if stop.wait(watch.spacing_ns / NS):
+                return
+
+
+def _look(watch: Watch, url: str, observed: Observed) -> str:
+    """Give what has gone wrong. Only the first look of a file must succeed, as nodes restart."""
+    try:
+        with formats.expected():
+            watch.look(url)
+    except AmfastError as error:
+        if not observed.looks:
+            raise
+        return f"Warning: {error}. The watch goes on."
+    if watch.gossip_error:
+        return f"Warning: the notification log cannot be read ({watch.gossip_error}). {report.WITHOUT_LOG}"
+    return ""
+
+
+def _show(observed: Observed, left_ns: int) -> None:
+    left = format_duration(left_ns // NS * NS)
+    line = f"{len(observed.firings)} alerts so far, {len(observed.firing_now)} firing. {left} to go; Ctrl-C reports."
+    # The cursor stays at the start of the line, so that whatever comes next replaces it.
+    sys.stderr.write(f"\033[K{line}\r" if sys.stderr.isatty() else f"{line}\n")
+    sys.stderr.flush()
+
+
+@contextmanager
+def _stopping() -> Iterator[threading.Event]:
+    """The first Ctrl-C or SIGTERM lets the present look end, so that the file stays whole. A second one does not."""
+    stop = threading.Event()
+
+    def restore() -> None:
+        for number, handler in usual.items():
+            signal.signal(number, handler)
+
+    def on_signal(*_: object) -> None:
+        restore()
+        stop.set()
+
+    usual = {number: signal.signal(number, on_signal) for number in (signal.SIGINT, signal.SIGTERM)}
+    try:
+        yield stop
+    finally:
+        restore()
+        if sys.stderr.isatty():
+            sys.stderr.write("\033[K")

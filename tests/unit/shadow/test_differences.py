@@ -1,0 +1,154 @@
+"""What Alertmanager does otherwise, and what only a rehearsal shows."""
+
+from __future__ import annotations
+
+import pytest
+
+from amfast.model.timestamp import NS
+from amfast.shadow.report import DIFFERENCES, in_words
+from amfast.virtual.loop import START_NS
+from tests.support.manual import ROOT
+from tests.unit.shadow.watching import CONFIG, DISK, OUTAGE, SLOW, Story, reasons
+
+TEAMS = CONFIG.replace(
+    'webhook_configs: [{url: "http://chat/"}]', 'msteamsv2_configs: [{webhook_url: "http://chat/"}]'
+)
+
+
+def assert_is_on_purpose(verdict, count: int = 1) -> None:
+    on_purpose = [
+        finding.judgement for finding in verdict.findings if finding.judgement.outcome == "onPurpose"
+    ]
+    assert len(on_purpose) == len(verdict.findings) == count
+    assert all(judgement.manual in (ROOT / DIFFERENCES).read_text() for judgement in on_purpose)
+
+
+def test_a_resolution_under_a_mute_and_the_return_of_its_alert_are_different_on_purpose() -> None:
+    story = Story()
+    story.fires(SLOW, 100)
+    story.tells(SLOW, 130)
+    story.fires(OUTAGE, 200)
+    story.tells(OUTAGE, 230)
+    story.is_listed(SLOW, 210, "inhibited")
+    story.ends(SLOW, 600)
+    story.ends(OUTAGE, 1200)
+    story.tells(OUTAGE, 1430, "resolved")
+    story.fires(SLOW, 2000)
+    story.tells(SLOW, 130, "before")
+    verdict = story.verdict()
+    assert_is_on_purpose(verdict, 2)
+    assert verdict.outcome == "unchanged"
+
+
+def test_a_page_of_an_alert_whose_other_source_still_fires_is_on_purpose_and_counts_as_a_change() -> None:
+    story = Story()
+    for labels in OUTAGE, OUTAGE | {"site": "b"}:
+        story.fires(labels, 100)
+        story.tells(labels, 130)
+    story.fires(SLOW, 200)
+    story.is_listed(SLOW, 210, "inhibited")
+    story.ends(OUTAGE, 1000)
+    story.tells(OUTAGE, 1030, "resolved")
+    story.is_listed(SLOW, 1020, "")
+    story.tells(SLOW, 1130)
+    verdict = story.verdict()
+    assert_is_on_purpose(verdict)
+    assert verdict.outcome == "changes"
+
+
+def test_a_short_alert_that_only_one_side_has_flushed_is_not_known() -> None:
+    story = Story()
+    story.fires(DISK, 100)
+    story.tells(DISK, 130)
+    story.fires(DISK | {"host": "b"}, 200)
+    story.ends(DISK | {"host": "b"}, 300)
+    story.tells(DISK | {"host": "b"}, 250)
+    verdict = story.verdict()
+    assert reasons(verdict) == {("notKnown", "it ended soon, and may have fallen between two flushes")}
+    assert any(line.endswith("(1 paged only by the cluster)") for line in in_words(verdict))
+
+
+def test_news_with_the_next_flush_is_the_same() -> None:
+    story = Story()
+    story.fires(DISK, 100)
+    story.tells(DISK, 130)
+    story.ends(DISK, 435)
+    story.tells(DISK, 430, "resolved")
+    verdict = story.verdict()
+    assert (verdict.same, verdict.shifted, verdict.findings) == (2, 1, [])
+
+
+@pytest.mark.parametrize(
+    ("event", "until_s", "reason"),
+    [
+        (["disturbed", START_NS, START_NS + 200 * NS, "a reload"], 3600, "it came near a reload"),
+        (["failed", START_NS, "slack", 1], 200, "the watch ended before the other side's next flush"),
+    ],
+)
+def test_a_page_of_only_one_side_is_not_known_where_the_watch_is_not_whole(
+    event, until_s: int, reason: str
+) -> None:
+    story = Story()
+    story.fires(DISK, 100)
+    story.observed.take(event)
+    assert reasons(story.verdict(until_s=until_s)) == {("notKnown", reason)}
+
+
+def test_a_page_for_an_alert_that_no_look_has_shown_is_not_known() -> None:
+    story = Story()
+    story.observed.take(["unseen", "chat/webhook[0]", START_NS + 1, [7]])
+    assert reasons(story.verdict()) == {("notKnown", "the alert came and went between two looks")}
+
+
+def test_a_watch_without_a_notification_is_no_good_news() -> None:
+    verdict = Story().verdict()
+    assert (verdict.outcome, next(in_words(verdict))[:20]) == ("unknown", "Nothing was compared")
+
+
+def test_a_template_that_fails_on_a_real_alert_is_reported() -> None:
+    story = Story()
+    story.fires(DISK, 100, value="much")
+    slack = (
+        """slack_configs: [{api_url: <secret>, text: '{{ .CommonAnnotations.value | humanizeDuration }}'}]"""
+    )
+    verdict = story.verdict(CONFIG.replace('webhook_configs: [{url: "http://chat/"}]', slack))
+    ((flaw),) = verdict.flaws
+    assert (flaw.whom, flaw.is_failure, flaw.labels) == ("chat/slack[0]", True, DISK)
+    assert "much" in flaw.text
+
+
+def test_a_message_that_a_service_would_not_take_whole_is_reported() -> None:
+    story = Story()
+    for host in range(300):
+        story.fires(DISK | {"host": str(host)}, 100, summary=f"{host} is full. " * 20)
+    assert [(flaw.text[:12], flaw.is_failure) for flaw in story.verdict(TEAMS).flaws] == [
+        ("would be cut", False)
+    ]
+
+
+def test_a_storm_that_waits_for_a_rate_is_different_on_purpose() -> None:
+    story = Story()
+    story.observed.receivers["digest"]["chat"].send_resolved["chat/msteamsv2[0]"] = True
+    for number in range(30):
+        story.fires({"alertname": f"Disk{number}"}, 100)
+    story.observed.take(
+        ["told", "chat/msteamsv2[0]", "firing", START_NS + 130 * NS, list(story.observed.latest)]
+    )
+    verdict = story.verdict(TEAMS)
+    assert_is_on_purpose(verdict, 10)
+    assert [delay[:3] for delay in verdict.delays] == [("chat/msteamsv2[0]", "25 in 5m", 10)]
+
+
+def test_an_escalation_is_listed_and_is_no_difference_beside_alertmanager() -> None:
+    story = Story()
+    story.fires(OUTAGE, 100)
+    story.tells(OUTAGE, 130)
+    config = CONFIG.replace(
+        "receiver: page}", "receiver: page, continue: true}, {matchers: [severity=critical], receiver: lead}"
+    )
+    config += '- {name: lead, webhook_configs: [{url: "http://lead/"}]}'
+    verdict = story.verdict(config, "receivers: {lead: {min_age: 15m}}")
+    assert [(call.whom, (call.amfast_ns - START_NS) // (60 * NS)) for call in verdict.escalations] == [
+        ("lead/webhook[0]", 16)
+    ]
+    assert verdict.outcome == "unchanged"

@@ -1,0 +1,174 @@
+"""The shadow of simulated nodes."""
+
+from __future__ import annotations
+
+import json
+from random import Random
+
+import pytest
+
+from amfast.shadow.observed import Observed
+from amfast.shadow.report import as_json, in_words
+from tests.support.nodes import Nodes
+from tests.unit.shadow.watching import CONFIG, DISK, OUTAGE, RULE, SLOW, Shadow, reasons, verdict_of
+
+
+@pytest.fixture(scope="module")
+def night() -> Shadow:
+    with Nodes(CONFIG, 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        shadow.pass_s(420)
+        nodes.post(OUTAGE, SLOW, DISK)
+        shadow.pass_s(120)
+        nodes.post(DISK | {"host": "b"})
+        shadow.pass_s(1200)
+        nodes.post(OUTAGE, SLOW, DISK, DISK | {"host": "b"}, ends_in_s=0, began_s=1)
+        shadow.pass_s(780)
+    return shadow
+
+
+def test_the_same_configuration_tells_the_same_news(night: Shadow) -> None:
+    verdict = verdict_of(night.observed)
+    assert (verdict.same, verdict.findings, verdict.outcome) == (6, [], "unchanged")
+    assert next(in_words(verdict)) == "6 the same, 0 different on purpose, 0 different, 0 not known."
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "reason"),
+    [
+        ("severity=critical", "severity=critcal", "amfast routes it to chat"),
+        ("[alertname=Slow]", "[alertname=~Slow|Disk]", 'in amfast it is inhibited by {alertname="Outage"'),
+        (RULE, "", "the cluster has it as inhibited"),
+        ("receiver: page}", "receiver: page, mute_time_intervals: [always]}", "time interval always"),
+        ("group_wait: 30s", "group_wait: 3m", "amfast waits longer"),
+        ("group_interval: 5m", "group_interval: 15m", "amfast waits longer"),
+        ('"http://page/"', '"http://page/", send_resolved: false', "amfast has send_resolved: false"),
+        (', webhook_configs: [{url: "http://page/"}]', "", "amfast has no such integration"),
+    ],
+)
+def test_a_mistake_in_the_file_is_found_with_its_reason(
+    night: Shadow, right: str, wrong: str, reason: str
+) -> None:
+    verdict = verdict_of(night.observed, CONFIG.replace(right, wrong))
+    assert any(outcome == "different" and reason in text for outcome, text in reasons(verdict))
+    assert verdict.outcome == "changes"
+
+
+def test_a_page_that_amfast_would_withhold_comes_first(night: Shadow) -> None:
+    verdict = verdict_of(night.observed, CONFIG.replace("severity=critical", "severity=critcal"))
+    titles = [line for line in in_words(verdict) if line.endswith(":")]
+    assert titles[:2] == ["The cluster has paged, and amfast would not, or later:", "Different:"]
+    assert titles[-1] == "This does not prove:"
+    assert [news["withheldPage"] for news in as_json(verdict)["news"]] == [True, False]
+
+
+def test_the_events_bring_the_watch_back(night: Shadow) -> None:
+    observed = Observed()
+    for event in json.loads(json.dumps(night.events)):
+        observed.take(event)
+    assert as_json(verdict_of(observed)) == as_json(verdict_of(night.observed))
+
+
+def test_an_alert_from_before_the_watch_is_not_paged_again_and_is_resolved() -> None:
+    with Nodes(CONFIG, 1, "page chat") as nodes:
+        nodes.post(DISK)
+        nodes.pass_s(100)
+        shadow = Shadow(nodes)
+        shadow.pass_s(300)
+        nodes.post(DISK, ends_in_s=0, began_s=1)
+        shadow.pass_s(750)
+    verdict = verdict_of(shadow.observed)
+    assert (verdict.same, verdict.findings, verdict.messages) == (1, [], 1)
+
+
+def test_alerts_that_a_restarted_node_lacks_for_a_minute_do_not_end() -> None:
+    with Nodes(CONFIG, 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        nodes.post(DISK)
+        shadow.pass_s(60)
+        nodes.replace(0)
+        shadow.pass_s(60)
+        nodes.post(DISK, began_s=122)
+        shadow.pass_s(420)
+    assert [len(shadow.observed.firings), len(shadow.observed.firing_now)] == [1, 1]
+    assert [what for _, what in shadow.observed.disturbances] == ["a restart of the node"]
+
+
+def test_an_alert_that_ends_and_fires_again_between_two_looks_has_two_firings() -> None:
+    with Nodes(CONFIG, 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        nodes.post(DISK)
+        shadow.pass_s(60)
+        nodes.post(DISK, ends_in_s=0, began_s=60)
+        nodes.pass_s(2)
+        nodes.post(DISK)
+        shadow.pass_s(30)
+    first, second = shadow.observed.firings
+    assert first.ended.until_ns < second.arrived.since_ns
+
+
+def test_a_page_that_the_cluster_could_not_deliver_is_not_known() -> None:
+    with Nodes(CONFIG, 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        shadow.pass_s(15)
+        nodes.receivers["chat"].mode = "hangs"
+        nodes.post(DISK)
+        shadow.metrics_text = 'alertmanager_notification_requests_failed_total{integration="webhook"} 7\n'
+        shadow.pass_s(900)
+    verdict = verdict_of(shadow.observed)
+    assert reasons(verdict) == {("notKnown", "the cluster's delivery may have failed")}
+    assert "  The node has counted 7 failed attempts of the kind webhook." in in_words(verdict)
+    assert verdict.outcome == "unknown"
+
+
+def test_without_the_gossip_port_messages_are_rendered_and_nothing_is_compared() -> None:
+    with Nodes(CONFIG, 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        shadow.has_gossip = False
+        nodes.silence("alertname=Slow", for_s=3600)
+        nodes.post(DISK, SLOW)
+        shadow.pass_s(120)
+    verdict = verdict_of(shadow.observed)
+    assert (verdict.counts.total(), verdict.messages, verdict.outcome) == (0, 1, "unknown")
+    assert "kubectl port-forward" in next(in_words(verdict))
+
+
+def test_what_the_cluster_has_told_under_an_earlier_configuration_is_not_different() -> None:
+    with Nodes(CONFIG.replace("severity=critical", "severity=page"), 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        shadow.pass_s(15)
+        nodes.post(OUTAGE)
+        shadow.pass_s(600)
+        nodes.config = CONFIG
+        nodes.reload()
+        shadow.pass_s(600)
+    assert reasons(verdict_of(shadow.observed)) == {
+        ("notKnown", "the cluster had another configuration then")
+    }
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_nothing_is_different_beside_nodes_with_the_same_configuration(seed: int) -> None:
+    draw = Random(seed)
+    alerts = [labels | {"host": str(host)} for labels in (SLOW, DISK) for host in range(8)] + [OUTAGE]
+    began_s: dict[int, float] = {}
+    with Nodes(CONFIG, 2, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        for step in range(240):
+            shadow.watch.look("http://am-0:9093")
+            pause_s = draw.uniform(0, 15)
+            nodes.pass_s(pause_s)
+            if draw.random() < 0.35:
+                number = draw.randrange(len(alerts))
+                if number in began_s:
+                    nodes.post(alerts[number], ends_in_s=0, began_s=nodes.now_s - began_s.pop(number))
+                else:
+                    began_s[number] = nodes.now_s
+                    nodes.post(alerts[number])
+            if draw.random() < 0.02:
+                nodes.silence(f"host={draw.randrange(8)}", for_s=draw.uniform(30, 900))
+            if step == 150:
+                nodes.restart(1)
+            nodes.pass_s(15 - pause_s)
+    counts = verdict_of(shadow.observed).counts
+    assert (counts["different"], counts["same"] > 30) == (0, True)
