@@ -6,6 +6,7 @@ import json
 import re
 import shlex
 import subprocess
+from functools import partial
 from pathlib import Path
 
 from tests.support.manual import ROOT
@@ -31,6 +32,13 @@ def replace_with(kind: str, node: Node, cluster: Cluster, *flags: str) -> None:
         member.wait_ready(len(cluster))
 
 
+def sent_to(sink: Sink, case: str) -> list[str]:
+    posts = [json.loads(body) for _, body in sink.posts()]
+    return [
+        f"{post['receiver']} {post['status']}" for post in posts if post["groupLabels"].get("case") == case
+    ]
+
+
 def test_a_cluster_moves_to_amfast_and_back_and_each_alert_is_notified_once(
     start_cluster: StartCluster, sink: Sink, tmp_path: Path
 ) -> None:
@@ -38,7 +46,7 @@ def test_a_cluster_moves_to_amfast_and_back_and_each_alert_is_notified_once(
     cluster = start_cluster(["go"] * 3, config)
     (tmp_path / "alertmanager.yml").write_text(config)
     (tmp_path / "amfast.yml").write_text("{}")
-    commands = iter(COMMANDS)
+    commands, sent = iter(COMMANDS), partial(sent_to, sink)
 
     def run(command: str, status: int = 0) -> str:
         words = shlex.split(re.sub(r" --alertmanager.url=\S+", "", command).replace("=7d", "=1ms"))
@@ -56,14 +64,6 @@ def test_a_cluster_moves_to_amfast_and_back_and_each_alert_is_notified_once(
     def repeat(*alerts: dict) -> None:
         for posted in alerts:
             cluster.post_alert(posted)
-
-    def sent(case: str) -> list[str]:
-        posts = [json.loads(body) for _, body in sink.posts()]
-        return [
-            f"{post['receiver']} {post['status']}"
-            for post in posts
-            if post["groupLabels"].get("case") == case
-        ]
 
     def notify(case: str) -> tuple[dict, Node]:
         """A new alert, and the node that has sent it."""

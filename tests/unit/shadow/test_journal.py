@@ -37,7 +37,7 @@ def test_a_file_that_was_cut_anywhere_goes_on_after_its_whole_events(tmp_path: P
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-@pytest.mark.parametrize("content", [b"route: {}\n", gzip.compress(b"other\nlines\n")])
+@pytest.mark.parametrize("content", [b"route: {}\n", gzip.compress(b"other\nlines\n")], ids=["text", "gzip"])
 def test_another_file_is_refused_and_stays_as_it_is(tmp_path: Path, content: bytes) -> None:
     path = tmp_path / "alertmanager.yml"
     path.write_bytes(content)
