@@ -89,7 +89,8 @@ class ShadowVerdict:
             or any(each.is_withheld_page for each in self.findings)
         ):
             return "changes"
-        return "unknown" if counts[NewsOutcome.NOT_KNOWN] or not self.same else "unchanged"
+        is_open = counts[NewsOutcome.NOT_KNOWN] or self.observed.has_gaps or not self.same
+        return "unknown" if is_open else "unchanged"
 
 
 def compare(

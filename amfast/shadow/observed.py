@@ -117,6 +117,7 @@ class Observed:
         self.restart = Span(0, 0)
         """The looks before and after the node's last restart."""
         self.disturbances: list[tuple[Span, str]] = []
+        self.has_gaps = False
         self.failures: list[tuple[int, str, int]] = []
         """When the node's counter of failed attempts has risen, for which kind of integration, and by how much."""
         self.looks = self.spacing_ns = self.answered_ns = 0
@@ -138,6 +139,7 @@ class Observed:
             case ["receivers", digest, by_name]:
                 self.receivers[digest] = {name: WatchedReceiver(*fields) for name, fields in by_name.items()}
             case ["disturbed", since_ns, until_ns, what]:
+                self.has_gaps = True
                 self._disturb(Span(since_ns, until_ns), what)
             case ["failed", at_ns, kind, count]:
                 self.failures.append((at_ns, kind, count))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import time
 from base64 import b64encode
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Final, Protocol
 
@@ -23,7 +23,9 @@ from amfast.shadow.observed import NEVER_NS, NodeState, Observed, ShadowEvent, T
 FIRINGS_MAX: Final = 200_000
 """A watch ends when it has seen this many, which bounds its file and its memory."""
 RESTS_PER_LOOK: Final = 20
-"""After a look the node is left alone for at least this many times as long as the look has taken."""
+"""After a look the node is left alone for at least this many times as long as a look takes."""
+_LOOKS_TIMED: Final = 3
+"""The quickest of so many counts for that. One slow answer would otherwise blind the watch for minutes."""
 _PULL_AGAIN_NS: Final = 300 * NS
 """A gossip port that has never answered is tried this rarely, as a member logs each attempt with a wrong label."""
 
@@ -66,6 +68,7 @@ class Watch:
         self.gossip_error = ""
         """Why the last look has not got the notification log; empty if it has."""
         self._pull_from_ns = 0
+        self._took_ns: deque[int] = deque(maxlen=_LOOKS_TIMED)
         self._failures: Counter[str] | None = None
 
     def now_ns(self) -> int:
@@ -108,8 +111,9 @@ class Watch:
             self._note_log(pulled.entries)
         # A port that hangs is no work for the node.
         took_ns = max(self.now_ns() - (asked_ns if pulled is None else began_ns), 0)
-        self.spacing_ns = max(self._interval_ns, RESTS_PER_LOOK * took_ns)
-        self._note("look", began_ns, took_ns, self.spacing_ns + took_ns, pulled is not None)
+        self._took_ns.append(took_ns)
+        self.spacing_ns = max(self._interval_ns, RESTS_PER_LOOK * min(self._took_ns))
+        self._note("look", began_ns, took_ns, self.spacing_ns + min(self._took_ns), pulled is not None)
 
     def _pull(self, cluster: Any, now_ns: int) -> PulledState | None:  # noqa: ANN401 - JSON
         if now_ns < self._pull_from_ns:

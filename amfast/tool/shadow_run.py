@@ -42,7 +42,8 @@ def watch_and_report(options: ShadowOptions, call: Call) -> int:
     if not (options.duration_s or Path(options.file).exists()):
         raise AmfastError(f"there is no {options.file} to report on. Give a --duration to watch")
     with continued(Path(options.file), observed.take) as journal:
-        is_over = observed.looks and observed.end_ns >= observed.begin_ns + options.duration_s * NS
+        watched_ns = observed.end_ns + observed.spacing_ns - observed.begin_ns
+        is_over = observed.looks and watched_ns >= options.duration_s * NS
         if is_over and options.duration_s:
             call.warn(f"The watch in {options.file} is over. A longer --duration goes on with it.\n")
         elif not is_over:
@@ -97,7 +98,7 @@ def _watch(options: ShadowOptions, call: Call, observed: Observed, journal: Shad
             if sys.stderr.isatty() or time.monotonic() - said_at_s >= _LOG_LINE_S:
                 said_at_s = time.monotonic()
                 _show(observed, left_ns)
-            if stop.wait(watch.spacing_ns / NS):
+            if stop.wait(min(watch.spacing_ns, left_ns) / NS):
                 return
 
 

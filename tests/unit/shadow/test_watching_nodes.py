@@ -7,6 +7,7 @@ from random import Random
 
 import pytest
 
+from amfast.model.timestamp import NS
 from amfast.shadow.observed import Observed
 from amfast.shadow.report import as_json, in_words
 from tests.support.nodes import Nodes
@@ -172,3 +173,27 @@ def test_nothing_is_different_beside_nodes_with_the_same_configuration(seed: int
             nodes.pass_s(15 - pause_s)
     counts = verdict_of(shadow.observed).counts
     assert (counts["different"], counts["same"] > 30) == (0, True)
+
+
+def test_a_slow_node_is_asked_less_often_but_not_after_one_slow_answer() -> None:
+    with Nodes(CONFIG, 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        shadow.pass_s(15)
+        shadow.metrics = lambda: nodes.pass_s(2) or ""
+        spacings_s = []
+        for _ in range(3):
+            shadow.pass_s(15)
+            spacings_s.append(shadow.watch.spacing_ns // NS)
+    assert spacings_s == [15, 15, 40]
+
+
+def test_a_watch_with_a_gap_is_no_good_news() -> None:
+    with Nodes(CONFIG, 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        shadow.pass_s(15)
+        nodes.post(DISK)
+        shadow.pass_s(60)
+        nodes.pass_s(600)
+        shadow.pass_s(15)
+    verdict = verdict_of(shadow.observed)
+    assert (verdict.same, verdict.findings, verdict.outcome) == (1, [], "unknown")
