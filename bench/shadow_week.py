@@ -44,7 +44,7 @@ def labels_of(number: int) -> dict[str, str]:
 def write(journal: ShadowJournal, alerts: int, days: int) -> None:
     begin_ns = time.time_ns() - days * LOOKS_A_DAY * LOOK_NS
     journal.add(["watch", "http://am-0:9093", begin_ns])
-    journal.add(["receivers", "digest", {"team": [30 * NS, 300 * NS, INTEGRATIONS]}])
+    journal.add(["config", "digest", {"receiver": "team"}, {"team": INTEGRATIONS}])
     journal.add(["node", begin_ns, "0.33.1", 0, ["am-0"], 0, "digest", 0])
     begun = 0
     for look in range(days * LOOKS_A_DAY):

@@ -6,7 +6,7 @@ from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from operator import itemgetter
 from typing import Final, NamedTuple
 
@@ -18,15 +18,15 @@ from amfast.model.own_alerts import is_own_alert
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.replay.node import named
-from amfast.shadow.observed import NEVER_NS, Observed, Told, WatchedFiring, WatchedReceiver
+from amfast.shadow.node_facts import routes_of
+from amfast.shadow.observed import NEVER_NS, Observed, Told, WatchedFiring
 from amfast.shadow.rehearsal import MessageFlaw, Probe, Rehearsal, Rehearsed
-from amfast.shadow.rules import Judgement, NewsCase, NewsOutcome, judge, routed_otherwise
+from amfast.shadow.rules import Judgement, NewsCase, NewsOutcome, is_plain, judge
 
 _SLACK_NS: Final = 5 * NS
 """The cluster dates a notification by the service's answer, and may be busy."""
 _RESOLUTIONS_REPEATED_NS: Final = 900 * NS
 """Prometheus repeats a resolution for this long, and each repeat makes the alert's group anew."""
-_UNROUTED: Final = WatchedReceiver(30 * NS, 300 * NS, {})
 _BY_RATE: Final = "A storm waits for the [rate limit]"
 
 
@@ -73,6 +73,15 @@ class ShadowVerdict:
         return self.observed.log_since_ns != NEVER_NS
 
     @property
+    def standing(self) -> int:
+        """So many alerts had been notified before the watch, and have only their routes and their ends compared."""
+        since_ns = self.observed.log_since_ns
+        return sum(
+            any(what is Told.FIRING and at_ns < since_ns for (_, what), at_ns in firing.told.items())
+            for firing in self.observed.firings
+        )
+
+    @property
     def counts(self) -> Counter[NewsOutcome]:
         counts = Counter(finding.judgement.outcome for finding in self.findings)
         counts[NewsOutcome.SAME] = self.same
@@ -89,7 +98,7 @@ class ShadowVerdict:
             or any(each.is_withheld_page for each in self.findings)
         ):
             return "changes"
-        is_open = counts[NewsOutcome.NOT_KNOWN] or self.observed.has_gaps or not self.same
+        is_open = counts[NewsOutcome.NOT_KNOWN] or self.observed.gaps_ns or not self.same
         return "unknown" if is_open else "unchanged"
 
 
@@ -110,7 +119,7 @@ def compare(
         probes = [
             Probe(at_ns, case.firing, case.receiver)
             for case in disputed
-            if not routed_otherwise(case)
+            if not is_plain(case)
             for at_ns in case.probes_ns()
         ]
         plays = 1
@@ -154,9 +163,7 @@ def _judge_into(verdict: ShadowVerdict, case: NewsCase, pairing: _Pairing, paced
         ]
         judgement = judge(case)
         # A new group is held to its group_wait only if nothing is in doubt.
-        if judgement.outcome is NewsOutcome.NOT_KNOWN and _agrees(
-            case, pairing.longest_wait_ns(case.receiver)
-        ):
+        if judgement.outcome is NewsOutcome.NOT_KNOWN and _agrees(case, case.longest_wait_ns):
             judgement = Judgement(NewsOutcome.SAME)
     if judgement.outcome is NewsOutcome.SAME:
         verdict.same += 1
@@ -200,7 +207,7 @@ class _Pairing:
             for (at_ns, state), end_ns in zip(observed.states, ends_ns, strict=True)
             if state.config_digest != digest
         ]
-        self._watched = observed.receivers[digest]
+        self._watched = observed.configs[digest]
         peers = max(max(len(state.members) for state in states) - 1, 0)
         self._margin_ns = observed.spacing_ns + peers * peer_timeout_ns + _SLACK_NS
         self._send_resolved = {
@@ -211,10 +218,7 @@ class _Pairing:
         self._leads = {receiver.name for receiver in config.receivers if receiver.extra.min_age_ns}
         self._is_amfast = "+amfast" in states[-1].version
         self._root = build_routes(config.route)
-
-    def longest_wait_ns(self, receiver: str) -> int:
-        watched = self._watched.get(receiver, _UNROUTED)
-        return max(watched.group_wait_ns, watched.group_interval_ns) + self._margin_ns
+        self._watched_root = routes_of(self._watched) or self._root
 
     def cases(self, rehearsed: Rehearsed) -> Iterator[NewsCase]:
         """All news of the time in which the notification log was read, except for what follows from other news."""
@@ -239,29 +243,50 @@ class _Pairing:
     ) -> Iterator[NewsCase]:
         """``last_ends_ns`` says by receiver when the last of the earlier alerts of its group has ended."""
         log_since_ns = self._observed.log_since_ns
+        routes = self._watched_root.match(firing.labels)
         for whom in sorted({whom for whom, _ in (*firing.told, *by_amfast)}):
             receiver = whom.rpartition("/")[0]
-            if receiver in self._leads and not self._is_amfast:
-                continue  # Alertmanager cannot escalate.
-            watched = self._watched.get(receiver, _UNROUTED)
+            waits_for_age = receiver in self._leads and not self._is_amfast
+            if waits_for_age and receiver not in firing.receivers:
+                continue  # This is an escalation, which Alertmanager cannot have.
             own = self._send_resolved.get(whom)
             # A node does not print the integrations of amfast.yml among the others.
-            sends_resolved = watched.send_resolved.get(whom, own if self._is_amfast else None), own
+            watched = self._watched.receivers.get(receiver, {}).get(whom, own if self._is_amfast else None)
+            options = [route.options for route in routes if route.options.receiver == receiver] or [
+                routes[0].options
+            ]
+            first_wait_ns = max(each.group_wait_ns for each in options) + self._margin_ns
+            longest_ns = max(first_wait_ns, *(each.group_interval_ns + self._margin_ns for each in options))
             for what in Told.FIRING, Told.RESOLVED:
                 cluster_ns, amfast_ns = (
                     told.get((whom, what), NEVER_NS) for told in (firing.told, by_amfast)
                 )
-                if what is Told.RESOLVED and not sends_resolved[0]:
+                if what is Told.RESOLVED and not watched:
                     cluster_ns = NEVER_NS  # The log has the resolutions that were not sent, too.
-                patience_ns = self.longest_wait_ns(receiver)
                 quiet_ns = firing.arrived.since_ns - last_ends_ns.get(receiver, NEVER_NS)
-                is_new_group = what is Told.FIRING and quiet_ns > _RESOLUTIONS_REPEATED_NS + patience_ns
-                first_flush_ns = firing.arrived.until_ns + watched.group_wait_ns + self._margin_ns
-                if is_new_group and cluster_ns < min(amfast_ns, first_flush_ns):
-                    patience_ns = watched.group_wait_ns + self._margin_ns
-                if log_since_ns <= min(cluster_ns, amfast_ns) < NEVER_NS:
-                    times = cluster_ns, amfast_ns, self._margin_ns, patience_ns
-                    yield NewsCase(whom, firing, what, *times, list(last_ends_ns), sends_resolved)
+                is_new_group = what is Told.FIRING and quiet_ns > _RESOLUTIONS_REPEATED_NS + longest_ns
+                is_first_flush = is_new_group and cluster_ns < min(
+                    amfast_ns, firing.arrived.until_ns + first_wait_ns
+                )
+                waits_ns = self._margin_ns, first_wait_ns if is_first_flush else longest_ns, longest_ns
+                case = NewsCase(
+                    whom,
+                    firing,
+                    what,
+                    cluster_ns,
+                    amfast_ns,
+                    *waits_ns,
+                    list(last_ends_ns),
+                    (watched, own),
+                    waits_for_age,
+                )
+                if cluster_ns < log_since_ns != NEVER_NS:
+                    # An alert such as Watchdog is never news, and must not lose its route unnoticed.
+                    if receiver in firing.receivers and (own is None or receiver not in last_ends_ns):
+                        yield replace(case, amfast_ns=NEVER_NS)
+                        break
+                elif log_since_ns <= case.at_ns < NEVER_NS:
+                    yield case
                 if cluster_ns == NEVER_NS or (amfast_ns == NEVER_NS and cluster_ns >= log_since_ns):
                     break  # A side that has not paged has nothing to resolve.
 
@@ -272,6 +297,8 @@ class _Pairing:
             span.since_ns <= until_ns and min(since_ns, case.firing.arrived.since_ns) <= span.until_ns
             for span in self._other_configs
         )
+        receivers_now = {route.options.receiver for route in self._watched_root.match(case.firing.labels)}
+        case.is_routed_as_now = receivers_now == set(case.firing.receivers)
         near = (
             what
             for span, what in observed.disturbances

@@ -1,51 +1,46 @@
-"""Reads what the watched node says of itself: its configuration, and its metrics."""
+"""Reads what the watched node says of itself: its configuration, and its metrics.
+
+Of the configuration only a few keys are read. So any version's text will do, and no secret gets into the file.
+"""
 
 from __future__ import annotations
 
+import json
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import Any, Final
 
 import yaml
 
-from amfast.model.duration import parse_duration
-from amfast.shadow.observed import WatchedReceiver
+from amfast.config.load import loads
+from amfast.dispatch.route import Route, build_routes
+from amfast.model.errors import AmfastError
+from amfast.shadow.observed import WatchedConfig
 
-_ROOT: Final = {"receiver": "", "group_wait": "30s", "group_interval": "5m"}
+_ROUTE_KEYS: Final = "receiver", "match", "match_re", "matchers", "group_wait", "group_interval"
 _FAILED: Final = re.compile(
     r'^alertmanager_notification_requests_failed_total\{[^\n]*?\bintegration="(\w+)"[^\n]*\} (\S+)$',
     re.MULTILINE,
 )
 
 
-def receivers_in(printed: str) -> dict[str, WatchedReceiver]:
-    """The receivers that a route leads to. Only a few keys are read, so that any version's text will do.
-
-    Raises ValueError, KeyError and TypeError.
-    """
+def config_in(printed: str) -> WatchedConfig:
+    """Raises ValueError, KeyError and TypeError."""
     try:
         config = yaml.load(printed, yaml.CBaseLoader)  # noqa: S506 - it makes only texts
     except yaml.YAMLError:
         raise ValueError("its configuration is not YAML") from None
-    routes = list(_routes(config["route"], _ROOT))
-    receivers = {}
-    for receiver in config["receivers"]:
-        name = receiver["name"]
-        if own_routes := [route for route in routes if route["receiver"] == name]:
-            wait_ns, interval_ns = (
-                max(parse_duration(route[key]) for route in own_routes)
-                for key in ("group_wait", "group_interval")
-            )
-            receivers[name] = WatchedReceiver(wait_ns, interval_ns, dict(_send_resolved(receiver)))
-    return receivers
+    receivers = {receiver["name"]: dict(_send_resolved(receiver)) for receiver in config["receivers"]}
+    return WatchedConfig(_route(config["route"]), receivers)
 
 
-def _routes(route: Any, inherited: Mapping[str, str]) -> Iterator[Mapping[str, str]]:  # noqa: ANN401 - YAML
-    options = {key: route.get(key) or value for key, value in inherited.items()}
-    yield options
-    for child in route.get("routes") or ():
-        yield from _routes(child, options)
+def _route(route: Any) -> dict[str, object]:  # noqa: ANN401 - YAML
+    kept = {key: route[key] for key in _ROUTE_KEYS if key in route}
+    return kept | {
+        "continue": route.get("continue") == "true",
+        "routes": list(map(_route, route.get("routes") or ())),
+    }
 
 
 def _send_resolved(receiver: Any) -> Iterator[tuple[str, bool]]:  # noqa: ANN401 - YAML
@@ -54,6 +49,15 @@ def _send_resolved(receiver: Any) -> Iterator[tuple[str, bool]]:  # noqa: ANN401
             for index, integration in enumerate(integrations):
                 whom = f"{receiver['name']}/{key.removesuffix('_configs')}[{index}]"
                 yield whom, integration.get("send_resolved") == "true"
+
+
+def routes_of(watched: WatchedConfig) -> Route | None:
+    """The node's own routes, for their timers; None if amfast cannot read them as they are printed."""
+    config = {"route": watched.route, "receivers": [{"name": name} for name in watched.receivers]}
+    try:
+        return build_routes(loads(json.dumps(config, ensure_ascii=False), "").route)
+    except AmfastError:
+        return None
 
 
 def failures_in(metrics: str) -> Counter[str]:

@@ -73,12 +73,12 @@ class WatchedFiring:
             self.mutes += (ListedMute(kind, Span(at_ns, NEVER_NS)),)
 
 
-class WatchedReceiver(NamedTuple):
-    """What the node's own configuration says of a receiver. The times are the longest of its routes."""
+class WatchedConfig(NamedTuple):
+    """The part of the node's own configuration that a comparison needs."""
 
-    group_wait_ns: int
-    group_interval_ns: int
-    send_resolved: Mapping[str, bool]
+    route: Mapping[str, object]
+    receivers: Mapping[str, Mapping[str, bool]]
+    """The integrations of each receiver, with their ``send_resolved``."""
 
 
 class NodeState(NamedTuple):
@@ -112,12 +112,13 @@ class Observed:
         self.unseen: dict[tuple[str, int], int] = {}
         """By integration and hash, when the cluster has notified an alert that no look had shown."""
         self.states: list[tuple[int, NodeState]] = []
-        self.receivers: dict[str, dict[str, WatchedReceiver]] = {}
-        """The receivers of each configuration, by its digest."""
+        self.configs: dict[str, WatchedConfig] = {}
+        """The node's configurations, by their digests."""
         self.restart = Span(0, 0)
         """The looks before and after the node's last restart."""
         self.disturbances: list[tuple[Span, str]] = []
-        self.has_gaps = False
+        self.gaps_ns = self.tried_ns = 0
+        """For how long the API or the log was not read, and when the last such time has ended."""
         self.failures: list[tuple[int, str, int]] = []
         """When the node's counter of failed attempts has risen, for which kind of integration, and by how much."""
         self.looks = self.spacing_ns = self.answered_ns = 0
@@ -136,10 +137,11 @@ class Observed:
                 self.log_since_ns = min(self.log_since_ns, began_ns if has_log else NEVER_NS)
             case ["node", at_ns, *fields]:
                 self._take_state(at_ns, NodeState(*fields))
-            case ["receivers", digest, by_name]:
-                self.receivers[digest] = {name: WatchedReceiver(*fields) for name, fields in by_name.items()}
-            case ["disturbed", since_ns, until_ns, what]:
-                self.has_gaps = True
+            case ["config", digest, route, receivers]:
+                self.configs[digest] = WatchedConfig(route, receivers)
+            case ["gap", since_ns, until_ns, what]:
+                self.gaps_ns += until_ns - max(since_ns, self.tried_ns)
+                self.tried_ns = until_ns
                 self._disturb(Span(since_ns, until_ns), what)
             case ["failed", at_ns, kind, count]:
                 self.failures.append((at_ns, kind, count))

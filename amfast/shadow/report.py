@@ -28,7 +28,7 @@ NOT_PROVED: Final = (
 _NAMES_SHOWN: Final = 5
 _NEXT: Final = {
     "changes": "look at each difference above. If the file is at fault, mend it and report again with --duration=0.",
-    "nothing": "watch again, until alerts have been notified and the gossip port was read.",
+    "nothing": "watch again. Too few notifications were compared to go on.",
     "canary": "try each receiver with amfast-tool receivers test, and then replace one member (docs/migrate.md).",
 }
 
@@ -55,7 +55,10 @@ def in_words(verdict: ShadowVerdict) -> Iterator[str]:
 def _next_step(verdict: ShadowVerdict) -> str:
     if verdict.outcome == "changes":
         return _NEXT["changes"]
-    return _NEXT["canary" if verdict.same > verdict.counts[NewsOutcome.NOT_KNOWN] else "nothing"]
+    observed = verdict.observed
+    is_mostly_blind = 2 * observed.gaps_ns > max(observed.end_ns, observed.tried_ns) - observed.begin_ns
+    has_evidence = verdict.same > verdict.counts[NewsOutcome.NOT_KNOWN] and not is_mostly_blind
+    return _NEXT["canary" if has_evidence else "nothing"]
 
 
 def _summary(verdict: ShadowVerdict) -> Iterator[str]:
@@ -83,6 +86,10 @@ def _summary(verdict: ShadowVerdict) -> Iterator[str]:
     )
     for what, count in Counter(what for _, what in observed.disturbances).items():
         yield f"The watch has met {what}{f', {count} times' if count > 1 else ''}."
+    if observed.gaps_ns:
+        yield f"For {format_duration(observed.gaps_ns // NS * NS)} it could compare nothing."
+    if standing := verdict.standing:
+        yield f"Of {_many(standing, 'alert')} notified before the watch, only the routes and the ends are compared."
     if not verdict.is_same_file:
         yield "The node has not loaded this very file, or does not say so. A difference may come from the file."
 
@@ -225,6 +232,8 @@ def as_json(verdict: ShadowVerdict) -> object:
             {"what": what, "since": _moment(span.since_ns), "until": _moment(span.until_ns)}
             for span, what in observed.disturbances
         ],
+        "gapSeconds": observed.gaps_ns // NS,
+        "notifiedBefore": verdict.standing,
         "failedAttempts": _failures(observed),
         "load": {"looks": observed.looks, "partOfTime": round(_load(observed), 4)},
         "notProved": NOT_PROVED,

@@ -49,14 +49,20 @@ class NewsCase:
     """A look and the peer waits take this long."""
     patience_ns: int
     """Either side has flushed the group within this time, whatever its phase."""
+    longest_wait_ns: int
+    """This is longer than ``patience_ns`` only for the first alert of a new group, which waits for ``group_wait``."""
     receivers: Sequence[str]
     """Where amfast routes the alert."""
     sends_resolved: tuple[bool | None, bool | None]
     """For the cluster and for amfast; None if that side lacks the integration."""
+    waits_for_age: bool
+    """Whether the receiver has a ``min_age`` that the cluster cannot have."""
 
     # The rest is filled in only if the sides disagree.
     disturbance: str = ""
     has_other_config: bool = False
+    is_routed_as_now: bool = True
+    """Whether the configuration that the file is held against routes the alert as the cluster has."""
     is_at_end: bool = False
     failures: int = 0
     mutes: Sequence[tuple[int, str]] = ()
@@ -112,22 +118,33 @@ def _different(reason: str) -> Judgement:
     return Judgement(NewsOutcome.DIFFERENT, reason)
 
 
+def is_plain(case: NewsCase) -> bool:
+    """Whether the configurations alone explain it, so that it needs no probes."""
+    return bool(_routed_elsewhere(case) or _set_up_otherwise(case))
+
+
+def _routed_elsewhere(case: NewsCase) -> Judgement | None:
+    silent, receivers = (
+        ("amfast", case.receivers) if case.is_withheld else ("the cluster", case.firing.receivers)
+    )
+    if case.receiver in receivers or (case.has_other_config and not case.is_routed_as_now):
+        return None
+    return _different(f"{silent} routes it to {', '.join(receivers)}")
+
+
 def _other_config(case: NewsCase) -> Judgement | None:
     return _not_known("the cluster had another configuration then") if case.has_other_config else None
 
 
-def routed_otherwise(case: NewsCase) -> Judgement | None:
-    """This is sure whenever it happens, so it needs no probes."""
-    if case.is_withheld:
-        silent, receivers, send_resolved = "amfast", case.receivers, case.sends_resolved[1]
-    else:
-        silent, receivers, send_resolved = "the cluster", case.firing.receivers, case.sends_resolved[0]
-    if case.receiver not in receivers:
-        return _different(f"{silent} routes it to {', '.join(receivers)}")
+def _set_up_otherwise(case: NewsCase) -> Judgement | None:
+    of_cluster, of_amfast = case.sends_resolved
+    silent, send_resolved = ("amfast", of_amfast) if case.is_withheld else ("the cluster", of_cluster)
     if send_resolved is None:
         return _different(f"{silent} has no such integration")
     if case.what is Told.RESOLVED and not send_resolved:
         return _different(f"{silent} has send_resolved: false")
+    if case.is_withheld and case.waits_for_age:
+        return _different("amfast waits for the min_age of the receiver")
     return None
 
 
@@ -234,8 +251,9 @@ def _unexplained(case: NewsCase) -> Judgement:
 
 
 RULES: Final[Sequence[Callable[[NewsCase], Judgement | None]]] = (
+    _routed_elsewhere,
     _other_config,
-    routed_otherwise,
+    _set_up_otherwise,
     _disturbed,
     _at_end,
     _muted_in_amfast,

@@ -17,7 +17,7 @@ from amfast.model.metric import gauge_in
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.replay.sources import of_node
 from amfast.shadow.gossip import GossipPort, PulledState
-from amfast.shadow.node_facts import failures_in, receivers_in
+from amfast.shadow.node_facts import config_in, failures_in
 from amfast.shadow.observed import NEVER_NS, NodeState, Observed, ShadowEvent, Told, WatchedFiring
 
 FIRINGS_MAX: Final = 200_000
@@ -26,6 +26,7 @@ RESTS_PER_LOOK: Final = 20
 """After a look the node is left alone for at least this many times as long as a look takes."""
 _LOOKS_TIMED: Final = 3
 """The quickest of so many counts for that. One slow answer would otherwise blind the watch for minutes."""
+_NO_LOOKS: Final = "a time without looks"
 _PULL_AGAIN_NS: Final = 300 * NS
 """A gossip port that has never answered is tried this rarely, as a member logs each attempt with a wrong label."""
 
@@ -68,7 +69,7 @@ class Watch:
         self.gossip_error = ""
         """Why the last look has not got the notification log; empty if it has."""
         self._pull_from_ns = 0
-        self._took_ns: deque[int] = deque(maxlen=_LOOKS_TIMED)
+        self._took_ns: deque[int] = deque([0], maxlen=_LOOKS_TIMED)
         self._failures: Counter[str] | None = None
 
     def now_ns(self) -> int:
@@ -101,12 +102,12 @@ class Watch:
         if not observed.looks:
             self._note("watch", url, began_ns)
         elif began_ns - observed.end_ns > 2 * self.spacing_ns + 10 * NS:
-            self._note("disturbed", observed.end_ns, at_ns, "a time without looks")
+            self._note("gap", observed.end_ns, at_ns, _NO_LOOKS)
         self._note_node(status, pulled, metrics, at_ns)
         self._note_alerts(listed, at_ns)
         self._note_silences(silences)
         if pulled is None:
-            self._note("disturbed", observed.end_ns or began_ns, at_ns, "a time without the notification log")
+            self._note("gap", observed.end_ns or began_ns, at_ns, "a time without the notification log")
         else:
             self._note_log(pulled.entries)
         # A port that hangs is no work for the node.
@@ -114,6 +115,10 @@ class Watch:
         self._took_ns.append(took_ns)
         self.spacing_ns = max(self._interval_ns, RESTS_PER_LOOK * min(self._took_ns))
         self._note("look", began_ns, took_ns, self.spacing_ns + min(self._took_ns), pulled is not None)
+
+    def note_failed_look(self) -> None:
+        """A watch may end without another look, and its report has to know of that time too."""
+        self._note("gap", self._observed.end_ns, self.now_ns(), _NO_LOOKS)
 
     def _pull(self, cluster: Any, now_ns: int) -> PulledState | None:  # noqa: ANN401 - JSON
         if now_ns < self._pull_from_ns:
@@ -147,10 +152,13 @@ class Watch:
     def _note_node(self, status: Any, pulled: PulledState | None, metrics: str, at_ns: int) -> None:  # noqa: ANN401
         observed = self._observed
         printed = status["config"]["original"]
-        digest = hashlib.sha256(printed.encode(errors="replace")).hexdigest()[:16]
-        if digest not in observed.receivers:
-            self._note("receivers", digest, receivers_in(printed))
         before = observed.states[-1][1] if observed.states else None
+        config_hash = gauge_in(metrics, "alertmanager_config_hash")
+        digest = hashlib.sha256(printed.encode(errors="replace")).hexdigest()[:16]
+        if before is not None and config_hash is not None and config_hash == before.config_hash:
+            digest = before.config_digest  # Alertmanager prints another text once it has notified PagerDuty.
+        if digest not in observed.configs:
+            self._note("config", digest, *config_in(printed))
         members = pulled.members if pulled else before.members if before else []
         state = NodeState(
             status["versionInfo"]["version"],
@@ -158,7 +166,7 @@ class Watch:
             members,
             gauge_in(metrics, "alertmanager_config_last_reload_success_timestamp_seconds"),
             digest,
-            gauge_in(metrics, "alertmanager_config_hash"),
+            config_hash,
         )
         if state != before:
             self._note("node", at_ns, *state)
@@ -216,7 +224,7 @@ class Watch:
         observed = self._observed
         if not observed.looks:
             self._note("first log", _text_of(encode_entry(entry, entry.expires_at_ns) for entry in entries))
-        receivers = observed.receivers[observed.states[-1][1].config_digest]
+        receivers = observed.configs[observed.states[-1][1].config_digest].receivers
         for entry in entries:
             if entry.receiver not in receivers:
                 continue  # amfast keeps notes under other names.

@@ -25,6 +25,7 @@ from amfast.shadow.gossip import GossipPort
 from amfast.shadow.journal import ShadowJournal, continued
 from amfast.shadow.observed import Observed
 from amfast.shadow.watch import FIRINGS_MAX, Watch
+from amfast.template import globs
 from amfast.template.rendering import problem
 from amfast.tool import formats
 from amfast.tool.call import Call
@@ -39,15 +40,17 @@ def watch_and_report(options: ShadowOptions, call: Call) -> int:
     """Raises AmfastError."""
     config = _load(options, call)
     observed = Observed()
-    if not (options.duration_s or Path(options.file).exists()):
-        raise AmfastError(f"there is no {options.file} to report on. Give a --duration to watch")
+    if Path(options.file).is_dir():
+        raise AmfastError("--file must name a file, and not a folder")
     with continued(Path(options.file), observed.take) as journal:
         watched_ns = observed.end_ns + observed.spacing_ns - observed.begin_ns
         is_over = observed.looks and watched_ns >= options.duration_s * NS
-        if is_over and options.duration_s:
-            call.warn(f"The watch in {options.file} is over. A longer --duration goes on with it.\n")
-        elif not is_over:
+        if not (observed.looks or options.duration_s):
+            raise AmfastError(f"{options.file} has no watch to report on. Give a --duration")
+        if not is_over:
             _watch(options, call, observed, journal)
+        elif options.duration_s:
+            call.warn(f"The watch in {options.file} is over. A longer --duration goes on with it.\n")
     with progress() as show_progress:
         verdict = compare(observed, config, int(options.cluster_peer_timeout_s * NS), show_progress)
     if options.json or call.common.output == "json":
@@ -70,6 +73,11 @@ def _load(options: ShadowOptions, call: Call) -> Config:
     )
     for line in config.unsupported:
         call.warning(f"amfast would refuse this file: {line}")
+    for pattern in config.templates:
+        if not globs.expand(pattern):
+            call.warning(
+                f"no file matches the templates {pattern}. Copy them here, or messages will seem to fail"
+            )
     with closing(Messages(config)):
         return config
 
@@ -110,6 +118,7 @@ def _look(watch: Watch, url: str, observed: Observed) -> str:
     except AmfastError as error:
         if not observed.looks:
             raise
+        watch.note_failed_look()
         return f"Warning: {error}. The watch goes on."
     if watch.gossip_error:
         return f"Warning: the notification log cannot be read ({watch.gossip_error}). {report.WITHOUT_LOG}"

@@ -81,7 +81,7 @@ def test_news_with_the_next_flush_is_the_same() -> None:
 @pytest.mark.parametrize(
     ("event", "until_s", "reason"),
     [
-        (["disturbed", START_NS, START_NS + 200 * NS, "a reload"], 3600, "it came near a reload"),
+        (["gap", START_NS, START_NS + 200 * NS, "a reload"], 3600, "it came near a reload"),
         (["failed", START_NS, "slack", 1], 200, "the watch ended before the other side's next flush"),
     ],
 )
@@ -128,7 +128,7 @@ def test_a_message_that_a_service_would_not_take_whole_is_reported() -> None:
 
 def test_a_storm_that_waits_for_a_rate_is_different_on_purpose() -> None:
     story = Story()
-    story.observed.receivers["digest"]["chat"].send_resolved["chat/msteamsv2[0]"] = True
+    story.observed.configs["digest"].receivers["chat"]["chat/msteamsv2[0]"] = True
     for number in range(30):
         story.fires({"alertname": f"Disk{number}"}, 100)
     story.observed.take(

@@ -11,7 +11,7 @@ from amfast.model.timestamp import NS
 from amfast.shadow.observed import Observed
 from amfast.shadow.report import as_json, in_words
 from tests.support.nodes import Nodes
-from tests.unit.shadow.watching import CONFIG, DISK, OUTAGE, RULE, SLOW, Shadow, reasons, verdict_of
+from tests.unit.shadow.watching import CONFIG, DISK, OUTAGE, RULE, SLOW, Shadow, Story, reasons, verdict_of
 
 
 @pytest.fixture(scope="module")
@@ -197,3 +197,67 @@ def test_a_watch_with_a_gap_is_no_good_news() -> None:
         shadow.pass_s(15)
     verdict = verdict_of(shadow.observed)
     assert (verdict.same, verdict.findings, verdict.outcome) == (1, [], "unknown")
+
+
+def paged_once(config: str = CONFIG, then=bool, *, before_watch: bool = False) -> Shadow:
+    """``then`` gets the shadow ten minutes after the page."""
+    with Nodes(config, 1, "page chat") as nodes:
+        shadow = Shadow(nodes)
+        shadow.metrics_text = "alertmanager_config_hash 1\n"
+        if not before_watch:
+            shadow.pass_s(15)
+        nodes.post(OUTAGE)
+        nodes.pass_s(40 * before_watch)
+        shadow.pass_s(600)
+        then(shadow)
+        shadow.pass_s(600)
+    return shadow
+
+
+MISROUTED = CONFIG.replace("severity=critical", "severity=critcal")
+
+
+def test_the_route_of_an_alert_that_fires_through_the_whole_watch_is_compared() -> None:
+    observed = paged_once(before_watch=True).observed
+    assert (verdict_of(observed).findings, verdict_of(observed).standing) == ([], 1)
+    assert ("different", "amfast routes it to chat") in reasons(verdict_of(observed, MISROUTED))
+
+
+@pytest.mark.parametrize(("config_hash", "disturbances"), [(1, []), (2, ["a reload"])])
+def test_another_printed_text_hides_no_wrong_route_and_is_a_reload_only_with_another_hash(
+    config_hash: int, disturbances: list[str]
+) -> None:
+    def print_otherwise(shadow: Shadow) -> None:
+        shadow.nodes.config += "- name: unused"
+        shadow.nodes.reload()
+        shadow.metrics_text = f"alertmanager_config_hash {config_hash}\n"
+
+    observed = paged_once(then=print_otherwise).observed
+    assert [what for _, what in observed.disturbances] == disturbances
+    assert ("different", "amfast routes it to chat") in reasons(verdict_of(observed, MISROUTED))
+
+
+def test_a_slow_route_of_the_same_receiver_does_not_excuse_a_late_page() -> None:
+    config = CONFIG.replace(
+        "routes: [", "routes: [{matchers: [team=x], receiver: page, group_interval: 12h}, "
+    )
+    verdict = verdict_of(paged_once(config).observed, config.replace("group_wait: 30s", "group_wait: 10m"))
+    assert verdict.outcome == "changes"
+
+
+def test_a_min_age_on_a_receiver_that_alertmanager_pages_at_once_is_different() -> None:
+    story = Story()
+    story.fires(OUTAGE, 100)
+    story.tells(OUTAGE, 130)
+    verdict = story.verdict(extra="receivers: {page: {min_age: 30m}}")
+    assert reasons(verdict) == {("different", "amfast waits for the min_age of the receiver")}
+
+
+def test_a_watch_whose_node_is_gone_until_the_end_says_for_how_long() -> None:
+    shadow = paged_once()
+    for hours in 1, 2:
+        shadow.clock_ahead_ns = hours * 3600 * NS
+        shadow.watch.note_failed_look()
+    lines = list(in_words(verdict_of(shadow.observed)))
+    assert "For 2h15s it could compare nothing." in lines
+    assert lines[-1].startswith("Next: watch again.")

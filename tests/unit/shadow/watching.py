@@ -8,6 +8,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.timestamp import NS
 from amfast.shadow.compare import ShadowVerdict, compare
 from amfast.shadow.gossip import PulledState
+from amfast.shadow.node_facts import config_in
 from amfast.shadow.observed import Observed
 from amfast.shadow.watch import Watch
 from amfast.virtual.loop import START_NS
@@ -91,9 +92,10 @@ class Story:
 
     def __init__(self) -> None:
         self.observed = Observed()
-        receivers = {name: [30 * NS, 300 * NS, {f"{name}/webhook[0]": True}] for name in ("page", "chat")}
         self.observed.take(["watch", "http://am-0:9093", START_NS])
-        self.observed.take(["receivers", "digest", receivers])
+        self.observed.take(
+            ["config", "digest", *config_in(CONFIG.replace("url:", "send_resolved: true, url:"))]
+        )
         self.observed.take(["node", START_NS, "0.33.1", 0, ["am-0"], 0, "digest", 0])
         self.look(0)
 
