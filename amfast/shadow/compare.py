@@ -65,6 +65,7 @@ class ShadowVerdict:
     escalations: list[NewsFinding] = field(default_factory=list)
     messages: int = 0
     flaws: Sequence[MessageFlaw] = ()
+    unused: Sequence[str] = ()
     delays: list[tuple[str, str, int, int]] = field(default_factory=list)
     """For each integration whose rate holds news back: that rate, how much news, and the longest wait."""
 
@@ -126,6 +127,7 @@ def compare(
         paced = rehearsal.with_rates(probes) if probes or rehearsal.rates else unpaced
     verdict = ShadowVerdict(observed, pairing.is_same_file, messages=unpaced.messages)
     verdict.flaws = [flaw for flaws in unpaced.flaws.values() for flaw in flaws.values()]
+    verdict.unused = pairing.unused(unpaced)
     verdict.delays = list(_delays(unpaced, paced, rehearsal.rates))
     verdict.escalations = list(pairing.escalations(paced))
     for case in pairing.cases(unpaced):
@@ -203,13 +205,13 @@ class _Pairing:
         digest = (loaded or states)[-1].config_digest
         ends_ns = [at_ns for at_ns, _ in observed.states[1:]] + [NEVER_NS]
         self._other_configs = [
-            Span(at_ns - observed.spacing_ns, end_ns)
+            Span(at_ns - observed.spacing_at_ns(at_ns), end_ns)
             for (at_ns, state), end_ns in zip(observed.states, ends_ns, strict=True)
             if state.config_digest != digest
         ]
         self._watched = observed.configs[digest]
         peers = max(max(len(state.members) for state in states) - 1, 0)
-        self._margin_ns = observed.spacing_ns + peers * peer_timeout_ns + _SLACK_NS
+        self._peer_waits_ns = peers * peer_timeout_ns
         self._send_resolved = {
             whom: integration.send_resolved
             for receiver in config.receivers
@@ -252,43 +254,51 @@ class _Pairing:
             own = self._send_resolved.get(whom)
             # A node does not print the integrations of amfast.yml among the others.
             watched = self._watched.receivers.get(receiver, {}).get(whom, own if self._is_amfast else None)
-            options = [route.options for route in routes if route.options.receiver == receiver] or [
-                routes[0].options
-            ]
-            first_wait_ns = max(each.group_wait_ns for each in options) + self._margin_ns
-            longest_ns = max(first_wait_ns, *(each.group_interval_ns + self._margin_ns for each in options))
+            to_receiver = [route for route in routes if route.options.receiver == receiver]
             for what in Told.FIRING, Told.RESOLVED:
                 cluster_ns, amfast_ns = (
                     told.get((whom, what), NEVER_NS) for told in (firing.told, by_amfast)
                 )
                 if what is Told.RESOLVED and not watched:
                     cluster_ns = NEVER_NS  # The log has the resolutions that were not sent, too.
-                quiet_ns = firing.arrived.since_ns - last_ends_ns.get(receiver, NEVER_NS)
-                is_new_group = what is Told.FIRING and quiet_ns > _RESOLUTIONS_REPEATED_NS + longest_ns
-                is_first_flush = is_new_group and cluster_ns < min(
-                    amfast_ns, firing.arrived.until_ns + first_wait_ns
-                )
-                waits_ns = self._margin_ns, first_wait_ns if is_first_flush else longest_ns, longest_ns
                 case = NewsCase(
                     whom,
                     firing,
                     what,
                     cluster_ns,
                     amfast_ns,
-                    *waits_ns,
                     list(last_ends_ns),
                     (watched, own),
                     waits_for_age,
                 )
+                self._set_waits(case, to_receiver or routes, last_ends_ns.get(receiver, NEVER_NS))
                 if cluster_ns < log_since_ns != NEVER_NS:
                     # An alert such as Watchdog is never news, and must not lose its route unnoticed.
-                    if receiver in firing.receivers and (own is None or receiver not in last_ends_ns):
+                    if to_receiver and watched is not None and (own is None or receiver not in last_ends_ns):
                         yield replace(case, amfast_ns=NEVER_NS)
                         break
                 elif log_since_ns <= case.at_ns < NEVER_NS:
                     yield case
                 if cluster_ns == NEVER_NS or (amfast_ns == NEVER_NS and cluster_ns >= log_since_ns):
                     break  # A side that has not paged has nothing to resolve.
+
+    def _set_waits(self, case: NewsCase, routes: Sequence[Route], last_end_ns: int) -> None:
+        """The timers are the cluster's, so that a mistake in the file cannot excuse itself."""
+        margin_ns = case.margin_ns = (
+            self._observed.spacing_at_ns(case.at_ns) + self._peer_waits_ns + _SLACK_NS
+        )
+        first_wait_ns = max(route.options.group_wait_ns for route in routes) + margin_ns
+        interval_ns = max(route.options.group_interval_ns for route in routes) + margin_ns
+        case.patience_ns = case.longest_wait_ns = max(first_wait_ns, interval_ns)
+        arrived = case.firing.arrived
+        is_new_group = arrived.since_ns - last_end_ns > _RESOLUTIONS_REPEATED_NS + case.longest_wait_ns
+        is_first_flush = case.is_withheld and case.cluster_ns < arrived.until_ns + first_wait_ns
+        if case.what is Told.FIRING and is_new_group and is_first_flush:
+            case.patience_ns = first_wait_ns
+
+    def unused(self, rehearsed: Rehearsed) -> list[str]:
+        """The integrations of the file to which amfast would have sent nothing."""
+        return sorted(self._send_resolved.keys() - rehearsed.flaws.keys())
 
     def add_circumstances(self, case: NewsCase) -> None:
         observed = self._observed

@@ -4,20 +4,25 @@ from __future__ import annotations
 
 import sys
 from base64 import b64decode
+from bisect import bisect_right
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
+from operator import itemgetter
 from typing import Any, Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import decode_silences
 from amfast.model.labels import Labels
-from amfast.model.silence import MatcherSpec, Silence
+from amfast.model.silence import RELEASED, MatcherSpec, Silence
 from amfast.model.span import Span
+from amfast.model.timestamp import NS
 
 ShadowEvent = Sequence[Any]
 """A list of JSON whose first item is its kind. :meth:`Observed.take` has all kinds."""
 NEVER_NS: Final = 1 << 62
+_SPACING_HOLDS_NS: Final = 600 * NS
+"""A slow look bears on the flushes that follow within this time."""
 _NOT_YET: Final = Span(NEVER_NS, NEVER_NS)
 
 
@@ -121,8 +126,17 @@ class Observed:
         """For how long the API or the log was not read, and when the last such time has ended."""
         self.failures: list[tuple[int, str, int]] = []
         """When the node's counter of failed attempts has risen, for which kind of integration, and by how much."""
-        self.looks = self.spacing_ns = self.answered_ns = 0
-        """``spacing_ns`` is the longest planned time between looks, and ``answered_ns`` what all looks have taken."""
+        self.looks = self.answered_ns = 0
+        """The number of looks, and what they have taken together."""
+        self._spacings: list[tuple[int, int]] = []
+        """From which look on the time between looks was how long, roughly. It grows while the node is slow."""
+
+    def spacing_at_ns(self, at_ns: int = NEVER_NS) -> int:
+        """The planned time between looks around a time, or else at present."""
+        last = bisect_right(self._spacings, at_ns, key=itemgetter(0))
+        since_ns = at_ns - _SPACING_HOLDS_NS
+        first = max(bisect_right(self._spacings, since_ns, key=itemgetter(0)) - 1, 0)
+        return max((spacing_ns for _, spacing_ns in self._spacings[first : max(last, 1)]), default=0)
 
     def take(self, event: ShadowEvent) -> None:
         """Raises ValueError, KeyError or TypeError for an event that no watch writes."""
@@ -133,7 +147,7 @@ class Observed:
                 self.end_ns = began_ns
                 self.looks += 1
                 self.answered_ns += took_ns
-                self.spacing_ns = max(self.spacing_ns, spacing_ns)
+                self._take_spacing(began_ns, spacing_ns)
                 self.log_since_ns = min(self.log_since_ns, began_ns if has_log else NEVER_NS)
             case ["node", at_ns, *fields]:
                 self._take_state(at_ns, NodeState(*fields))
@@ -183,6 +197,10 @@ class Observed:
             case _:
                 raise ValueError("an event is of an unknown kind")
 
+    def _take_spacing(self, at_ns: int, spacing_ns: int) -> None:
+        if not self._spacings or abs(spacing_ns - self._spacings[-1][1]) > spacing_ns // 10:
+            self._spacings.append((at_ns, spacing_ns))
+
     def _take_state(self, at_ns: int, state: NodeState) -> None:
         if self.states:
             before, span = self.states[-1][1], Span(self.end_ns, at_ns)
@@ -219,6 +237,8 @@ class Observed:
 def _silences_in(records: bytes) -> Iterator[Silence]:
     for fields in decode_silences(records):
         sets = tuple(tuple(MatcherSpec(*spec) for spec in specs) for specs in fields.matcher_sets)
+        # The node of the rehearsal releases acknowledged alerts itself, each at its time.
+        fields.annotations.pop(RELEASED, None)
         yield Silence(fields.id, sets, *fields[2:-1])
 
 

@@ -51,6 +51,7 @@ class Rehearsed:
     told: dict[WatchedFiring, TimesTold] = field(default_factory=lambda: defaultdict(dict))
     messages: int = 0
     flaws: dict[str, dict[str, MessageFlaw]] = field(default_factory=lambda: defaultdict(dict))
+    """Each integration whose messages were rendered is here, also if they have no flaw."""
     mutes: dict[Probe, str] = field(default_factory=dict)
     """The answers to the probes that have found a mute."""
 

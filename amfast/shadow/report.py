@@ -22,7 +22,7 @@ WITHOUT_LOG: Final = (
 )
 NOT_PROVED: Final = (
     "that the credentials and addresses of your receivers work with amfast, as nothing was sent",
-    "that the texts are equal, as the notification log has none, or that repeats come at the same times",
+    "that the texts are equal, as the notification log has none, or that groups and repeats are the same",
     "how a cluster of amfast nodes behaves, as one node was played",
 )
 _NAMES_SHOWN: Final = 5
@@ -47,9 +47,16 @@ def in_words(verdict: ShadowVerdict) -> Iterator[str]:
     yield from _section("Different on purpose:", _by_reason(others[NewsOutcome.ON_PURPOSE]))
     yield from _section("Not known:", _not_known(others[NewsOutcome.NOT_KNOWN], verdict.observed))
     yield from _section("Escalation would have called:", _escalations(verdict.escalations))
-    yield from _section("This does not prove:", (f"  - {text}" for text in NOT_PROVED))
+    yield from _section("This does not prove:", (f"  - {text}" for text in _not_proved(verdict)))
     yield ""
     yield f"Next: {_next_step(verdict)}"
+
+
+def _not_proved(verdict: ShadowVerdict) -> Iterator[str]:
+    if unused := verdict.unused:
+        more = f" and {len(unused) - _NAMES_SHOWN} more" if len(unused) > _NAMES_SHOWN else ""
+        yield f"the routes and templates of {', '.join(unused[:_NAMES_SHOWN])}{more}, as no alert went there"
+    yield from NOT_PROVED
 
 
 def _next_step(verdict: ShadowVerdict) -> str:
@@ -95,7 +102,7 @@ def _summary(verdict: ShadowVerdict) -> Iterator[str]:
 
 
 def _load(observed: Observed) -> float:
-    return observed.answered_ns / max(observed.end_ns - observed.begin_ns, observed.spacing_ns, 1)
+    return observed.answered_ns / max(observed.end_ns - observed.begin_ns, observed.spacing_at_ns(), 1)
 
 
 def _section(title: str, lines: Iterable[str]) -> Iterator[str]:
@@ -236,7 +243,8 @@ def as_json(verdict: ShadowVerdict) -> object:
         "notifiedBefore": verdict.standing,
         "failedAttempts": _failures(observed),
         "load": {"looks": observed.looks, "partOfTime": round(_load(observed), 4)},
-        "notProved": NOT_PROVED,
+        "unused": verdict.unused,
+        "notProved": list(_not_proved(verdict)),
         "next": _next_step(verdict),
     }
 

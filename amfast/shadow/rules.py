@@ -45,18 +45,18 @@ class NewsCase:
     what: Told
     cluster_ns: int
     amfast_ns: int
-    margin_ns: int
-    """A look and the peer waits take this long."""
-    patience_ns: int
-    """Either side has flushed the group within this time, whatever its phase."""
-    longest_wait_ns: int
-    """This is longer than ``patience_ns`` only for the first alert of a new group, which waits for ``group_wait``."""
     receivers: Sequence[str]
     """Where amfast routes the alert."""
     sends_resolved: tuple[bool | None, bool | None]
     """For the cluster and for amfast; None if that side lacks the integration."""
     waits_for_age: bool
     """Whether the receiver has a ``min_age`` that the cluster cannot have."""
+    margin_ns: int = 0
+    """A look and the peer waits take this long."""
+    patience_ns: int = 0
+    """Either side has flushed the group within this time, whatever its phase."""
+    longest_wait_ns: int = 0
+    """This is longer than ``patience_ns`` only for the first alert of a new group, which waits for ``group_wait``."""
 
     # The rest is filled in only if the sides disagree.
     disturbance: str = ""

@@ -64,7 +64,7 @@ class Watch:
         self._observed = observed
         self._keep = keep
         self._interval_ns = interval_ns
-        self.spacing_ns = max(interval_ns, observed.spacing_ns)
+        self.spacing_ns = max(interval_ns, observed.spacing_at_ns())
         """The next look is due this long after the end of the last."""
         self.gossip_error = ""
         """Why the last look has not got the notification log; empty if it has."""

@@ -43,7 +43,7 @@ def watch_and_report(options: ShadowOptions, call: Call) -> int:
     if Path(options.file).is_dir():
         raise AmfastError("--file must name a file, and not a folder")
     with continued(Path(options.file), observed.take) as journal:
-        watched_ns = observed.end_ns + observed.spacing_ns - observed.begin_ns
+        watched_ns = observed.end_ns + observed.spacing_at_ns() - observed.begin_ns
         is_over = observed.looks and watched_ns >= options.duration_s * NS
         if not (observed.looks or options.duration_s):
             raise AmfastError(f"{options.file} has no watch to report on. Give a --duration")
@@ -89,6 +89,11 @@ def _watch(options: ShadowOptions, call: Call, observed: Observed, journal: Shad
     tls = load_cluster_tls(options.cluster_tls_config).client if options.cluster_tls_config else None
     gossip = GossipPort(options.gossip_address, call.api.host, options.cluster_label, tls)
     watch = Watch(call.api, gossip, observed, journal.add, int(options.interval_s * NS))
+    with formats.optional():
+        if not (observed.looks or options.config_extra) and call.api.status["config"].get("extra"):
+            call.warning(
+                "the node has an amfast.yml. Without --config.extra, its escalations will seem different"
+            )
     said, said_at_s = "", -float(_LOG_LINE_S)
     with _stopping() as stop:
         while True:

@@ -261,3 +261,44 @@ def test_a_watch_whose_node_is_gone_until_the_end_says_for_how_long() -> None:
     lines = list(in_words(verdict_of(shadow.observed)))
     assert "For 2h15s it could compare nothing." in lines
     assert lines[-1].startswith("Next: watch again.")
+
+
+def test_an_integration_without_an_alert_is_named_as_not_proved() -> None:
+    assert "  - the routes and templates of chat/webhook[0], as no alert went there" in in_words(
+        verdict_of(paged_once().observed)
+    )
+
+
+def test_slow_looks_do_not_excuse_a_late_page_half_an_hour_later() -> None:
+    story = Story()
+    story.observed.take(["look", story.observed.begin_ns + NS, 20 * NS, 420 * NS, True])
+    story.look(500)
+    story.fires(OUTAGE, 2400)
+    story.tells(OUTAGE, 2430)
+    assert story.verdict(CONFIG.replace("group_wait: 30s", "group_wait: 7m")).outcome == "changes"
+
+
+@pytest.mark.parametrize(
+    "changed", [MISROUTED, CONFIG.replace(', webhook_configs: [{url: "http://page/"}]', "")]
+)
+def test_a_standing_alert_that_the_cluster_itself_no_longer_sends_there_is_not_withheld(changed: str) -> None:
+    def reload(shadow: Shadow) -> None:
+        shadow.nodes.config, shadow.metrics_text = changed, ""
+        shadow.nodes.reload()
+
+    assert verdict_of(paged_once(then=reload, before_watch=True).observed, changed).counts["different"] == 0
+
+
+def test_an_acknowledgement_whose_alert_has_ended_since_has_stopped_its_escalation() -> None:
+    config = CONFIG.replace("receiver: page}", "receiver: page, continue: true}, {receiver: chat}")
+    extra = "receivers: {chat: {min_age: 15m}}"
+    with Nodes(config, 1, "page chat", extra) as nodes:
+        shadow = Shadow(nodes)
+        nodes.post(OUTAGE, OUTAGE | {"site": "b"})
+        shadow.pass_s(300)
+        nodes.request("POST", "/acknowledgements?filter=alertname%3DOutage", {"createdBy": "ada"})
+        shadow.pass_s(1200)
+        nodes.post(OUTAGE, ends_in_s=0, began_s=1)
+        shadow.pass_s(900)
+    verdict = verdict_of(shadow.observed, config, extra)
+    assert (verdict.escalations, verdict.findings) == ([], [])
