@@ -153,7 +153,8 @@ def _unconfirmed(member: str, until_ns: int | None) -> str:
 
 
 def _groups(about: Explanation) -> Iterator[str]:
-    for group in about.groups:
+    """A receiver that fails comes first, or the first line would say that all is well."""
+    for group in sorted(about.groups, key=lambda group: not any(each.failure for each in group.integrations)):
         if about.state == "absent":
             yield _where_to(about, group)
         elif not group.integrations:

@@ -33,6 +33,7 @@ export function receiverTable() {
   const table = h("table", {}, h("thead", {}, head), body);
   const sentences = h("ul", { class: "explanation" });
   const reasons = h("details", {}, h("summary", {}, "Why"), sentences);
+  const scope = h("p", { class: "facts" }, "The times are those of the worst alert. Another may be due sooner.");
   const problem = h("p", { class: "problem" });
   const section = h(
     "section",
@@ -40,6 +41,7 @@ export function receiverTable() {
     h("h2", {}, "Notifications"),
     problem,
     table,
+    scope,
     reasons,
   );
   return { section, load };
@@ -56,6 +58,7 @@ export function receiverTable() {
     problem.textContent = failure;
     problem.hidden = !failure;
     table.hidden = reasons.hidden = !problem.hidden;
+    scope.hidden = table.hidden || (group?.worst.length ?? 0) < 2;
     section.hidden = !group;
     return changesMs;
   }

@@ -80,3 +80,17 @@ def test_a_doubt_that_is_part_of_the_answer_is_not_repeated(nodes: Nodes) -> Non
     nodes.post(PAGE, began_s=3600)
     nodes.pass_s(60)
     assert [text for text in said(nodes) if "the history begins only at" in text] == said(nodes)[:1]
+
+
+def test_a_receiver_that_fails_comes_before_one_that_was_notified(tmp_path) -> None:
+    config = """
+route: {receiver: chat, routes: [{receiver: chat, continue: true}, {receiver: pager}]}
+receivers:
+- {name: chat, webhook_configs: [{url: "http://chat/"}]}
+- {name: pager, webhook_configs: [{url: "http://pager/"}]}
+"""
+    with Nodes(config, 1, "chat pager").with_histories(tmp_path) as nodes:
+        nodes.receivers["pager"].mode = "hangs"
+        nodes.post(PAGE)
+        nodes.pass_s(400)
+        assert "pager/webhook[0]" in said(nodes)[0]
