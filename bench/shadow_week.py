@@ -15,6 +15,7 @@ from pathlib import Path
 from random import Random
 
 from amfast._ext.alerts.fingerprint import alert_hash
+from amfast.model.labels import make_labels
 from amfast.model.timestamp import NS
 from amfast.shadow.journal import ShadowJournal, continued
 
@@ -34,11 +35,8 @@ def labels_of(number: int) -> dict[str, str]:
     named = {"alertname": f"Alert{number % 50}", "cluster": f"eu-{number // 50 % 12}", "severity": "warning"}
     shared = {name: f"{name}-{number % 40}" for name in ("job", "team", "namespace", "service", "zone")}
     pod = f"checkout-{Random(number).getrandbits(60):x}"
-    return (
-        named
-        | shared
-        | {"pod": pod, "instance": f"10.{number >> 16}.{number >> 8 & 255}.{number & 255}:9100"}
-    )
+    instance = f"10.{number >> 16}.{number >> 8 & 255}.{number & 255}:9100"
+    return make_labels(named | shared | {"pod": pod, "instance": instance})
 
 
 def write(journal: ShadowJournal, alerts: int, days: int) -> None:

@@ -7,7 +7,8 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
-from operator import itemgetter
+from heapq import heappop, heappush
+from operator import attrgetter, itemgetter
 from typing import Final, NamedTuple
 
 from amfast.config.types import Config
@@ -116,15 +117,9 @@ def compare(
     with closing(Messages(config, takes_masks=True)) as messages:
         rehearsal = Rehearsal(observed, config, messages, show)
         unpaced = rehearsal.without_rates()
-        disputed = [case for case in pairing.cases(unpaced) if not _agrees(case)]
-        probes = [
-            Probe(at_ns, case.firing, case.receiver)
-            for case in disputed
-            if not is_plain(case)
-            for at_ns in case.probes_ns()
-        ]
+        disputed = [case for case in pairing.cases(unpaced) if not (_agrees(case) or is_plain(case))]
         plays = 1
-        paced = rehearsal.with_rates(probes) if probes or rehearsal.rates else unpaced
+        paced = rehearsal.with_rates(_probes(disputed)) if disputed or rehearsal.rates else unpaced
     verdict = ShadowVerdict(observed, pairing.is_same_file, messages=unpaced.messages)
     verdict.flaws = [flaw for flaws in unpaced.flaws.values() for flaw in flaws.values()]
     verdict.unused = pairing.unused(unpaced)
@@ -139,6 +134,19 @@ def compare(
         if hashed not in observed.latest
     )
     return verdict
+
+
+def _probes(cases: Sequence[NewsCase]) -> Iterator[Probe]:
+    """The probes of all cases, in the order of their times. A wrong file has millions, so they are made as needed."""
+    coming: list[tuple[int, int, NewsCase]] = []
+    for number, case in enumerate(sorted(cases, key=attrgetter("around"))):
+        while coming and coming[0][0] < case.around.since_ns:
+            at_ns, _, due = heappop(coming)
+            yield Probe(at_ns, due.firing, due.receiver)
+        for at_ns in case.probes_ns():
+            heappush(coming, (at_ns, number, case))
+    for at_ns, _, due in sorted(coming):
+        yield Probe(at_ns, due.firing, due.receiver)
 
 
 def _agrees(case: NewsCase, patience_ns: int = 0) -> bool:

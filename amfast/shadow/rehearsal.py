@@ -76,7 +76,7 @@ class Rehearsal:
         return self._play(pace.without_rates, (), renders=True)
 
     def with_rates(self, probes: Iterable[Probe]) -> Rehearsed:
-        """Play as a node would send."""
+        """Play as a node would send. The probes are in the order of their times."""
         return self._play(pace.as_on_a_node, probes, renders=False)
 
     def _play(self, pacing: pace.Pacing, probes: Iterable[Probe], *, renders: bool) -> Rehearsed:
@@ -105,7 +105,7 @@ class Rehearsal:
         with node:
             node.take_log(self._observed.first_log)
             node.play(past)
-            for probe in sorted(probes, key=attrgetter("at_ns")):
+            for probe in probes:
                 if probe.at_ns > node.now_ns:
                     node.run_until(probe.at_ns, show)
                 if mute := node.mute_of(probe.firing.labels, probe.receiver):

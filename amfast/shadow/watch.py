@@ -13,6 +13,7 @@ from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import EntryFields, decode_silences, encode_entry, encode_silence
 from amfast.model.alert import LEASE_NS
 from amfast.model.errors import AmfastError
+from amfast.model.labels import make_labels
 from amfast.model.metric import gauge_in
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.replay.sources import of_node
@@ -141,6 +142,9 @@ class Watch:
 
     def _needed_of(self, alert: Any) -> tuple[int, Any]:  # noqa: ANN401 - JSON
         """The texts of a known firing are dropped at once, as the whole list takes much memory."""
+        alert["labels"] = make_labels(
+            alert["labels"]
+        )  # The hash needs them in order, which a proxy may change.
         hashed = alert_hash(alert["labels"])
         status = alert["status"]
         mute = "silenced" if status["silencedBy"] else "inhibited" if status["inhibitedBy"] else ""
