@@ -142,9 +142,8 @@ class Watch:
 
     def _needed_of(self, alert: Any) -> tuple[int, Any]:  # noqa: ANN401 - JSON
         """The texts of a known firing are dropped at once, as the whole list takes much memory."""
-        alert["labels"] = make_labels(
-            alert["labels"]
-        )  # The hash needs them in order, which a proxy may change.
+        # The hash needs them in order, which a proxy may change.
+        alert["labels"] = make_labels(alert["labels"])
         hashed = alert_hash(alert["labels"])
         status = alert["status"]
         mute = "silenced" if status["silencedBy"] else "inhibited" if status["inhibitedBy"] else ""
