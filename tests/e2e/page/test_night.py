@@ -195,7 +195,7 @@ def test_a_group_whose_source_has_stopped_sending_is_not_called_resolved(
     nodes.post_alerts([alert("silent") | {"endsAt": ends_at}])
     page = visitor.open(nodes.url + LINK.format("silent"))
     expect(page.get_by_role("heading", name="Expired at")).to_be_visible(timeout=30_000)
-    expect(page.get_by_text("the problem may go on")).to_be_visible()
+    expect(page.get_by_text("It stopped sending, so the problem may go on")).to_be_visible()
 
 
 def test_hours_without_a_record_are_not_drawn_as_quiet_ones(nodes: Installation, visitor: Visitor) -> None:
