@@ -4,7 +4,7 @@ VENV_PYTHON := .venv/bin/python
 # Cython keeps the C that it has made, for `make wheel` and for a return to another branch.
 export CYTHON_CACHE_DIR := $(CURDIR)/build/cython
 
-.PHONY: setup setup-tests build lint types page lowest newest bytecode test-bytecode check test test-rest test-all durations cluster bench soak wheel dist constraints clean
+.PHONY: setup setup-tests build lint types page lowest newest bytecode test-bytecode check test test-rest test-all durations cluster docs bench soak wheel dist constraints clean
 
 setup: .venv/ready
 
@@ -80,7 +80,15 @@ cluster: build
 	-@command -v curl >/dev/null || scripts/install-packages curl
 	$(VENV_PYTHON) examples/cluster/run.py $(ARGS)
 
-# It writes its figures into docs/performance.md and the README. `make bench ARGS='outage sizing'` renews only these blocks.
+# The pages of the reference that come from the code, and the outputs in the page about commands.
+docs: build
+	$(VENV_PYTHON) -m amfast.config.documents >docs/reference/alertmanager-yml.md
+	$(VENV_PYTHON) -m amfast.config.documents --extra >docs/reference/amfast-yml.md
+	$(VENV_PYTHON) -m amfast.cli.documents >docs/reference/flags.md
+	$(VENV_PYTHON) -m amfast.tool.metrics >docs/reference/metrics.md
+	$(VENV_PYTHON) -m tests.support.tool_page
+
+# It writes its figures into the manual. `make bench ARGS='outage sizing'` renews only these blocks.
 bench: bytecode
 	PYTHONPATH=. $(VENV_PYTHON) bench/renew.py $(ARGS)
 

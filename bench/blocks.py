@@ -6,12 +6,12 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
-PAGE = ROOT / "docs" / "performance.md"
+PAGE = ROOT / "docs" / "reference" / "measurements.md"
 _BLOCK = re.compile(r"^<!-- bench/(\w+)\.py -->\n(.*?)^<!-- end -->$", re.DOTALL | re.MULTILINE)
 
 
 def blocks() -> dict[str, str]:
-    """The text of each block of the page on performance, by the name of its script."""
+    """The text of each block of the page of measurements, by the name of its script."""
     return dict(_BLOCK.findall(PAGE.read_text()))
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import subprocess
 import sys
@@ -40,7 +41,8 @@ def play(programs: Iterable[str], *flags: str, on_begin: Callable[[], None] = la
     if tool.returncode not in (0, 1) or not printed.startswith("# "):
         print(printed, end="")
         sys.exit(tool.returncode)
-    return printed.partition("\n\n")[2]
+    # The report names a few examples of each fault, which say nothing to a reader of the figures.
+    return re.sub(r"(?m)^  - .*\n", "", printed.partition("\n\n")[2])
 
 
 def print_as_one(reports: list[str]) -> None:
@@ -79,7 +81,7 @@ def main() -> None:
         print(conditions())
         for name, title in CHARTS.items():
             (ROOT / "docs" / "img" / f"outage-{name}").write_text(Path(folder, name).read_text())
-            print(f"\n![{title}](img/outage-{name})")
+            print(f"\n![{title}](../img/outage-{name})")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
-"""Runs each script that docs/performance.md names in a comment, and puts what it prints below that comment.
+"""Runs each script that docs/reference/measurements.md names in a comment, and puts what it prints below that comment.
 
-The figures of the README follow from them.
+The summaries in the README and the guide follow from them.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import time
 
 from blocks import PAGE, ROOT, blocks, fill
 from processes import say
-from summary import summary
+from summary import write_summaries
 
 ONLY_BY_NAME = ("default_timers", "memory")
 """These take too long for every run."""
@@ -40,7 +40,7 @@ def main() -> int:
         if process.returncode:
             failed.append(name)
         fill(PAGE, name, "This could not be measured.\n" if process.returncode else process.stdout)
-        fill(ROOT / "README.md", "summary", summary())
+        write_summaries()
         say(f"{name} took {took_s:.0f} s; {total_s / 60:.1f} minutes so far")
     say(f"failed: {', '.join(failed)}" if failed else f"{PAGE.relative_to(ROOT)} has the new figures")
     return bool(failed)

@@ -1,4 +1,4 @@
-"""Measures the memory figures of docs/sizing.md, with three nodes that share alerts."""
+"""Measures the memory figures of docs/reference/sizing.md, with three nodes that share alerts."""
 
 from __future__ import annotations
 

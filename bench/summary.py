@@ -1,9 +1,15 @@
-"""Prints the figures of the README. It measures nothing, and takes them from docs/performance.md."""
+"""Writes the summaries of the README and the guide. It measures nothing, and reads docs/reference/measurements.md."""
 
 from __future__ import annotations
 
-from blocks import blocks
+import sys
+from pathlib import Path
+
+from blocks import ROOT, blocks, fill
 from cells import ratio, rows, value
+
+DETAIL = "…"
+"""A row that begins so belongs to the one above it, and the README leaves it out."""
 
 
 def row(block: str, name: str) -> list[str]:
@@ -19,7 +25,7 @@ def column(block: str, head: str) -> list[str]:
     ]
 
 
-def summary() -> str:
+def summary(*, with_details: bool) -> str:
     leads = {kind: value(ratio(*cells[:2])) for kind, cells in rows(blocks()["receivers"]).items()}
     weakest = min(filter(leads.get, leads), key=leads.get, default="none")
     figures = {
@@ -31,17 +37,24 @@ def summary() -> str:
         "… duplicate notifications": row("outage", "notifications copied"),
         "a notification to a webhook, CPU": column("notify_path", "CPU time each"),
         "… when many are due at once": row("receivers", "webhook"),
-        f"… to the kind where amfast compares worst, {weakest}": row("receivers", weakest),
+        f"a burst to {weakest}, where amfast compares worst": row("receivers", weakest),
         "a start, until the node is ready": column("start", "ready after"),
         "memory at rest": column("start", "memory"),
     }
     lines = ["| work | amfast | Alertmanager | times cheaper |", "| --- | ---: | ---: | ---: |"]
     for name, cells in figures.items():
+        if name.startswith(DETAIL) and not with_details:
+            continue
         times = ratio(*cells) if " " in cells[0] else ""  # A count has no unit, and is no cost.
         lines.append(f"| {name} | {' | '.join(cell or 'not measured' for cell in cells)} | {times} |")
     lines += [f"\n{line}" for line in blocks()["outage"].splitlines() if line.startswith("Measured on")]
     return "\n".join(lines) + "\n"
 
 
+def write_summaries(root: Path = ROOT) -> None:
+    fill(root / "README.md", "summary", summary(with_details=False))
+    fill(root / "docs" / "performance.md", "summary", summary(with_details=True))
+
+
 if __name__ == "__main__":
-    print(summary(), end="")
+    write_summaries(*map(Path, sys.argv[1:]))

@@ -1,4 +1,4 @@
-"""Draws conclusions from the reports of the members (docs/api.md, Whether all is well)."""
+"""Draws conclusions from the reports of the members (docs/reference/api.md, The health)."""
 
 from __future__ import annotations
 

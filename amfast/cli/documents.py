@@ -1,4 +1,4 @@
-"""Generates ``docs/flags.md`` from the declarations of the flags. ``python -m amfast.cli.documents`` prints it."""
+"""Generates docs/reference/flags.md from the declarations of the flags."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from amfast.cli.flags import FEATURES, FLAGS
 
 _HEAD: Final = """# Flags
 
-`python -m amfast.cli.documents` makes this page from `amfast/cli/flags.py`: change it there.
+`make docs` generates this page from `amfast/cli/flags.py`.
 
 This starts a node without a cluster, which only this machine can reach:
 
@@ -18,7 +18,7 @@ This starts a node without a cluster, which only this machine can reach:
 amfast --config.file=alertmanager.yml --web.listen-address=127.0.0.1:9093 --cluster.listen-address=
 ```
 
-`amfast --help` lists all flags. Flags are those of Alertmanager 0.35 and a few more, which say so. A switch is turned
+`amfast --help` lists all flags. They are Alertmanager's and a few more, which say so. A switch is turned
 on by its name and off by `--no-` before it, as in `--no-storage.alerts`. Durations are written as `30s`, `15m` or
 `1h30m`. A flag without effect is accepted, and the node names it in a warning at the start.
 """

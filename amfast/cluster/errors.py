@@ -16,7 +16,7 @@ def describe(error: Exception) -> str:
 
 
 def warn_of_size(log: logging.Logger, error: Exception, **extra_attrs: str) -> None:
-    """Warn that a peer has sent more than the limits of docs/limits.md allow."""
+    """Warn that a peer has sent more than the limits of docs/reference/limits.md allow."""
     hint = "this node may lack silences and notify twice: expire silences, or lower --data.retention on all nodes"
     attrs = {**extra_attrs, "err": str(error), "hint": hint}
     log.warning("state of a peer is too large and was refused", extra={"attrs": attrs})

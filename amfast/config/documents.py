@@ -1,8 +1,13 @@
-"""Generates the JSON Schema and ``docs/configuration.md`` from the declarations of the keys."""
+"""Generates the JSON Schemas and the reference pages of both configuration files from the declarations of the keys.
+
+As a command it prints the page of ``alertmanager.yml``, and with ``--extra`` that of ``amfast.yml``.
+"""
 
 from __future__ import annotations
 
 import json
+import re
+import sys
 from collections.abc import Iterator
 from typing import Final
 
@@ -16,13 +21,12 @@ from amfast.config.tree import whole_file
 
 _DRAFT: Final = "https://json-schema.org/draft/2020-12/schema"
 
-_HEAD: Final = """# The configuration file
+_HEAD: Final = """# alertmanager.yml
 
-`python -m amfast.config.documents` makes this page from the declarations in `amfast/config`: change it there.
+`make docs` generates this page from `amfast/config`.
 
-`--config.file` names the file, which is `alertmanager.yml` by default. Files for Alertmanager work as they are, with
-[few exceptions](differences.md#what-may-stop-you-when-you-move). These commands print a file to begin with, print a
-JSON Schema with which editors complete and check keys, and check a file:
+`--config.file` names the file, and files for Alertmanager work as they are. These commands print a file to begin with,
+print a JSON Schema for editors, and check a file:
 
 ```sh
 amfast --config.example > alertmanager.yml
@@ -30,8 +34,7 @@ amfast --config.schema > alertmanager.schema.json
 amfast-tool check-config alertmanager.yml
 ```
 
-All errors of a file are reported at once, each with file, line, column and path. What only amfast knows goes in
-[a second file](#the-second-file-amfastyml).
+What only amfast knows goes in [amfast.yml](amfast-yml.md).
 
 ## Kinds of values
 
@@ -68,44 +71,26 @@ global:
 mails fail. Before an Alertmanager reads the file, also as one member of a cluster, use keys such as
 `smtp_auth_password_file` instead.
 
-- It applies to the keys that the tables call secret, in this file and in `amfast.yml`. It does not apply to other keys,
-  to the content of files such as `url_file`, or to the files of `--web.config.file` and `--cluster.tls-config`.
-- The file is parsed first, so a value needs no quoting and cannot add keys. Line breaks around it are dropped.
-- A variable that is unset or empty is an error with its line. There is no `${NAME:-default}`. Write `$${` for the
-  characters `${`; every other `$` stays as it is. Within YAML's `{…}` and `[…]`, put `'${NAME}'` in quotes.
-- Nothing is replaced in a template. A secret template with both `{{` and a variable outside the braces is an error, and
-  so is a value that would bring `{{` into one.
-- The value is masked like every secret. As with all secret URLs, errors and metrics may name the host.
-- The hashes of the configuration are those of the files as written, so they do not show that two nodes have different
-  values. A process keeps its environment, so a new value needs a restart, not a reload.
-- `check-config`, `config routes` and `receivers test` of `amfast-tool` take the flag too, and use their own
-  environment. [`test`](testing.md) and [`replay`](replay.md#secrets) need neither the flag nor the variables.
-
-## Secret parameters of OAuth 2
-
-A value in `endpoint_params` is a secret in two cases. Other parameters, such as `grant_type`, are printed.
-
-- Its name contains `token`, `secret`, `pass`, `pwd`, `assertion`, `key`, `code`, `credential`, `jwt` or `ticket`, as
-  `refresh_token` does, and does not end with `_type`, `_use`, `_format` or `_method`.
-- It has `${NAME}` in it. This hides a parameter of any name.
+- It applies only to the keys that the tables call secret, in both files, and not within a template.
+- A variable that is unset or empty is an error. Write `$${` for the characters `${`. Within YAML's `{…}` and `[…]`,
+  put `'${NAME}'` in quotes.
+- A new value needs a restart. The hashes of the configuration do not show that two nodes have different values.
+- `check-config` and `receivers test` take the flag too. `test` and `replay` need neither it nor the variables.
 
 ## Secrets in errors
 
-An error gives the line and column of a mistyped secret, and does not quote it. That also holds for `amfast.yml` and the
-files of `--web.config.file` and `--cluster.tls-config`. Put secrets in single quotes to avoid these mistakes:
+An error gives the place of a mistyped secret, and does not quote it. Put secrets in single quotes, because YAML reads
+`password: &abc` and `password: #abc` as empty, without an error.
 
-| written | YAML reads | the error |
-|---|---|---|
-| `password: !abc`, `password: *abc` | a tag, an alias | does not name it |
-| `{password: ab,cd}`, `{password:abcd}` | a key without a value | has `?` for the key |
-| `password: &abc`, `password: #abc` | an anchor, a comment | there is none, and the password is empty |
-
-A value that has an anchor, or that may have swallowed the next key, is shown as `…`. Errors do quote the names of keys,
-files, variables and template functions, a single wrong character, and the values of keys that are not secret.
+A value in OAuth 2's `endpoint_params` is a secret if it has `${NAME}`. It also is if its name contains `token`,
+`secret`, `pass`, `pwd`, `assertion`, `key`, `code`, `credential`, `jwt` or `ticket`, unless that ends with `_type`,
+`_use`, `_format` or `_method`.
 """
 
 
-_SECOND_HEAD: Final = """# The second file: amfast.yml
+_SECOND_HEAD: Final = """# amfast.yml
+
+`make docs` generates this page from `amfast/config`.
 
 `alertmanager.yml` stays valid for Alertmanager and prometheus-operator. What only amfast knows goes in one optional
 file, which `--config.extra` names. It adds to the receivers of the first file, by their names:
@@ -122,16 +107,8 @@ amfast --config.extra-schema > amfast.schema.json
 amfast-tool check-config alertmanager.yml --config.extra=amfast.yml
 ```
 
-| key | for |
-|---|---|
-| `fallback`, `fallback_after` | [another receiver when this one fails](fallback.md) |
-| `pace` | [rate limits](rate-limits.md) |
-| `access` | [access rules](access.md) |
-| `min_age` | [escalation](on-call.md#escalate) |
-| `dingtalk_configs`, `feishu_configs`, `wecom_configs` | [three more kinds of receivers](receivers/README.md) |
-| `smtp_oauth2` | [mail through Microsoft 365](receivers/email.md#through-microsoft-365) |
-| `expect` | [noticing a dead Prometheus](heartbeats.md#heartbeats) |
-| `silences` | [reminders](heartbeats.md#reminders) and [rules for silences](maintenance.md#rules-for-silences) |
+The guide shows [fallbacks and rate limits](../notifications.md), [escalation and rules for silences](../on-call.md),
+[heartbeats](../monitoring.md#notice-a-dead-prometheus) and [access rules](../access.md#give-permissions-rbac).
 
 - Both files are read and reloaded together, also by `--config.auto-reload`. After an error in either, nothing changes.
 - A name that the first file lacks blocks no reload: what is set for it has no effect. The log has a warning,
@@ -161,11 +138,17 @@ def schema_of(title: str, top: BlockShape) -> JsonSchema:
 
 
 def markdown() -> str:
-    """Generate ``docs/configuration.md``. A block that both files have is described once."""
-    first = _all_shapes(whole_file())
-    described = {shape.name for shape in first}
-    second = [shape for shape in _all_shapes(shape_of(Extra)) if shape.name not in described]
-    return "\n".join([_HEAD, *_sections(first), _SECOND_HEAD, *_sections(second)])
+    """Generate docs/reference/alertmanager-yml.md."""
+    return "\n".join([_HEAD, *_sections(_all_shapes(whole_file()))])
+
+
+def extra_markdown() -> str:
+    """Generate docs/reference/amfast-yml.md. A block that both files have is described on the page of the first."""
+    described = {shape.name for shape in _all_shapes(whole_file())}
+    own = [shape for shape in _all_shapes(shape_of(Extra)) if shape.name not in described]
+    page = "\n".join([_SECOND_HEAD, *_sections(own)])
+    anchors = "|".join(name.lower() for name in described)
+    return re.sub(rf"\]\(#({anchors})\)", r"](alertmanager-yml.md#\1)", page)
 
 
 def _sections(shapes: list[BlockShape]) -> Iterator[str]:
@@ -246,7 +229,7 @@ def _page(name: str) -> str:
     if name in PAGES:
         return PAGES[name]
     kind = name.removesuffix("Config").lower()
-    return f"receivers/{kind}.md" if kind in (*BUILT, *ROBOTS) else ""
+    return f"services.md#{kind}" if kind in (*BUILT, *ROBOTS) else ""
 
 
 def _about(row: KeyRow) -> str:
@@ -269,4 +252,4 @@ def _default(row: KeyRow) -> str:
 
 
 if __name__ == "__main__":
-    print(markdown(), end="")  # noqa: T201 - it is a command
+    print(extra_markdown() if "--extra" in sys.argv else markdown(), end="")  # noqa: T201 - it is a command

@@ -1,4 +1,4 @@
-"""The examples in ``docs/configuration.md``, by the names of its sections."""
+"""The examples in docs/reference/alertmanager-yml.md, by the names of its sections."""
 
 from __future__ import annotations
 
@@ -84,6 +84,7 @@ global:
 
 PAGES: Final = {
     "EventRecorder": "events.md",
-    "Msteamsv2Config": "receivers/msteams.md",
+    "MsteamsConfig": "services.md#microsoft-teams",
+    "Msteamsv2Config": "services.md#microsoft-teams",
 }
-"""Pages with examples elsewhere. The other kinds of receivers have pages of their own names."""
+"""Pages with examples elsewhere. The other kinds of receivers have headings of their own names in services.md."""

@@ -275,7 +275,7 @@ class Extra(Block):
     access: Access | None = key(
         BlockOf(lambda: Access),
         None,
-        "[Who may do what](access.md).",
+        "Who may do what.",
         lost="whoever passes --web.config.file may do everything, and tokens are not known",
     )
 

@@ -76,7 +76,7 @@ class OAuth2(Block):
     endpoint_params: TokenParameters = key(
         TOKEN_PARAMETERS,
         (),
-        "More parameters of the request for the token. [Some are secret](#secret-parameters-of-oauth-2).",
+        "More parameters of the request for the token. [Some are secret](#secrets-in-errors).",
     )
     tls_config: TlsConfig = key(ValueBlockOf(lambda: TlsConfig), TlsConfig(), "TLS towards the token server.")
     proxy_url: Url | None = key(PROXY_URL, None, "Proxy on the way to the token server.")

@@ -1,4 +1,4 @@
-"""Decides what a member may ask this node (docs/high-availability.md, What a member may ask)."""
+"""Decides what a member may ask this node (docs/reference/access.md, What a member may ask)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The codes by which a client tells apart errors of the API that have the same status (docs/api.md, Error codes)."""
+"""The codes by which a client tells apart errors that have the same status (docs/reference/api.md, Error codes)."""
 
 from enum import StrEnum
 from typing import Final

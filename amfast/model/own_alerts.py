@@ -1,4 +1,4 @@
-"""The names of the alerts that the node raises by itself (docs/heartbeats.md)."""
+"""The names of the alerts that the node raises by itself (docs/monitoring.md)."""
 
 from typing import Final
 

@@ -1,4 +1,4 @@
-"""Raises ``HeartbeatMissing`` when no member of the cluster has had an expected alert for a while (docs/heartbeats.md).
+"""Raises ``HeartbeatMissing`` when no member of the cluster has had an expected alert for a while (docs/monitoring.md).
 
 ``heartbeat_listener.py`` finds the reports, and ``last_report.py`` keeps the latest one over restarts. This module
 judges. Take ``within: 5m`` and a last report at 10:00. At 10:05 the node asks the other members, and raises the alert

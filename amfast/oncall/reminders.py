@@ -1,4 +1,4 @@
-"""Raises ``SilenceEndsSoon`` for each silence that ends soon while it covers firing alerts (docs/heartbeats.md)."""
+"""Raises ``SilenceEndsSoon`` for each silence that ends soon while it covers firing alerts (docs/monitoring.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Continues the series of maintenance windows (docs/maintenance.md).
+"""Continues the series of maintenance windows (docs/reference/commands.md, Maintenance windows).
 
 Only the next window of a series exists, as a pending silence. When it begins, every node makes its successor. All make
 the same bytes, so their copies merge, and with an old time of update, so that any edit by a person wins.

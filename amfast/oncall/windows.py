@@ -1,4 +1,4 @@
-"""Sorts the stored maintenance windows into their series (docs/maintenance.md).
+"""Sorts the stored maintenance windows into their series (docs/reference/commands.md, Maintenance windows).
 
 A *window* is a silence with a schedule in its annotations. A *chain* is a first window and the successors that nodes
 have made of it, whose ids are derived from its id and their day. A chain is over once one of its windows was expired.

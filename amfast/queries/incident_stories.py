@@ -116,7 +116,7 @@ class Stories:
         return IncidentStage.UNACKNOWLEDGED
 
     def receivers(self, row: IncidentRow) -> Generator[object, None, list[dict[str, object]]]:
-        """The field ``receivers`` of a row (docs/api.md, Incidents)."""
+        """The field ``receivers`` of a row (web/openapi.yml, GroupSummary)."""
         receivers = []
         for name, story in (yield from self._stories(row)).items():
             receiver = story.receiver

@@ -37,7 +37,7 @@ _REMEDIES: dict[int | str | None, str] = {
     "BAD_ECC_CERT": "the certificate's key may not sign, so issue it anew for digitalSignature",
     "DH_KEY_TOO_SMALL": "have the server prefer ECDHE, or give it DH parameters of 2048 bits",
 }
-"""OpenSSL refuses with these codes and reasons some servers that Go accepts (docs/differences.md, Certificates)."""
+"""With these OpenSSL refuses some servers that Go accepts (docs/reference/differences.md, Certificates)."""
 
 
 class TlsRefusedError(ConnectionError):

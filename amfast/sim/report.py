@@ -1,4 +1,4 @@
-"""Makes the tables and plots of docs/development/gossip.md, for sizes of clusters, lost packets and slow nodes."""
+"""Makes tables and plots of the simulated gossip, for sizes of clusters, lost packets and slow nodes."""
 
 from __future__ import annotations
 

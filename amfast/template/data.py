@@ -1,4 +1,4 @@
-"""Makes the data that templates see from a notification (docs/templates.md, The data)."""
+"""Makes the data that templates see from a notification (docs/reference/templates.md, The data)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The functions of Alertmanager's templates (docs/templates.md, Functions); ``routeLabels`` comes with the data."""
+"""The functions of Alertmanager's templates (docs/reference/templates.md). ``routeLabels`` comes with the data."""
 
 from __future__ import annotations
 

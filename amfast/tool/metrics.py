@@ -1,4 +1,4 @@
-"""Generates ``docs/metrics.md`` from the metrics of a node.
+"""Generates ``docs/reference/metrics.md`` from the metrics of a node.
 
 ``python -m amfast.tool.metrics`` prints it.
 """
@@ -26,7 +26,7 @@ _CONFIG: Final = "route: {receiver: none}\nreceivers: [{name: none}]\n"
 
 _HEAD: Final = """# Metrics
 
-`python -m amfast.tool.metrics` makes this page from the metrics of a node and the rules in `examples/monitoring`.
+`make docs` generates this page from the metrics of a node and the rules in `examples/monitoring`.
 
 ```sh
 curl -s http://localhost:9093/metrics
@@ -49,7 +49,7 @@ Some labels exist only with a feature:
 
 _RULES: Final = """## Alerts about the node
 
-[examples/monitoring](../examples/monitoring/README.md) has these rules for Prometheus, and a dashboard for Grafana:
+[examples/monitoring](../../examples/monitoring/README.md) has these rules for Prometheus, and a dashboard for Grafana:
 
 | alert | severity | what it says |
 |---|---|---|"""

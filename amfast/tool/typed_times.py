@@ -1,4 +1,4 @@
-"""Parses the times and durations that people type (docs/tool.md, Times and durations).
+"""Parses the times and durations that people type (docs/reference/commands.md, Times and durations).
 
 The web UI does the same in ``amfast/page/silence_form/typed_times.js``.
 Both pass the cases of ``tests/vectors/typed_times.json``.

@@ -257,7 +257,9 @@ paths:
         One of `filter`, `search`, `receiver` and `id` is required. If an acknowledgement is taken back within 30 s,
         those of other people that it has replaced hold again.
       tags: [amfast]
-      parameters: [*without]
+      parameters:
+      - *without
+      - {name: by, in: query, description: Who takes it back. A user who is signed in goes first., schema: {type: string}}
       responses:
         '200':
           description: The silences that were expired.
@@ -364,6 +366,10 @@ paths:
         description: &when A time in RFC 3339, or a duration before now, such as `24h`.
         schema: {type: string}
       - {name: until, in: query, description: *when, schema: {type: string}}
+      - name: allEvents
+        in: query
+        description: List all kinds but `unannounced`, also for a User-Agent of amfast-tool, which otherwise gets those up to `silence`.
+        schema: {type: boolean}
       - *after
       - name: limit
         in: query
@@ -440,8 +446,12 @@ paths:
         example: ['alertname="HostDown"']
       - name: limit
         in: query
-        description: The most alerts to explain.
+        description: The most alerts to explain. An alert with exactly the labels of the filters is the only one.
         schema: {type: integer, minimum: 1, maximum: 100, default: 10}
+      - name: at
+        in: query
+        description: Suppose that the alert begins at this time in RFC 3339, up to 366 days ahead.
+        schema: {type: string}
       responses:
         '200':
           description: The explanations, those of firing alerts first.
@@ -640,7 +650,9 @@ components:
     search:
       name: search
       in: query
-      description: Texts that an alert must have in labels or annotations, in either case. Only amfast has this.
+      description: >-
+        Texts that an alert must have in labels or annotations, in either case, or its fingerprint. Annotations that are an
+        address are not searched, and of others the first 64 KiB. Only amfast has this.
       schema: {type: array, maxItems: 8, items: {type: string, maxLength: 200}}
     id:
       name: id
@@ -736,7 +748,7 @@ components:
 
     AlertCounts:
       type: object
-      description: Each alert counts once.
+      description: Each alert counts once, as silenced before inhibited, and as inhibited before muted.
       required: [active, silenced, inhibited, muted]
       properties: {active: *integer, silenced: *integer, inhibited: *integer, muted: *integer, acknowledged: *integer}
     Summary:
@@ -770,7 +782,7 @@ components:
         receiver: *receiverName
         alerts: *alertCounts
         severity: {type: string, description: 'The worst of the active alerts, or of all if none is active.'}
-        startsAt: *time
+        startsAt: {<<: *time, description: The oldest start of those alerts.}
         commonLabels: *labels
         commonAnnotations: *labels
         oldest:
@@ -796,7 +808,10 @@ components:
           type: object
           description: The row's values of the labels that any route asks for, or else the routes of `without`.
           additionalProperties: *texts
-        stage: {type: string, enum: [undelivered, escalated, unacknowledged, acknowledged, quiet]}
+        stage:
+          type: string
+          description: With `incidents`, rows come in this order. The first three have active alerts.
+          enum: [undelivered, escalated, unacknowledged, acknowledged, quiet]
         receivers:
           type: array
           description: With `incidents`, what each receiver has got of the active and acknowledged alerts.
@@ -819,8 +834,8 @@ components:
               escalatesAt: *time
               mutedBy: *texts
         worst: {<<: *alerts, description: The first alerts if the query has `alerts`.}
-        silencedBy: {$ref: '#/components/schemas/Counts'}
-        inhibitedBy: {$ref: '#/components/schemas/Counts'}
+        silencedBy: {$ref: '#/components/schemas/Counts', description: With `alerts`. How many each of the first ten silences mutes.}
+        inhibitedBy: {$ref: '#/components/schemas/Counts', description: The same by the fingerprint of an inhibiting alert.}
         acknowledgement:
           type: object
           required: [silenceID, createdBy, comment, since, endsAt, authors]
@@ -935,7 +950,7 @@ components:
             without a min_age that lack one of the others.
           required: [alerts, examples, receivers]
           properties: {alerts: *integer, examples: {type: array, items: *labels}, receivers: *texts}
-        replaces: *texts
+        replaces: {<<: *texts, description: The people whose acknowledgements the whole request has replaced.}
         alsoCovers:
           type: object
           description: It is empty, because an acknowledgement covers no other alerts.
@@ -969,7 +984,11 @@ components:
       type: object
       description: A member that could not be asked, so that the answer may lack what it knows.
       required: [node, reason]
-      properties: {node: *string, reason: *string, lost: *boolean, retired: *boolean}
+      properties:
+        node: *string
+        reason: *string
+        lost: *boolean
+        retired: {type: boolean, description: 'It has left for good, and only its failed attempts are missing.'}
     Coverage:
       type: object
       description: Which members the answer is made of. It is absent if clustering is off.
@@ -987,7 +1006,10 @@ components:
           items:
             type: object
             required: [fingerprint, labels, state]
-            properties: {fingerprint: *fingerprint, labels: *labels, state: {type: string, enum: [firing, gap, gone]}}
+            properties:
+              fingerprint: *fingerprint
+              labels: *labels
+              state: {type: string, enum: [firing, gap, gone], description: A gap lasts for five minutes after the end.}
         isCut: {type: boolean, description: The group may have had more alerts.}
         isInGap: {type: boolean, description: An alert has ended so recently that its incident goes on.}
         end:
@@ -1032,6 +1054,7 @@ components:
         complete: {type: boolean, description: Whether the whole period is covered and every member was asked.}
     HistoryCounts:
       type: object
+      description: In a cluster these are estimates. An event between two steps may count twice.
       required: [since, until, knownSince, fired, notified, failed, muted, noisiest, groups]
       properties:
         since: *time
@@ -1055,7 +1078,7 @@ components:
       description: Which of the optional fields an entry has depends on its `event`.
       required: [id, at, event]
       properties:
-        id: *string
+        id: {type: string, description: A number that is the same at every node. The parameter `after` takes it.}
         at: *time
         event: {$ref: '#/components/schemas/HistoryEvent'}
         node: {type: [string, 'null'], description: 'The node that acted, or that saw the event first.'}
@@ -1094,7 +1117,7 @@ components:
         resolved: *integer
         attempts: *integer
         fromLog: &fromLog {type: boolean, description: Only the notification log shows this notification.}
-        error: *string
+        error: {type: string, description: One that begins with `never arrived` means that the alerts will not be sent there.}
         warning: {type: string, description: What did not work of a notification that was delivered.}
         annotationsOf: {type: string, enum: [start], description: "The annotations that were sent are not known, and those with which each alert began are shown."}
         waitedSeconds: {type: integer, description: "How long the notification has waited in line, from ten seconds on."}
@@ -1149,7 +1172,11 @@ components:
       properties:
         labels: *labels
         fingerprint: *fingerprint
-        state: {type: string, enum: [firing, resolved, absent]}
+        state:
+          type: string
+          description: Of an absent alert the answer says what would happen if it fired. It does not count in `total`.
+          enum: [firing, resolved, absent]
+        at: {<<: *time, description: The parameter `at` if it was given.}
         startsAt: *timeOrNull
         endsAt: *timeOrNull
         incidentBeganAt: {<<: *timeOrNull, description: When the last incident of the alert began.}
@@ -1200,6 +1227,7 @@ components:
         lastFlush: *timeOrNull
         nextFlush: *timeOrNull
         flushing: *boolean
+        wouldNotifyAt: {<<: *timeOrNull, description: With `at`. When the alert would be notified; null if no time is found.}
         foreseenUntil: {<<: *timeOrNull, description: The forecast has stopped at this time.}
         integrations: {type: array, items: {$ref: '#/components/schemas/ExplainedIntegration'}}
         fallback:
@@ -1229,7 +1257,9 @@ components:
         sentence: *string
         lastTold:
           type: [object, 'null']
-          description: The last notification about the alert by any node.
+          description: >-
+            The last notification about the alert by any node. `at` is null if the group has had another since, and `cut`
+            says that the message has only counted some alerts.
           required: [at, state]
           properties: {at: *timeOrNull, state: *alertState, node: *string, cut: *boolean, warning: *string}
         notKnown: {<<: *stringOrNull, description: Why there may have been a notification that is not recorded.}
@@ -1280,8 +1310,8 @@ components:
               lastNotifyAttemptDuration: *stringOrNull
               lastNotifyAttemptError: {type: string, description: It is empty unless the attempt failed.}
               lastNotifyAttemptWarning: {type: string, description: What did not work of an attempt that succeeded.}
-              nextNotifyAttempt: *timeOrNull
-              failingSince: *timeOrNull
+              nextNotifyAttempt: {<<: *timeOrNull, description: After a failure. The attempt may come sooner.}
+              failingSince: {<<: *timeOrNull, description: Only a delivery or a change of its settings ends the failure.}
               node: *stringOrNull
               fromLog: *fromLog
     Status:

@@ -41,7 +41,7 @@ Five teams are having a bad night. Open any of the three nodes in a browser:
 
 The pager of payments is down, so its fallback was notified.
 The alerts of db have escalated, and SearchLatencyHigh flaps.
-docs/web-ui.md is a tour of what you see. Ctrl-C stops everything.
+docs/on-call.md is a tour of what you see. Ctrl-C stops everything.
 """
 _SHARED = "The alert Hello was posted to am1 alone, and all three nodes list it. Open their pages to see it."
 _NOT_SHARED = (

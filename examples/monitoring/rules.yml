@@ -1,4 +1,5 @@
 # Alerts about amfast nodes that Prometheus scrapes as the job "alertmanager".
+# docs/monitoring.md says how to load them, and docs/troubleshooting.md what to do when they fire.
 groups:
 - name: amfast
   rules:

@@ -1,4 +1,4 @@
-"""The requests with which people acknowledge, undo and plan (docs/on-call.md, docs/maintenance.md)."""
+"""The requests with which people acknowledge, undo and plan (docs/on-call.md)."""
 
 from __future__ import annotations
 

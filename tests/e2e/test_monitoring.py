@@ -51,7 +51,9 @@ def test_the_rules_do_what_their_tests_say() -> None:
 
 
 def test_rules_and_panels_ask_for_metrics_that_there_are() -> None:
-    known = set(re.findall(r"^\| `(\w+)`", (ROOT / "docs" / "metrics.md").read_text(), re.MULTILINE))
+    known = set(
+        re.findall(r"^\| `(\w+)`", (ROOT / "docs" / "reference" / "metrics.md").read_text(), re.MULTILINE)
+    )
     asked = (MONITORING / "rules.yml").read_text() + json.dumps(PANELS)
     names = {name.removesuffix("_bucket") for name in re.findall(r"\b(?:alertmanager|process)_\w+", asked)}
     assert names - known == set()

@@ -1,4 +1,4 @@
-"""A real Prometheus splits its alerts between two clusters with the configuration of docs/sizing.md."""
+"""A real Prometheus splits its alerts between two clusters with the configuration of docs/reference/sizing.md."""
 
 from __future__ import annotations
 
@@ -41,7 +41,9 @@ def listed(node: Node) -> dict[tuple[str, str], str]:
 
 def test_each_alert_reaches_one_cluster_together_with_what_inhibits_it(programs: Programs) -> None:
     program = os.environ.get("AMFAST_PROMETHEUS") or real_program("prometheus", "prometheus")
-    (block,) = (one for one in blocks(ROOT / "docs" / "sizing.md") if one.file_name == "prometheus.yml")
+    (block,) = (
+        one for one in blocks(ROOT / "docs" / "reference" / "sizing.md") if one.file_name == "prometheus.yml"
+    )
     config = yaml.safe_load(block.text) | {
         "global": {"evaluation_interval": "1s"},
         "rule_files": ["rules.yml"],

@@ -1,4 +1,4 @@
-"""Holds every limit in the tables of docs/limits.md against a running node.
+"""Holds every limit in the tables of docs/reference/limits.md against a running node.
 
 Each row has one check, which gets the numbers of the column "limit" in their order, as bytes and seconds. So a new row,
 a further number and a changed number all fail until the node and the check agree with the page.
@@ -51,7 +51,7 @@ def holds(row: str) -> Callable[[Check], Check]:
 def test_a_running_node_keeps_the_limit_of_the_manual(
     row: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    assert row in CHECKS, "docs/limits.md names a limit that has no check"
+    assert row in CHECKS, "docs/reference/limits.md names a limit that has no check"
     node = RunningNode(tmp_path, monkeypatch, caplog)
     node.run(lambda: CHECKS[row](node, *limits_on_page()[row]))
 

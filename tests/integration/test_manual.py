@@ -8,13 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.manual import PAGES, ROOT, Shell, blocks, commands, starts_nodes
+from tests.support.manual import PAGES, ROOT, Shell, blocks, commands, first_steps, starts_nodes
 from tests.support.seclusion import seclude
 from tests.support.waiting import eventually
 
-README = ROOT / "README.md"
-TOOL = ROOT / "docs" / "tool.md"
-WITH_PROGRAMS = [page for page in PAGES if commands(page) and page != TOOL]
+TOOL = ROOT / "docs" / "reference" / "commands.md"
+SCRIPTS = {page: script for page in PAGES if page != TOOL and (script := commands(blocks(page)))}
 pytestmark = [
     pytest.mark.skipif(seclude() is not None, reason="needs ports that nobody else has"),
     *(
@@ -37,34 +36,31 @@ def shell(tmp_path: Path) -> Iterator[Shell]:
     found.close()
 
 
-@pytest.mark.parametrize(
-    "page", [page for page in WITH_PROGRAMS if starts_nodes(commands(page)) and page != README], ids=named
-)
+@pytest.mark.parametrize("page", [page for page in SCRIPTS if starts_nodes(SCRIPTS[page])], ids=named)
 def test_a_page_that_starts_nodes_can_be_followed(shell: Shell, page: Path) -> None:
-    shell.run(commands(README))
-    shell.run(commands(page))
+    if page.name != "install.md":
+        shell.run(commands(first_steps()))
+    shell.run(SCRIPTS[page])
 
 
 @pytest.fixture(scope="module")
 def begun(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shell]:
-    """Where the README has led."""
+    """Where the first steps have led."""
     found = Shell(tmp_path_factory.mktemp("begun"))
-    found.run(commands(README))
+    found.run(commands(first_steps()))
     yield found
     found.close()
 
 
-def test_a_reader_who_follows_the_readme_sees_what_it_says(begun: Shell) -> None:
-    shown = next(block.text for block in blocks(README) if block.language == "text")
+def test_a_reader_who_takes_the_first_steps_sees_what_they_say(begun: Shell) -> None:
+    shown = next(block.text for block in first_steps() if block.language == "text")
     eventually(lambda: shown in begun.printed(), f"{shown!r} is printed")
 
 
-@pytest.mark.parametrize(
-    "page", [page for page in WITH_PROGRAMS if not starts_nodes(commands(page))], ids=named
-)
-def test_a_page_can_be_followed_after_the_readme(begun: Shell, page: Path) -> None:
+@pytest.mark.parametrize("page", [page for page in SCRIPTS if not starts_nodes(SCRIPTS[page])], ids=named)
+def test_a_page_can_be_followed_after_the_first_steps(begun: Shell, page: Path) -> None:
     own = named(page).replace("/", "-")
-    begun.run(f"mkdir {own} && cp -r alertmanager.yml examples {own} && cd {own}\n{commands(page)}")
+    begun.run(f"mkdir {own} && cp -r alertmanager.yml examples {own} && cd {own}\n{SCRIPTS[page]}")
 
 
 def test_what_the_page_about_the_tool_shows_without_output_can_be_typed(begun: Shell) -> None:

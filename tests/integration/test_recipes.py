@@ -18,14 +18,16 @@ import bcrypt
 import pytest
 
 from amfast.tool.__main__ import main
-from tests.support.manual import ROOT, blocks
+from tests.support.manual import ROOT
 from tests.support.ports import free_port
 from tests.support.recording_server import Neighbourhood
 from tests.support.services.base import Service, ServiceServer
 from tests.support.services.recipes import TOKEN, GoogleChatService, GotifyService
 from tests.support.waiting import PATIENCE_S, wait_until
 
-NTFY, GOTIFY, GOOGLE_CHAT = (block.text for block in blocks(ROOT / "docs" / "receivers" / "recipes.md"))
+NTFY, GOTIFY, GOOGLE_CHAT = (
+    (ROOT / "examples" / "recipes" / f"{name}.yml").read_text() for name in ("ntfy", "gotify", "google-chat")
+)
 Send = Callable[..., str]
 """This sends alerts by a recipe, and returns the title and text that people see."""
 
@@ -40,7 +42,7 @@ def disk(number: int, summary: str) -> dict[str, Any]:
 def follow(
     recipe: str, folder: Path, port: int, alerts: list[dict[str, Any]], *flags: str, labels: str = ""
 ) -> None:
-    """Set up what the page asks for, with the server on the loopback, and send the alerts."""
+    """Set up what the recipe asks for, with the server on the loopback, and send the alerts."""
     server = f"http://127.0.0.1:{port}"
     text = re.sub(r"https://\w+\.example\.org", server, recipe)
     (folder / "alertmanager.yml").write_text(f"route: {{receiver: team, labels: {{{labels}}}}}\n{text}")

@@ -87,9 +87,7 @@ def test_the_mail_has_all_words_and_sources_of_debians(tmp_path: Path, case: dic
 def test_the_manuals_links_are_the_mails_buttons_also_when_go_renders_them(
     tmp_path: Path, case: dict[str, Any]
 ) -> None:
-    manual = (Path(__file__).parents[2] / "docs/web-ui-reference.md").read_text()
-    file = tmp_path / "links.tmpl"
-    file.write_text(manual.split("```template\n")[1].split("```")[0])
+    file = Path(__file__).parents[2] / "examples" / "templates" / "links.tmpl"
     text = " ".join(f'{{{{ template "link.{name}" . }}}}' for name in ("open", "acknowledge", "silence"))
     done = theirs(tmp_path, case, f"--template.glob={file}", f"--template.text={text}")
     data = data_of_case(case)

@@ -23,7 +23,7 @@ from tests.support.waiting import eventually
 
 ROOT = Path(__file__).parents[2]
 CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
-MANUAL = (ROOT / "docs" / "web-config.md").read_text()
+MANUAL = (ROOT / "docs" / "access.md").read_text()
 FILES = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)
 """What stands there for the node, and for who asks."""
 

@@ -13,15 +13,15 @@ import shutil
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
 ROOT: Final = Path(__file__).parents[2]
 PAGES: Final = [
-    ROOT / "README.md",
+    *sorted(ROOT.glob("README*.md")),
     *sorted((ROOT / "docs").glob("*.md")),
-    *sorted((ROOT / "docs" / "receivers").glob("*.md")),
+    *sorted((ROOT / "docs" / "reference").glob("*.md")),
     *sorted((ROOT / "examples").glob("*/README.md")),
 ]
 """The pages for people who run a node."""
@@ -62,17 +62,23 @@ def blocks(page: Path) -> list[Block]:
     return [Block(*found.groups()) for found in _BLOCK.finditer(page.read_text())]
 
 
-def commands(page: Path) -> str:
-    """All that the page has one type, as one script that also saves the files which it shows."""
-    return "".join(_steps(page))
+def commands(shown: Iterable[Block]) -> str:
+    """All that these blocks have one type, as one script that also saves the files which they show."""
+    return "".join(_steps(shown))
+
+
+def first_steps() -> Iterator[Block]:
+    """The section with which a reader gets a first node. Other pages take that node for granted."""
+    section = (ROOT / "docs" / "install.md").read_text().split("\n## ")[1]
+    return (Block(*found.groups()) for found in _BLOCK.finditer(section))
 
 
 def starts_nodes(script: str) -> bool:
     return _START.search(script) is not None
 
 
-def _steps(page: Path) -> Iterator[str]:
-    for block in blocks(page):
+def _steps(shown: Iterable[Block]) -> Iterator[str]:
+    for block in shown:
         if block.file_name:
             path = block.file_name.replace("~", "$HOME", 1)
             yield f"mkdir -p $(dirname {path})\ncat >{path} <<'END OF FILE'\n{block.text}END OF FILE\n"
@@ -145,7 +151,9 @@ class Shell:
         for name, text in _PROGRAMS.items():
             (programs / name).write_text(text.format(**places))
             (programs / name).chmod(0o755)
-        usual = self._home / ".config" / "amtool" / "config.yml"  # as docs/tool.md has one write it
+        usual = (
+            self._home / ".config" / "amtool" / "config.yml"
+        )  # as docs/reference/commands.md has one write it
         usual.parent.mkdir(parents=True)
         usual.write_text("alertmanager.url: http://localhost:9093\n")
         self._environment = {

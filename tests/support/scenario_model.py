@@ -1,7 +1,7 @@
 """What Alertmanager and amfast should notify in a scenario, to say exactly where they differ on purpose.
 
 Both share all of this model but the places that ask for ``is_amfast``. They concern resolved alerts that are muted,
-posted again or were never notified, and the alerts that ``max_alerts`` keeps (docs/differences.md, Notifications).
+posted again or were never notified, and the alerts that ``max_alerts`` keeps (docs/reference/differences.md).
 """
 
 from __future__ import annotations
@@ -162,7 +162,7 @@ def _is_critical(post: Post) -> bool:
 
 
 def _as_amfast_keeps(posts: list[Post], entry: _Entry, most: int) -> list[Post]:
-    """All alerts, beginning with those that ``max_alerts`` keeps (docs/receivers/README.md)."""
+    """All alerts, beginning with those that ``max_alerts`` keeps (docs/reference/services.md)."""
     posts = sorted(posts, key=lambda post: not _is_critical(post))
     new = [post for post in posts if not post.is_resolved and identity(post.labels) not in entry.firing]
     still = [post for post in posts if not post.is_resolved and post not in new]

@@ -1,4 +1,4 @@
-"""Runs the examples of docs/tool.md against a node with fixed answers.
+"""Runs the examples of docs/reference/commands.md against a node with fixed answers.
 
 ``python -m tests.support.tool_page`` writes what they print into the page.
 """
@@ -23,7 +23,7 @@ from amfast.model.version import API_VERSION
 from amfast.tool.__main__ import main
 from tests.support.amtool import NEW_ID, Node
 
-PAGE = Path(__file__).parents[2] / "docs" / "tool.md"
+PAGE = Path(__file__).parents[2] / "docs" / "reference" / "commands.md"
 NOW = "2026-03-14T03:20:00.000Z"
 CONFIG = """\
 route:

@@ -7,7 +7,7 @@ import pytest
 
 ROOT = Path(__file__).parents[2]
 FOLDERS = ("amfast", "tests", "bench", "scripts", "examples", "packaging")
-SUFFIXES = {".py", ".pyi", ".pyx", ".pxd"}
+SUFFIXES = {".py", ".pyi", ".pyx", ".pxd", ".js", ".tmpl", ".yml"}
 
 PAGE = re.compile(r"\bdocs/[\w/-]+\.md\b(?:, ([A-Z][^.;)\"]*))?")
 ELSEWHERE = re.compile(
@@ -49,7 +49,7 @@ def test_whatever_a_comment_cites_is_in_the_repository():
             "Which route\n    # takes an alert. See docs/development/alertmanager/notify.md,\n    # Routing.",
             [],
         ),
-        ("Whatever is kept on disk (docs/storage.md).", []),
+        ("Whatever is kept on disk (docs/reference/files.md).", []),
         ("The phrase of a status line (RFC 9110, section 15).", []),
         (
             "Routes (docs/development/alertmanager/notify.md, Roots).",

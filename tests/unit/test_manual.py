@@ -28,6 +28,7 @@ from amfast.sim.contract.promises import Promises
 from tests.support.manual import PAGES, ROOT, Block, blocks
 
 TEXTS = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").rglob("*.md")]
+REFERENCE = ROOT / "docs" / "reference"
 LINK = re.compile(r"(?<!`)\]\(([^)\s]+)\)")
 
 
@@ -126,7 +127,12 @@ def test_every_piece_of_code_says_what_it_is() -> None:
 
 
 @pytest.mark.parametrize(
-    ("index", "folder"), [("README.md", "docs"), ("docs/development/README.md", "docs/development")]
+    ("index", "folder"),
+    [
+        ("README.md", "docs"),
+        ("docs/reference/README.md", "docs/reference"),
+        ("docs/development/README.md", "docs/development"),
+    ],
 )
 def test_an_index_leads_to_every_page_of_its_folder(index: str, folder: str) -> None:
     page = ROOT / index
@@ -135,17 +141,27 @@ def test_an_index_leads_to_every_page_of_its_folder(index: str, folder: str) -> 
 
 
 def test_the_guarantees_quote_the_values_of_the_formulas() -> None:
-    text = (ROOT / "docs" / "guarantees.md").read_text()
+    text = (ROOT / "docs" / "concepts.md").read_text() + (REFERENCE / "delivery.md").read_text()
     usual = Promises(nodes=3)
     names = ("notified_s", "skew_s", "ready_s", "learned_s", "reshared_s", "equal_s", "corrected_s")
     assert [name for name in names if f" {round(getattr(usual, name))} s" not in text] == []
 
 
-def test_the_page_about_receivers_leads_to_all_of_them() -> None:
-    page = ROOT / "docs" / "receivers" / "README.md"
-    text = page.read_text()
-    assert set(re.findall(r"\((\w+\.md)\)", text)) == {one.name for one in page.parent.glob("[a-z]*.md")}
-    assert set(re.findall(r"`(\w+)_configs`", text)) == {*BUILT, *ROBOTS}
+def test_the_page_about_services_names_every_kind_of_receiver() -> None:
+    assert set(re.findall(r"(\w+)_configs", (REFERENCE / "services.md").read_text())) == {*BUILT, *ROBOTS}
+
+
+def test_the_guide_is_read_in_an_hour() -> None:
+    """What does not fit belongs in the reference, or in the message that the program gives when it happens."""
+    words = {page.name: len(page.read_text().split()) for page in (ROOT / "docs").glob("*.md")}
+    assert sum(words.values()) <= 15_000
+    assert {name: count for name, count in words.items() if count > 1_400} == {}
+    assert len((ROOT / "README.md").read_text().split()) <= 750
+
+
+@pytest.mark.parametrize("word", ["migrate", "rollback", "duplicate", "deduplication", "RBAC", "SSO"])
+def test_the_readme_has_the_words_that_operators_search_for(word: str) -> None:
+    assert word in (ROOT / "README.md").read_text()
 
 
 def test_a_unit_for_systemd_has_flags_that_there_are() -> None:
@@ -157,9 +173,7 @@ def test_a_unit_for_systemd_has_flags_that_there_are() -> None:
 
 
 def test_the_page_about_flags_is_of_today() -> None:
-    assert (ROOT / "docs" / "flags.md").read_text() == flags(), (
-        "run python -m amfast.cli.documents >docs/flags.md"
-    )
+    assert (REFERENCE / "flags.md").read_text() == flags(), "run make docs"
 
 
 def test_the_log_lines_that_the_manual_quotes_are_in_the_source() -> None:
@@ -171,6 +185,10 @@ def test_the_log_lines_that_the_manual_quotes_are_in_the_source() -> None:
     assert [line for line in lines if line not in source] == []
 
 
-def test_the_figures_of_the_readme_are_those_of_the_last_measurement() -> None:
-    summary = subprocess.check_output([sys.executable, ROOT / "bench" / "summary.py"], text=True)
-    assert f"-->\n\n{summary}\n<!-- end -->" in (ROOT / "README.md").read_text()
+def test_the_summaries_have_the_figures_of_the_last_measurement(tmp_path: Path) -> None:
+    pages = ["README.md", "docs/performance.md"]
+    (tmp_path / "docs").mkdir()
+    for page in pages:
+        (tmp_path / page).write_text("<!-- bench/summary.py -->\n<!-- end -->")
+    subprocess.run([sys.executable, ROOT / "bench" / "summary.py", tmp_path], check=True)
+    assert [page for page in pages if (tmp_path / page).read_text() not in (ROOT / page).read_text()] == []

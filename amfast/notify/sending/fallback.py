@@ -1,4 +1,4 @@
-"""Notifies another receiver when a notification does not arrive (docs/fallback.md).
+"""Notifies another receiver when a notification does not arrive (docs/reference/delivery.md, Fallback).
 
 This runs the deliveries. The rules say what the fallback gets, ``fallback_clock.py`` when it is due, and
 ``fallback_debts.py`` how long the alerts wait that have ended before they arrived.

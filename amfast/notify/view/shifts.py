@@ -1,4 +1,4 @@
-"""Says how a lead's alerts age over changes of shifts (docs/development/on-call-rules.md, Escalation).
+"""Says how a lead's alerts age over changes of shifts (docs/development/design.md, Escalation).
 
 An alert ages while the lead's route, a twin of it or a relief is on duty, so no change puts a first call off. One that
 the relief was called for goes to the new lead at once, unless the pager is *swapped* too, as for that of another time

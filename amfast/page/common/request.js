@@ -11,7 +11,7 @@ export class Failed extends Error {
   /**
    * @param {string} message
    * @param {number} [status] of the answer, if there was one
-   * @param {string} [code] tells apart errors of one status (docs/api.md, Error codes)
+   * @param {string} [code] tells apart errors of one status (docs/reference/api.md, Error codes)
    */
   constructor(message, status = 0, code = "") {
     super(message);

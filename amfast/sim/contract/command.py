@@ -1,4 +1,4 @@
-"""``python -m amfast.sim contract``: tests whether notifications keep what docs/guarantees.md promises."""
+"""``python -m amfast.sim contract``: tests whether notifications keep what docs/reference/delivery.md promises."""
 
 from __future__ import annotations
 

@@ -59,7 +59,7 @@ def text(results: Sequence[ContractResult]) -> str:
 
 
 def markdown(results: Sequence[ContractResult]) -> str:
-    """Return the table for docs/development/simulator.md."""
+    """Return the results of all classes of faults as a table in Markdown."""
     lines = ["| " + " | ".join(row) + " |" for row in (HEAD, ("---",) * len(HEAD), *rows(results))]
     return "\n".join([*lines, *violations(results)])
 

@@ -1,4 +1,4 @@
-"""Lets a client behind a balancer see its own changes at every node (docs/api.md, Behind a balancer)."""
+"""Lets a client behind a balancer see its own changes at every node (docs/reference/api.md, Behind a balancer)."""
 
 from __future__ import annotations
 

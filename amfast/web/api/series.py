@@ -1,4 +1,4 @@
-"""``/api/v2/series``, which Alertmanager does not have (docs/maintenance.md)."""
+"""``/api/v2/series``, which Alertmanager does not have (docs/reference/commands.md)."""
 
 from __future__ import annotations
 

@@ -48,9 +48,9 @@ groups:
 """
 
 
-def _shown(name: str, page: str = "single-sign-on.md") -> str:
-    """The first block of a page that has this file name or language."""
-    shown_blocks = blocks(ROOT / "docs" / page)
+def _shown(name: str) -> str:
+    """The first block of the page that has this file name or language."""
+    shown_blocks = blocks(ROOT / "docs" / "single-sign-on.md")
     return next(block.text for block in shown_blocks if name in (block.file_name, block.language))
 
 
@@ -115,7 +115,7 @@ class Company:
 
     def _prepare_nodes(self) -> None:
         subprocess.run(["sh", "-ec", _shown("sh")], cwd=self._folder, check=True)
-        (self._folder / "links.tmpl").write_text(_shown("links.tmpl", "web-ui-reference.md"))
+        shutil.copy(ROOT / "examples" / "templates" / "links.tmpl", self._folder)
         self.nodes.start()
 
     def _start_prometheus(self) -> None:

@@ -265,7 +265,7 @@ def test_a_notification_links_to_its_group(nodes: Installation, page: Page) -> N
     name = "Disk is, full + 5%"
     nodes.post_alerts([alert(name, "warning")])
 
-    def link(name: str) -> str:  # as the template in docs/web-ui-reference.md writes it
+    def link(name: str) -> str:  # as the template in examples/templates/links.tmpl writes it
         return f"{nodes.url}/#/group?receiver=db&filter=alertname%3D%22{quote_plus(name)}%22%2C"
 
     page.goto(link(name))

@@ -13,7 +13,7 @@ import pytest
 from amfast.config.compose import YamlError, compose
 from amfast.config.containers import ANYTHING
 from amfast.config.cursor import ConfigWalk, YamlCursor
-from amfast.config.documents import extra_json_schema, json_schema, markdown
+from amfast.config.documents import extra_json_schema, extra_markdown, json_schema, markdown
 from amfast.config.load import loads
 from amfast.matching.matcher import MatcherMode
 from amfast.program import main
@@ -21,7 +21,7 @@ from tests.support.corpus import cases
 from tests.unit.config.differences import DIFFERENT
 
 GOOD = [case for case in cases() if case.good and case.title not in DIFFERENT]
-DOCS = Path(__file__).parents[3] / "docs" / "configuration.md"
+REFERENCE = Path(__file__).parents[3] / "docs" / "reference"
 
 
 def keys(schema: dict[str, object]) -> list[tuple[str, dict[str, str]]]:
@@ -31,7 +31,8 @@ def keys(schema: dict[str, object]) -> list[tuple[str, dict[str, str]]]:
 
 
 def test_the_documentation_is_up_to_date() -> None:
-    assert DOCS.read_text() == markdown(), "run python -m amfast.config.documents >docs/configuration.md"
+    assert (REFERENCE / "alertmanager-yml.md").read_text() == markdown(), "run make docs"
+    assert (REFERENCE / "amfast-yml.md").read_text() == extra_markdown(), "run make docs"
 
 
 def test_a_dot_in_a_name_does_not_end_what_a_key_is_for() -> None:

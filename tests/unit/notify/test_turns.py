@@ -1,4 +1,4 @@
-"""When the queue of a destination gives a turn, by the rules of docs/development/delivery.md."""
+"""When the queue of a destination gives a turn, by the rules of docs/reference/delivery.md."""
 
 from __future__ import annotations
 

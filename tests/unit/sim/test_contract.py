@@ -1,4 +1,4 @@
-"""Clusters of whole nodes keep what docs/guarantees.md promises, and the checkers notice when they do not."""
+"""Clusters of whole nodes keep what docs/reference/delivery.md promises, and the checkers notice when they do not."""
 
 import gc
 import json

@@ -44,7 +44,7 @@ def test_a_file_that_defines_a_piece_anew_changes_all_that_is_made_of_it(tmp_pat
 
 
 def test_the_document_names_every_function_and_every_default_text() -> None:
-    document = (Path(__file__).parents[3] / "docs" / "templates.md").read_text()
+    document = (Path(__file__).parents[3] / "docs" / "reference" / "templates.md").read_text()
     words = set(re.findall(r"[\w.]+", document))
     assert {*BUILTINS, *FUNCTIONS, *timed(lambda: gotime.ZERO), "routeLabels"} - words == set()
     texts = {name for name, _ in expected_texts(default_cases()[0])} - {"__description"}

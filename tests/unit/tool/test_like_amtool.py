@@ -14,7 +14,7 @@ from amfast.tool.__main__ import main
 from tests.support.amtool import Call, Node, Outcome, calls, noted, prepare, words_for
 
 ONLY_WE_TAKE = {"silence add High -c why -d 1.5h", "silence query --within 60000w"}
-"""amtool refuses these calls (docs/differences.md)."""
+"""amtool refuses these calls (docs/reference/differences.md)."""
 
 
 @pytest.fixture(scope="module")

@@ -1,4 +1,4 @@
-"""``docs/metrics.md`` against the metrics of a node."""
+"""``docs/reference/metrics.md`` against the metrics of a node."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from pathlib import Path
 
 from amfast.tool.metrics import markdown
 
-DOCS = Path(__file__).parents[3] / "docs" / "metrics.md"
+DOCS = Path(__file__).parents[3] / "docs" / "reference" / "metrics.md"
 
 
 def test_the_page_names_all_metrics_of_a_node() -> None:
-    assert DOCS.read_text() == markdown(), "run python -m amfast.tool.metrics >docs/metrics.md"
+    assert DOCS.read_text() == markdown(), "run make docs"

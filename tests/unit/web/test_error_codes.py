@@ -44,7 +44,7 @@ def test_an_error_has_its_code(method: str, path: str, body: object, status: int
         assert (response.status, dict(response.headers).get("Amfast-Error")) == (status, code)
 
 
-@pytest.mark.parametrize("document", ["docs/api.md", "amfast/web/openapi.yml"])
+@pytest.mark.parametrize("document", ["docs/reference/api.md", "amfast/web/openapi.yml"])
 def test_all_codes_are_documented(document: str) -> None:
     text = (ROOT / document).read_text()
     assert [code for code in ErrorCode if code not in text] == []
