@@ -1104,7 +1104,7 @@ components:
                   required: [group, receiver, groupWait, groupInterval]
                   properties:
                     {group: *string, receiver: *string, groupWait: *string, groupInterval: *string, minAge: *string,
-                     hasIntegrations: *boolean, joined: *boolean}
+                     hasIntegrations: *boolean, joined: {type: boolean, description: The group had been flushed before.}}
         endedBy: *endedBy
         total: {type: integer, description: The number of alerts. The entry may list fewer.}
         group:
@@ -1125,7 +1125,11 @@ components:
         over: {type: boolean, description: 'The muted alerts were over, so at most their resolution was held back.'}
         cause:
           type: string
-          description: Why the alerts of an `unannounced` entry were not notified. Only `event=unannounced` lists these.
+          description: >-
+            Why the alerts of an `unannounced` entry were not notified. They ended before the first flush (`group_wait`),
+            fell between two (`group_interval`), or were muted or did not fire at each (`held_back`). Their incident was
+            too short to escalate (`min_age`), or partly muted or too soon after another escalation (`not_escalated`). Or
+            they fired again while an integration without `send_resolved` had them as firing (`no_news`).
           enum: [group_wait, group_interval, held_back, min_age, not_escalated, no_news]
         setting: {type: string, description: The duration of the setting that the cause is about.}
         partly: {type: boolean, description: Some recipients have got the message.}
@@ -1267,7 +1271,11 @@ components:
           type: [object, 'null']
           description: The next notification about the alert. It is null if none is due, or none by foreseenUntil.
           required: [at, earliest, reason, state]
-          properties: {at: *time, earliest: *time, reason: *string, state: *alertState}
+          properties:
+            at: *time
+            earliest: {<<: *time, description: It may come at this flush already. Milliseconds decide.}
+            reason: *string
+            state: *alertState
         attempt: {$ref: '#/components/schemas/Attempt'}
         otherAttempts: {type: array, items: {$ref: '#/components/schemas/Attempt'}}
     Attempt:

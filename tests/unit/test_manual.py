@@ -81,7 +81,10 @@ def test_a_configuration_is_taken_by_what_reads_it(page: Path, block: Block, tmp
     keys = set(yaml.safe_load(block.text))
     if keys & {"alerting", "alertmanager.url", "alertmanager_version", "groups", "scheme", "scrape_configs"}:
         return  # another program's
-    if "tls_client_config" in keys:
+    if "alertmanager" in keys:
+        values = (ROOT / "examples" / "helm" / "kube-prometheus-stack.yml").read_text()
+        assert yaml.safe_load(block.text) == yaml.safe_load(values), "tests/netns/test_helm.py tries those"
+    elif "tls_client_config" in keys:
         (tmp_path / "tls.yml").write_text(block.text)
         load_cluster_tls(tmp_path / "tls.yml")
     elif keys & {"tls_server_config", "basic_auth_users", "http_server_config"}:
