@@ -37,7 +37,7 @@ def summary(*, with_details: bool) -> str:
         "… duplicate notifications": row("outage", "notifications copied"),
         "a notification to a webhook, CPU": column("notify_path", "CPU time each"),
         "… when many are due at once": row("receivers", "webhook"),
-        f"one in a burst to {weakest}, the kind that compares worst": row("receivers", weakest),
+        f"a notification in a burst to {weakest}, the worst kind": row("receivers", weakest),
         "a start, until the node is ready": column("start", "ready after"),
         "memory at rest": column("start", "memory"),
     }
