@@ -25,6 +25,7 @@ from amfast.config.receivers.robots import ROBOTS
 from amfast.config.web_config import parse_web_config
 from amfast.configtest.file import read_tests
 from amfast.sim.contract.promises import Promises
+from amfast.tool.__main__ import main as tool
 from tests.support.manual import PAGES, ROOT, Block, blocks
 
 TEXTS = [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").rglob("*.md")]
@@ -152,6 +153,19 @@ def test_the_guarantees_quote_the_values_of_the_formulas() -> None:
 
 def test_the_page_about_services_names_every_kind_of_receiver() -> None:
     assert set(re.findall(r"(\w+)_configs", (REFERENCE / "services.md").read_text())) == {*BUILT, *ROBOTS}
+
+
+def test_the_payload_of_the_example_webhook_has_a_text_and_a_number(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """A rendered text with a colon would be read as YAML, and sent as an object."""
+    example = next(block.text for block in blocks(REFERENCE / "services.md") if "payload" in block.text)
+    file = tmp_path / "alertmanager.yml"
+    file.write_text(whole(example).replace("url_file: hook-url", "url: http://hook.invalid/"))
+    assert tool(["receivers", "test", "--dry-run", f"--config.file={file}"]) == 0
+    printed = capsys.readouterr().out
+    assert re.search(r'"text": ?"firing: ', printed)
+    assert re.search(r'"count": ?1\b', printed)
 
 
 def test_the_guide_is_read_in_an_hour() -> None:
