@@ -30,6 +30,7 @@ def summary(*, with_details: bool) -> str:
     weakest = min(filter(leads.get, leads), key=leads.get, default="none")
     figures = {
         "an outage of 1,000 alerts, CPU of a node": row("small_outage", "CPU of a node in all"),
+        "… memory of a node in it": row("small_outage", "memory of a node"),
         "an outage of 30,000 alerts, CPU of a node": row("outage", "CPU of a node in all"),
         "… memory of a node": row("outage", "memory of a node"),
         "… alerts missing": row("outage", "alerts missing"),
