@@ -15,18 +15,21 @@ from hypothesis.internal.conjecture import providers
 from tests.support import tiers
 from tests.support.attempts import option as attempts_option
 from tests.support.loop_errors import no_loop_hides_an_error
+from tests.support.predictions import predictions, the_rules_agree_with_the_short_way
 from tests.support.seclusion import pytest_configure, pytest_report_header, pytest_runtest_teardown
 from tests.support.skips import pytest_make_collect_report, pytest_runtest_makereport
 from tests.support.tiers import pytest_sessionstart
 
 __all__ = [
     "no_loop_hides_an_error",
+    "predictions",
     "pytest_configure",
     "pytest_make_collect_report",
     "pytest_report_header",
     "pytest_runtest_makereport",
     "pytest_runtest_teardown",
     "pytest_sessionstart",
+    "the_rules_agree_with_the_short_way",
 ]
 
 # An unchanged commit gets the same examples on each machine. `--hypothesis-profile=default` draws new ones.

@@ -179,6 +179,52 @@ class AwaitedFallback(NamedTuple):
     """The hashes of the alerts that have ended before they arrived. They may have begun to fire again."""
 
 
+class Unusual(NamedTuple):
+    """All that sets a flush apart from the plain ones, which have :data:`USUAL`.
+
+    Whatever a new feature has to tell the deliveries belongs here. A flush in which any field is set goes to the
+    rules, so the short way (``notify/decision/plain.py``) need not know that the field exists.
+    """
+
+    # The group notes these.
+    lingering: frozenset[int] = frozenset()
+    """The hashes of resolved alerts that are still in the group because an earlier flush has not reached everybody."""
+    only_for: frozenset[int] = frozenset()
+    """The hashes of the alerts for which the flush is out of turn; empty for a flush that is for all integrations.
+
+    An integration that has got all these alerts since the last regular flush is passed over.
+    A flush that ``flush_by`` has asked for is out of turn too, but is for all integrations.
+    """
+    first_now_ns: int = 0
+    """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
+
+    # The pipeline notes this, for the stages.
+    background: Background | None = None
+    """This is set only for a stage that needs it."""
+
+    # The stages note these, for the deliveries.
+    muted_after_end: frozenset[int] = frozenset()
+    """The resolved alerts whose silence or inhibition began after their end, if any may be unannounced."""
+    has_twin_on_duty: bool = False
+    """Whether a twin that no time interval mutes has a group with the same key."""
+    acknowledged: Acknowledged | None = None
+    maybe_inhibited: frozenset[int] = frozenset()
+    """The hashes of alerts whose inhibiting alert may not have been received since the start."""
+    unconfirmed: frozenset[int] = frozenset()
+    """The hashes of the unconfirmed alerts that have run out, or whose inhibiting alert has. They are no news."""
+
+    # A fallback notes these, for the stages and its own deliveries.
+    awaited: AwaitedFallback | None = None
+    """This is set only if the route has time intervals."""
+    fallback_for: str = ""
+    """The receiver that has failed, if this flush goes to its fallback."""
+    is_fallback_due: bool = False
+    """Whether that fallback gets the whole group. Otherwise it hears only of the alerts that it knows."""
+
+
+USUAL: Final = Unusual()
+
+
 class Flush(NamedTuple):
     """One run of a group through its receiver's pipeline.
 
@@ -211,20 +257,9 @@ class Flush(NamedTuple):
     """See :attr:`amfast.dispatch.route.Route.shifts`."""
     pager_of: Callable[[Labels], PagerTimers] | None = None
     """For a receiver with a ``min_age``, the pagers of one alert. Its group may have the alerts of several teams."""
-    lingering: frozenset[int] = frozenset()
-    """The hashes of resolved alerts that are still in the group because an earlier flush has not reached everybody."""
-    only_for: frozenset[int] = frozenset()
-    """The hashes of the alerts for which the flush is out of turn; empty for a flush that is for all integrations.
+    unusual: Unusual = USUAL
 
-    An integration that has got all these alerts since the last regular flush is passed over.
-    A flush that ``flush_by`` has asked for is out of turn too, but is for all integrations.
-    """
-    first_now_ns: int = 0
-    """If the alerts were taken anew after a wait, the ``now_ns`` with which the flush began; otherwise 0."""
-
-    # The pipeline notes these, for the stages and the deliveries.
-    background: Background | None = None
-    """This is set only for a stage that needs it."""
+    # The pipeline notes these, for the deliveries.
     muted: tuple[int, ...] = ()
     """The hashes of the alerts that the stages have dropped."""
     muted_among: Alerts | None = None
@@ -234,29 +269,10 @@ class Flush(NamedTuple):
     is_quiet_time: bool = False
     """Whether a time interval has dropped the muted alerts."""
 
-    # The stages note these, for the deliveries.
-    muted_after_end: frozenset[int] = frozenset()
-    """The resolved alerts whose silence or inhibition began after their end, if any may be unannounced."""
-    has_twin_on_duty: bool = False
-    """Whether a twin that no time interval mutes has a group with the same key."""
-    acknowledged: Acknowledged | None = None
-    maybe_inhibited: frozenset[int] = frozenset()
-    """The hashes of alerts whose inhibiting alert may not have been received since the start."""
-    unconfirmed: frozenset[int] = frozenset()
-    """The hashes of the unconfirmed alerts that have run out, or whose inhibiting alert has. They are no news."""
-
-    # A fallback notes these, for the stages and its own deliveries.
-    awaited: AwaitedFallback | None = None
-    """This is set only if the route has time intervals."""
-    fallback_for: str = ""
-    """The receiver that has failed, if this flush goes to its fallback."""
-    is_fallback_due: bool = False
-    """Whether that fallback gets the whole group. Otherwise it hears only of the alerts that it knows."""
-
     @property
     def is_off_duty(self) -> bool:
         """Whether the route is quiet while a twin notifies the same group, under the same keys of the log."""
-        return self.is_quiet_time and self.has_twin_on_duty
+        return self.is_quiet_time and self.unusual.has_twin_on_duty
 
     @property
     def regular_ns(self) -> int:

@@ -382,7 +382,9 @@ class Group(GroupSchedule):
         running.snapshot = snapshot
         alerts = snapshot.alerts()
         if self._undelivered or running.only_for:
-            flush = flush._replace(lingering=self._undelivered, only_for=running.only_for)
+            flush = flush._replace(
+                unusual=flush.unusual._replace(lingering=self._undelivered, only_for=running.only_for)
+            )
         if self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns:
             self._note_ended(running, alerts, now_ns)
             self._note_copies(alerts.still_firing())
@@ -430,8 +432,10 @@ class Group(GroupSchedule):
         if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Its end may now be sent before Alertmanager would. What fires next must not wait for a whole interval.
             self._await(Awaited.RELAPSE if alerts.firing else Awaited.SUCCESSOR)
-        first_now_ns = flush.first_now_ns or flush.now_ns
-        return renewed._replace(lingering=flush.lingering, first_now_ns=first_now_ns), alerts
+        first_now_ns = flush.unusual.first_now_ns or flush.now_ns
+        return renewed._replace(
+            unusual=renewed.unusual._replace(lingering=flush.unusual.lingering, first_now_ns=first_now_ns)
+        ), alerts
 
     def mark_muted(self, intervals: tuple[str, ...], alerts: Alerts) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
@@ -525,7 +529,7 @@ class Group(GroupSchedule):
         self._undelivered = NO_HASHES
         snapshot.forget_resolved(pending)
         if pending and len(pending) == len(self.rows) and not self._has_firing():
-            self._await_new_life(flush.only_for)
+            self._await_new_life(flush.unusual.only_for)
 
     async def _run_flush(self, running: RunningFlush, due_us: int) -> None:
         """Flush, log what goes wrong, and go on with the next flush or end the group."""

@@ -112,7 +112,7 @@ class GroupSchedule:
         self._running: tuple[RunningFlush, ...] = ()
         """The latest comes last. The others deliver."""
         self._fired = NO_HASHES
-        """The hashes that become ``Flush.only_for`` at an ``Awaited.EXTRA_FLUSH``.
+        """The hashes that become ``Unusual.only_for`` at an ``Awaited.EXTRA_FLUSH``.
 
         When an alert ends while its notification waits, they are set to the firing alerts of the latest flush.
         :meth:`flush_for` adds those whose mute has ended.
@@ -169,7 +169,7 @@ class GroupSchedule:
         self.timer.ask_for(self._shared.context.clock.monotonic_us())
 
     def only_for(self, *, is_under_way: bool) -> frozenset[int]:
-        """What :attr:`amfast.dispatch.flush.Flush.only_for` is for the latest flush, or will be for the next."""
+        """What :attr:`amfast.dispatch.flush.Unusual.only_for` is for the latest flush, or will be for the next."""
         if is_under_way:
             return self._running[-1].only_for if self._running else NO_HASHES
         is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_next_extra

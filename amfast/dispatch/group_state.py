@@ -63,7 +63,7 @@ class RunningFlush:
     deadline_us: int
     task: asyncio.Task[None] = field(init=False)
     only_for: frozenset[int] = NO_HASHES
-    """See :attr:`amfast.dispatch.flush.Flush.only_for`."""
+    """See :attr:`amfast.dispatch.flush.Unusual.only_for`."""
     flushed_before_us: int | None = None
     """When the flush before this one began."""
     snapshot: Snapshot | None = None

@@ -87,9 +87,12 @@ class Pipeline:
         finally:
             if departures is not None:
                 departures.record(flush, context.recording)
-        if flush.unconfirmed:
+        if flush.unusual.unconfirmed:
             return pending.union(
-                *[flush.unconfirmed & each.record(flush).told_or_owed for each in self._all_deliveries]
+                *[
+                    flush.unusual.unconfirmed & each.record(flush).told_or_owed
+                    for each in self._all_deliveries
+                ]
             )
         return pending
 
@@ -110,7 +113,9 @@ class Pipeline:
             for delivery in self._all_deliveries:
                 context.outbox.inheritance.take_debts(delivery.key(flush), flush, alerts)
         if flush.muted:
-            owed = self._on_their_way(flush) if flush.only_for else self.never_arrived(flush.group_key)
+            owed = (
+                self._on_their_way(flush) if flush.unusual.only_for else self.never_arrived(flush.group_key)
+            )
             self._report_stopped(flush, owed)
         if not alerts and flush.is_off_duty:
             return await self._stand_by(flush)
@@ -154,11 +159,11 @@ class Pipeline:
 
     def _inherit_acknowledged(self, flush: Flush) -> None:
         """At a group's first flush, take over what was notified of its acknowledged alerts under another key."""
-        if flush.number == 1 and flush.acknowledged is not None:
+        if flush.number == 1 and flush.unusual.acknowledged is not None:
             for delivery in self._all_deliveries:
                 if delivery.role.send_resolved:
                     self.context.outbox.inheritance.take_heard(
-                        delivery.key(flush), flush, flush.acknowledged.hashes
+                        delivery.key(flush), flush, flush.unusual.acknowledged.hashes
                     )
 
     async def _send_nothing(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
@@ -242,7 +247,9 @@ class Pipeline:
             if stage.is_idle(flush, passed) and self._skips_idle_stages:
                 continue
             if stage.needs_background and self.deliveries:
-                flush = flush._replace(background=self._background(flush, alerts))
+                flush = flush._replace(
+                    unusual=flush.unusual._replace(background=self._background(flush, alerts))
+                )
             elif not count:
                 continue
             if self.deliveries:
@@ -289,7 +296,10 @@ class Pipeline:
             owed = frozenset(alerts.hashes).difference(muted_before)
             if self.fallback is None:
                 # An alert that has joined the retries would wait for the next flush in Alertmanager too.
-                owed &= {alerts.hashes[position] for position in alerts.begun_before(flush.first_now_ns + 1)}
+                owed &= {
+                    alerts.hashes[position]
+                    for position in alerts.begun_before(flush.unusual.first_now_ns + 1)
+                }
             self._report_stopped(flush, owed)
         return flush, passed
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from amfast._ext.alerts.table import ALL_MARKS
-from amfast.dispatch.flush import DetachedGroup, Flush
+from amfast.dispatch.flush import DetachedGroup, Flush, Unusual
 from amfast.events import Recording
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.intervals import IntervalsByName
@@ -17,7 +17,13 @@ HOUR_NS = 3600 * 10**9
 
 def flush_at(now_ns: int, **fields) -> Flush:
     """A flush that belongs to no group."""
-    return Flush(DetachedGroup(), "team", "{}:{}", {}, HOUR_NS, now_ns, 0)._replace(**fields)
+    return with_fields(Flush(DetachedGroup(), "team", "{}:{}", {}, HOUR_NS, now_ns, 0), **fields)
+
+
+def with_fields(flush: Flush, **fields) -> Flush:
+    """A copy of a flush with other fields, which may be its own or those of what is unusual about it."""
+    unusual = {name: fields.pop(name) for name in Unusual._fields if name in fields}
+    return flush._replace(unusual=flush.unusual._replace(**unusual), **fields)
 
 
 def silencer(silences: Silences, clock: Clock, recording: Recording | None = None) -> RecordingSilences:

@@ -26,7 +26,7 @@ from amfast.notify.sending.outgoing import Outgoing
 from amfast.notify.view.restored_alerts import NOTHING_RESTORED, RestoredAlerts
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
-from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.flushes import HOUR_NS, flush_at, with_fields
 from tests.support.virtual import START_S, VirtualClock, VirtualLoop
 
 GROUP = "main"
@@ -196,7 +196,8 @@ class OneIntegration:
             began_us=now_us,
             deadline_us=now_us + 10_000_000,
             next_us=now_us + 300_000_000,
-        )._replace(**fields)
+        )
+        flush = with_fields(flush, **fields)
         self._flushes.append(self._loop.create_task(self._deliver(flush, PlainAlerts(alerts, now_ns))))
         self.until(until_s)
 
@@ -214,7 +215,7 @@ class OneIntegration:
     async def _renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
         alerts, fields = self._present[flush.group_key]
         now_ns = self.clock.now_ns()
-        return flush._replace(now_ns=now_ns, **fields), PlainAlerts(alerts, now_ns)
+        return with_fields(flush, now_ns=now_ns, **fields), PlainAlerts(alerts, now_ns)
 
     def _watch(self, outgoing: Outgoing) -> None:
         if outgoing.flush.group_key == GROUP:

@@ -12,7 +12,8 @@ Before the tables, :func:`decide` narrows the alerts for a fallback, and keeps t
 case are then those of the new entry. The message shows the missed ones among them as firing, and may lack resolved
 ones.
 
-Alertmanager has only the third table: see docs/development/alertmanager/notify.md, Deduplication.
+Alertmanager has only the third table: see docs/development/alertmanager/notify.md, Deduplication. For most flushes
+the others change nothing, and ``plain.py`` predicts the decision.
 """
 
 from __future__ import annotations
@@ -92,10 +93,10 @@ class Settled(NamedTuple):
 def decide(case: Case) -> Decision:
     """Say what is due for an integration of a receiver, or of its fallback."""
     if case.role.is_fallback:
-        if not case.flush.fallback_for:
-            return Decision(Why.FALLBACK_RESTS, _muted_alerts_stay_open(case))
-        case = _whole_group(case) if case.flush.is_fallback_due else _what_it_knows(case)
-    case = _muted_alerts_stay_open(case)
+        if not case.flush.unusual.fallback_for:
+            return Decision(Why.FALLBACK_RESTS, muted_alerts_stay_open(case))
+        case = _whole_group(case) if case.flush.unusual.is_fallback_due else _what_it_knows(case)
+    case = muted_alerts_stay_open(case)
     if not case.alerts and not has_muted_news(case):
         return Decision(Why.MUTED, case)
     for choose in CHOICE:
@@ -121,7 +122,7 @@ def settle(record: Record, due: Due, fate: Fate) -> Settled:
 # Muted alerts
 
 
-def _muted_alerts_stay_open(case: Case) -> Case:
+def muted_alerts_stay_open(case: Case) -> Case:
     """A receiver that may have got an alert as firing gets its resolution, even if the alert is muted by then."""
     flush, record = case.flush, case.record
     if not case.role.send_resolved or not (flush.muted or record.pending):
@@ -130,12 +131,14 @@ def _muted_alerts_stay_open(case: Case) -> Case:
     maybe_told = record.maybe_fired and record.maybe_fired - terms.relapses(case)
     muted = (record.told | maybe_told).intersection(flush.muted)
     in_group = record.pending if flush.is_escalation else record.pending.intersection(case.alerts.hashes)
+    if not (muted or record.pending):
+        return case
     return case.noting(record._replace(pending=muted | in_group))
 
 
 def has_muted_news(case: Case) -> bool:
     """Whether a muted alert has resolved or relapsed, which may matter although none has passed the stages."""
-    acknowledged = case.flush.acknowledged
+    acknowledged = case.flush.unusual.acknowledged
     if acknowledged is not None and (acknowledged.firing != acknowledged.hashes or terms.relapses(case)):
         return True
     return _has_muted_resolution(case)
@@ -156,9 +159,9 @@ def _still_owed(case: Case) -> Hashes:
     flush = case.flush
     if flush.is_quiet_time:
         return case.record.owed
-    put_off = flush.muted_after_end if case.stand_ins or case.role.is_fallback else NO_HASHES
-    if flush.acknowledged is not None:
-        put_off -= flush.acknowledged.hashes
+    put_off = flush.unusual.muted_after_end if case.stand_ins or case.role.is_fallback else NO_HASHES
+    if flush.unusual.acknowledged is not None:
+        put_off -= flush.unusual.acknowledged.hashes
     return case.record.owed - (frozenset(flush.muted) - put_off)
 
 
@@ -167,7 +170,7 @@ def _still_owed(case: Case) -> Hashes:
 
 def has_news_for_fallback(case: Case) -> bool:
     """Whether an alert that the fallback knows has ended or relapsed. It hears of that even if it is not due."""
-    known = (case.record.told - case.flush.unconfirmed) | case.record.owed
+    known = (case.record.told - case.flush.unusual.unconfirmed) | case.record.owed
     has_ended = not known.isdisjoint(case.alerts.resolved)
     return has_ended or has_muted_news(case) or bool(terms.resolved_only_at_fallback(case))
 
@@ -224,7 +227,7 @@ def _add_acknowledged(case: Case) -> Case:
 
     A lead or a fallback gets only those that it knows, since the others must not escalate.
     """
-    if (acknowledged := case.flush.acknowledged) is None:
+    if (acknowledged := case.flush.unusual.acknowledged) is None:
         return case
     known = terms.relapses(case).union(case.record.told if case.role.send_resolved else case.record.firing)
     if case.is_first_to_hear:
@@ -258,9 +261,9 @@ def _hold_doubted(case: Case) -> Case:
 
 def _hold_maybe_inhibited(case: Case) -> Case:
     """After a start, a new alert waits for one that may inhibit it. It is owed meanwhile (``view/cold_start.py``)."""
-    if not case.flush.maybe_inhibited:
+    if not case.flush.unusual.maybe_inhibited:
         return case
-    held = case.flush.maybe_inhibited.difference(case.record.firing)
+    held = case.flush.unusual.maybe_inhibited.difference(case.record.firing)
     if case.is_first_to_hear:
         case = case.noting(case.record.owing(held - case.record.omitted))
     return case.without(held)
@@ -272,12 +275,12 @@ def _hold_unconfirmed(case: Case) -> Case:
     As with Alertmanager, the real resolution of another alert may then close the group's incident. If that stayed open,
     the group's next outage would ring nobody.
     """
-    if not case.flush.unconfirmed:
+    if not case.flush.unusual.unconfirmed:
         return case
     record, alerts = case.record, case.alerts
     unchanged = frozenset(alerts.firing).intersection(record.firing)
     unchanged |= frozenset(alerts.resolved).intersection(record.resolved)
-    held = (case.flush.unconfirmed & case.doubted.union(alerts.hashes)) - record.owed - unchanged
+    held = (case.flush.unusual.unconfirmed & case.doubted.union(alerts.hashes)) - record.owed - unchanged
     if case.role.send_resolved:
         case = case.noting(record.with_pending(held & record.told))
     return case.without(held)
@@ -350,7 +353,7 @@ def _to_give_up(case: Case, ended: Hashes) -> Hashes:
     retried_ns = int((max(case.flush.interval_us / 1e6, FLUSH_TIME_MIN_S) + delay.peer_waits_s) * NS)
     limit_ns = delay.failed_ns - retried_ns
     # A sender may date the end back, so the time does not count from before the wait.
-    surely_over = ended - case.flush.unconfirmed if delay.since_ns < limit_ns else NO_HASHES
+    surely_over = ended - case.flush.unusual.unconfirmed if delay.since_ns < limit_ns else NO_HASHES
     return terms.ended_before(case.alerts, dict.fromkeys(surely_over, limit_ns))
 
 
@@ -443,8 +446,8 @@ def _draft(case: Case) -> _DraftMessage:
     resolved = shown.resolved
     if not shown.firing and _has_muted_resolution(case):
         resolved += flush.muted_resolved
-    if flush.acknowledged is not None:
-        unattended = frozenset(unattended) - (flush.acknowledged.hashes - terms.relapses(case))
+    if flush.unusual.acknowledged is not None:
+        unattended = frozenset(unattended) - (flush.unusual.acknowledged.hashes - terms.relapses(case))
     returned, reminders = case.missed, NO_HASHES
     if entry is None:
         return _DraftMessage(
@@ -454,7 +457,7 @@ def _draft(case: Case) -> _DraftMessage:
     for find in NEWS_AGAIN:
         if again := find(case):
             returned |= again.intersection(known, shown.firing)
-    if flush.acknowledged is not None:
+    if flush.unusual.acknowledged is not None:
         # The entry is written after the answer, and an acknowledgement may have ended since its message was made.
         made_before_ns = entry.timestamp_ns - min(all_listed_ns(entry), acknowledged_ns(entry))
         reminders = terms.reminders(flush, flush.now_ns - case.age_ns - made_before_ns)
@@ -524,9 +527,12 @@ def _due(draft: _DraftMessage, reason: str) -> Due:
     case, sent = draft.case, draft.shown
     if draft.resolved and not case.role.send_resolved:
         sent = sent.still_firing()
-    elif case.flush.lingering:
+    elif case.flush.unusual.lingering:
         # The new entry keeps them all the same, or a resolution that is posted again would be sent again.
-        sent = without(sent, case.flush.lingering.intersection(sent.resolved, case.record.resolved)) or sent
+        sent = (
+            without(sent, case.flush.unusual.lingering.intersection(sent.resolved, case.record.resolved))
+            or sent
+        )
     firing = draft.shown.firing
     return Due(
         case, firing, draft.resolved, reason, sent, draft.is_repeat_due, draft.returned, draft.reminders
@@ -535,7 +541,7 @@ def _due(draft: _DraftMessage, reason: str) -> Due:
 
 def _without_message(draft: _DraftMessage, why: Why) -> Case:
     case = draft.case
-    record, acknowledged = case.record, case.flush.acknowledged
+    record, acknowledged = case.record, case.flush.unusual.acknowledged
     if why is Why.AWAITS_SENDER:
         if case.now_ns >= case.node.restored.doubted_until_ns:
             return case
@@ -566,7 +572,7 @@ def _arrived(record: Record, due: Due) -> Settled:
         corrected_ns = {alert_hash: at_ns + READING_STEP_NS for alert_hash, at_ns in sent_ns.items()}
         record = record._replace(corrected_ns={**record.corrected_ns, **corrected_ns})
     corrects_go = False
-    if (acknowledged := flush.acknowledged) is not None and role.send_resolved:
+    if (acknowledged := flush.unusual.acknowledged) is not None and role.send_resolved:
         recovered = acknowledged.hashes.intersection(due.resolved).difference(due.case.record.resolved)
         record = record.with_ends(recovered, flush.now_ns)
         corrects_go = bool(terms.overlooked(case)) and (acknowledged.firing | record.omitted).issuperset(
@@ -639,7 +645,7 @@ def after_wait(case: Case, before: Alerts) -> Record:
     """An alert that ends while its flush waits is owed, unless somebody has notified it or it was to escalate."""
     flush, record = case.flush, case.record
     ended = frozenset(case.alerts.resolved).intersection(before.firing)
-    if not ended or flush.is_escalation or (case.role.is_fallback and not flush.is_fallback_due):
+    if not ended or flush.is_escalation or (case.role.is_fallback and not flush.unusual.is_fallback_due):
         return record
     # A peer may have sent the resolution too by now. An alert from disk may have been over long before the flush.
     sent_ns = record.recovered_ns(ended)

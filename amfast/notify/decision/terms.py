@@ -49,9 +49,9 @@ def old_resolutions(record: Record, alerts: Alerts) -> Hashes:
 
 def reminders(flush: Flush, notified_ns: int) -> Hashes:
     """The firing alerts whose acknowledgement has ended since a time. Nobody works on them, so they are news again."""
-    if flush.acknowledged is None:
+    if flush.unusual.acknowledged is None:
         return NO_HASHES
-    return later_than(flush.acknowledged.ends_ns, notified_ns).difference(flush.muted)
+    return later_than(flush.unusual.acknowledged.ends_ns, notified_ns).difference(flush.muted)
 
 
 def listed_ago_ns(case: Case) -> int:
@@ -64,7 +64,7 @@ def listed_ago_ns(case: Case) -> int:
 
 def covers(partial: Partial, flush: Flush, alerts: Alerts) -> bool:
     """Whether some alerts are neither a change nor a repeat to those who have got a mail."""
-    acknowledged = NO_HASHES if flush.acknowledged is None else flush.acknowledged.hashes
+    acknowledged = NO_HASHES if flush.unusual.acknowledged is None else flush.unusual.acknowledged.hashes
     firing = frozenset(alerts.firing)
     if firing - acknowledged and abs(flush.now_ns - partial.at_ns) > flush.repeat_interval_ns:
         return False
@@ -102,11 +102,11 @@ def relapses(case: Case) -> Hashes:
 
     For a lead or a fallback, a resolution counts only if it was sent during the alert's present incident.
     """
-    if (acknowledged := case.flush.acknowledged) is None:
+    if (acknowledged := case.flush.unusual.acknowledged) is None:
         return NO_HASHES
     record = case.record
     undelivered = NO_HASHES
-    if case.role.is_fallback and case.flush.is_fallback_due:
+    if case.role.is_fallback and case.flush.unusual.is_fallback_due:
         undelivered = undelivered.union(*[relapses(case.of(first)) for first in case.firsts])
     hashes = (undelivered & acknowledged.firing) - record.told
     if not case.role.send_resolved:
@@ -144,7 +144,7 @@ def _left_to_firsts(case: Case, sent_ns: Times) -> Hashes:
 
 def overlooked(case: Case) -> Hashes:
     """The acknowledged alerts that fire on, although a Go member has just called their whole group resolved."""
-    entry, acknowledged = case.record.entry, case.flush.acknowledged
+    entry, acknowledged = case.record.entry, case.flush.unusual.acknowledged
     if acknowledged is None or entry is None or entry.firing or not case.node.is_of_go_member(entry):
         return NO_HASHES
     return acknowledged.firing & case.record.omitted
@@ -175,9 +175,9 @@ def to_correct(case: Case, firing: Iterable[int]) -> dict[int, int]:
 
 def over_for_fallback(case: Case) -> Hashes:
     """For a fallback without ``send_resolved`` that is due, the alerts that have been over since it got them."""
-    if case.record.entry is None or not case.flush.is_fallback_due:
+    if case.record.entry is None or not case.flush.unusual.is_fallback_due:
         return NO_HASHES
-    alerts = case.alerts if case.flush.acknowledged is None else case.flush.acknowledged.among
+    alerts = case.alerts if case.flush.unusual.acknowledged is None else case.flush.unusual.acknowledged.among
     sent_ns = latest(
         *[first.record.recovered_ns(alerts.firing) for first in case.firsts if first.role.send_resolved]
     )

@@ -118,7 +118,11 @@ def _inheritable(flush: Flush, unmuted: Alerts, record: Record) -> Collection[in
     """The alerts that a new group may be owed. A muted one is owed to nobody, unless the mute only puts it off."""
     if flush.is_quiet_time:
         return flush.muted
-    return frozenset(unmuted.firing).difference(record.firing).union(unmuted.resolved, flush.muted_after_end)
+    return (
+        frozenset(unmuted.firing)
+        .difference(record.firing)
+        .union(unmuted.resolved, flush.unusual.muted_after_end)
+    )
 
 
 def _begun_before(alerts: Alerts, time_ns: int) -> Hashes:

@@ -13,7 +13,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert
-from amfast.dispatch.flush import DetachedGroup
+from amfast.dispatch.flush import DetachedGroup, Unusual
 from amfast.dispatch.group import Group
 from amfast.dispatch.snapshots import take_held_snapshot
 from amfast.events import Recording
@@ -69,7 +69,7 @@ class Scope(NamedTuple):
     """How a flush that has begun already, or is out of turn, differs from a regular one."""
 
     only_for: frozenset[int] = frozenset()
-    """See :attr:`amfast.dispatch.flush.Flush.only_for`."""
+    """See :attr:`amfast.dispatch.flush.Unusual.only_for`."""
     alerts: Callable[[], Alerts | None] = lambda: None
     """Gives the alerts that are being delivered, as others may have joined the group since."""
     positions: Sequence[int] | None = None
@@ -216,7 +216,9 @@ class DryRun:
         if scope.only_for:
             # Who is passed over depends on the last regular flush, which is worked out from these two times.
             regular_us = self._group.timer.due_after(at_us)
-            flush = flush._replace(only_for=scope.only_for, began_us=at_us, next_us=regular_us)
+            flush = flush._replace(
+                unusual=Unusual(only_for=scope.only_for), began_us=at_us, next_us=regular_us
+            )
         pipeline = self._pipeline
         if scope.positions is not None:
             pipeline = self._pipeline_for(scope.positions, pipeline.context)

@@ -18,6 +18,7 @@ from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE
 from amfast.model.pace import Destination, DestinationOf
 from amfast.notify.decision.case import Case, Delay, IntegrationRole, Partner
 from amfast.notify.decision.due import Due
+from amfast.notify.decision.plain import predict
 from amfast.notify.decision.rules import Fate, after_flush, after_wait, decide, settle
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempts import Attempts
@@ -85,7 +86,7 @@ class Delivery:
 
     def key(self, flush: Flush) -> Key:
         """The key of a group's record."""
-        receiver = self.logged_as or flush.fallback_for or flush.receiver
+        receiver = self.logged_as or flush.unusual.fallback_for or flush.receiver
         return flush.group_key.encode(), receiver, self.role.kind, self.integration.index
 
     def key_of(self, group_key: str, receiver: str) -> Key:
@@ -141,7 +142,7 @@ class Delivery:
     def begin(self, flush: Flush, alerts: Alerts) -> Hashes | Rest:
         """Do as much of :meth:`deliver` as needs no wait. For most flushes that is all, so they need no task."""
         key = self.key(flush)
-        if flush.only_for and self._is_passed_over(flush, key):
+        if flush.unusual.only_for and self._is_passed_over(flush, key):
             return self._to_keep(key).union(alerts.resolved, flush.muted_resolved)
         if flush.group in self.context.outbox.sending.get(key, ()):
             return partial(self._go_on, flush, alerts)
@@ -207,7 +208,7 @@ class Delivery:
             return False
         if entry.timestamp_ns < flush.regular_ns:
             return False  # A mute may have stopped its repeat or resolution, and it has had no message since.
-        return bool(entry.firing) and flush.only_for.difference(flush.muted).issubset(entry.firing)
+        return bool(entry.firing) and flush.unusual.only_for.difference(flush.muted).issubset(entry.firing)
 
     async def _stagger(
         self, flush: Flush, due: Due, renew: Renew, stagger_s: float
@@ -263,7 +264,7 @@ class Delivery:
     def _decide(self, before: Case) -> Due | None:
         """Ask the rules, and do all that they say except for the sending."""
         context = self.context
-        why, case, due = decide(before)
+        why, case, due = predict(before) or decide(before)
         if context.log.isEnabledFor(logging.DEBUG):
             group_key, receiver, kind, index = case.key
             attrs = {"receiver": receiver, "integration": f"{kind}[{index}]", "aggrGroup": group_key.decode()}
@@ -363,7 +364,7 @@ class Delivery:
         if recording.to_history is not None:
             reason = due.reason_for_people
             if self.logged_as:
-                reason += AS_FALLBACK + flush.fallback_for
+                reason += AS_FALLBACK + flush.unusual.fallback_for
             elif due.missed:
                 reason += ENDED_IN_LINE
             if notification.is_cut:

@@ -128,7 +128,11 @@ class Fallback:
     def annotate(self, flush: Flush) -> Flush:
         """Say whether the fallback has yet to get a failure, which a quiet time must not put off."""
         has_hours = flush.active_time_intervals or flush.mute_time_intervals
-        return flush._replace(awaited=self._awaited(flush)) if has_hours else flush
+        return (
+            flush._replace(unusual=flush.unusual._replace(awaited=self._awaited(flush)))
+            if has_hours
+            else flush
+        )
 
     def _awaited(self, flush: Flush) -> AwaitedFallback | None:
         nflog = self._context.nflog
@@ -277,10 +281,10 @@ class Fallback:
         retried = filter(None, (first.outgoing(first.key(flush)) for first in self._first_deliveries))
         if not all(outgoing.due.missed <= listed for outgoing in retried):
             return False
-        if flush.only_for:
-            is_up_to_date = bool(entry.firing) and flush.only_for.intersection(alerts.firing).issubset(
-                entry.firing
-            )
+        if flush.unusual.only_for:
+            is_up_to_date = bool(entry.firing) and flush.unusual.only_for.intersection(
+                alerts.firing
+            ).issubset(entry.firing)
             return is_up_to_date and entry.timestamp_ns >= flush.regular_ns
         return entry.timestamp_ns >= flush.now_ns and listed.issuperset(alerts.firing)
 
@@ -314,7 +318,6 @@ class Fallback:
             receiver=receiver,
             route_labels=dict(sorted(labels.items())),
             group_info=info,
-            fallback_for=self.settings.owner,
-            is_fallback_due=bool(failure),
+            unusual=flush.unusual._replace(fallback_for=self.settings.owner, is_fallback_due=bool(failure)),
             repeat_interval_ns=flush.repeat_interval_ns if failure else FALLBACK_KEPT_NS,
         )

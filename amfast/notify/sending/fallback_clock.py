@@ -127,7 +127,7 @@ class FallbackClock:
             return None
         case = delivery.case(flush, watched.alerts)
         known = frozenset(case.record.firing) - begun_anew(case)
-        newly_firing = frozenset(watched.alerts.firing).difference(known, flush.maybe_inhibited)
+        newly_firing = frozenset(watched.alerts.firing).difference(known, flush.unusual.maybe_inhibited)
         if case.record.entry is not watched.entry or not (undelivered := newly_firing | relapses(case)):
             return None
         nflog.keep(key, case.record.owing(newly_firing), flush)

@@ -74,8 +74,8 @@ def _needs(case: Case, due: Due) -> dict[int, Need]:
         needs_by_first = [_still_known(case.of(first)) for first in case.firsts]
         for alert_hash in set(needs_by_first[0]).intersection(*needs_by_first[1:]):
             needs[alert_hash] = min(of_first[alert_hash] for of_first in needs_by_first)
-    if case.flush.acknowledged is not None:
-        needs |= dict.fromkeys(case.flush.acknowledged.firing, Need.ACKNOWLEDGED)
+    if case.flush.unusual.acknowledged is not None:
+        needs |= dict.fromkeys(case.flush.unusual.acknowledged.firing, Need.ACKNOWLEDGED)
         needs |= dict.fromkeys(relapses(case), Need.RELAPSED)
     return needs
 
@@ -104,7 +104,9 @@ def texts_to_log(due: Due, record: Record, notification: Notification) -> Mappin
     texts = notification.kept
     if notification.listed is not None and due.entry is not None:
         texts = {**texts, ALL_LISTED_AT: str(all_listed_ns(due.entry)), **listed_text(notification.listed)}
-    if flush.acknowledged is not None and not flush.acknowledged.firing.isdisjoint(due.firing):
+    if flush.unusual.acknowledged is not None and not flush.unusual.acknowledged.firing.isdisjoint(
+        due.firing
+    ):
         texts = {**texts, ACKNOWLEDGED_AT: str(flush.now_ns)}
     if key_suffix := _key_suffix_of(due):
         texts = {**texts, KEY_SUFFIX: key_suffix}
@@ -127,8 +129,10 @@ def _must_be_noticed(flush: Flush, due: Due) -> bool:
     """Whether an acknowledgement has ended, or a new alert escalates, falls back or joins acknowledged ones."""
     if due.reminders:
         return True
-    has_acknowledged = flush.acknowledged is not None and flush.acknowledged.hashes
-    return bool((flush.is_escalation or flush.fallback_for or has_acknowledged) and due.newly_firing())
+    has_acknowledged = flush.unusual.acknowledged is not None and flush.unusual.acknowledged.hashes
+    return bool(
+        (flush.is_escalation or flush.unusual.fallback_for or has_acknowledged) and due.newly_firing()
+    )
 
 
 def carried_receiver_data(due: Due) -> bytes:

@@ -313,7 +313,7 @@ class Outgoing:
     def _has_only_stood_in_line(self) -> bool:
         has_failed = self._ticket.failures or self._report.is_failing or self._report.attempt.may_have_arrived
         # The ticket of a fallback may count from before fallback_after was over.
-        is_other_wait = has_failed or self._ticket.has_outlasted_outage or self.flush.fallback_for
+        is_other_wait = has_failed or self._ticket.has_outlasted_outage or self.flush.unusual.fallback_for
         was_left_to_peers = self._context.outbox.held_until_us(self._key) > 0
         return not (is_other_wait or was_left_to_peers)
 

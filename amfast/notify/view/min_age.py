@@ -67,7 +67,7 @@ class MinAge(Stage):
         return flush._replace(route_labels=dict(sorted(labels.items())))
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
-        if (background := flush.background) is None:  # The receiver has no integrations.
+        if (background := flush.unusual.background) is None:  # The receiver has no integrations.
             return alerts
         if not alerts and flush.is_quiet_time and await self._await_own_shift(flush, background):
             return alerts
@@ -99,8 +99,8 @@ class MinAge(Stage):
         before = flush.group.escalation
         # An acknowledged alert leaves the group in each gap, and is remembered while anything is acknowledged.
         acknowledged = frozenset[int]()
-        if flush.acknowledged is not None and flush.acknowledged.hashes:
-            acknowledged = flush.acknowledged.hashes | before.acknowledged.difference(alerts.hashes)
+        if flush.unusual.acknowledged is not None and flush.unusual.acknowledged.hashes:
+            acknowledged = flush.unusual.acknowledged.hashes | before.acknowledged.difference(alerts.hashes)
         passed_ns = flush.now_ns if has_passed else before.passed_ns
         is_first = not has_passed and background.notified.isdisjoint(background.alerts.firing)
         watch_ns = self._watch_ns(readings)
@@ -199,7 +199,7 @@ class MinAge(Stage):
 
         The group is flushed at the change of shifts, as an alert may be due by then.
         """
-        if flush.has_twin_on_duty:
+        if flush.unusual.has_twin_on_duty:
             flush.group.escalation = NO_ESCALATION  # The twin keeps the readings, under the same key.
         elif ageing := await self._ageing(flush, background.alerts):
             for muter in (self._muters.inhibitions, self._muters.silences):

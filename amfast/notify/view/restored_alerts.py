@@ -59,6 +59,13 @@ class RestoredAlerts:
     was_silenced: Callable[[Labels, int], bool] = lambda _labels, _at_ns: False
     """See :attr:`MissedNews.was_silenced`."""
 
+    def may_doubt(self, alerts: Alerts) -> bool:
+        """False if it is plain that all these alerts are trusted, as their senders have posted them since the start."""
+        if not self.downtimes:
+            return False
+        is_from_disk = bool(alerts.restored(self.downtimes[-1][1], ()))
+        return is_from_disk or not self.left_out_ns.keys().isdisjoint(alerts.resolved)
+
     def trusted(
         self,
         alerts: Alerts,

@@ -99,7 +99,7 @@ class Stage(ABC):
     is_by_time: ClassVar[bool] = False
     """Whether it drops alerts because of the time of day, and not because of anything about them."""
     needs_background: ClassVar[bool] = False
-    """Whether the stage reads ``flush.background``. Such a stage runs even if no alert has reached it."""
+    """Whether the stage reads ``flush.unusual.background``. Such a stage runs even if no alert has reached it."""
 
     def __init__(self, muters: Muters) -> None:
         self._muters = muters

@@ -92,9 +92,17 @@ class _IntervalStage(Stage):
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         muting = self._muting(flush, flush.now_ns)
         may_stop_page = muting and alerts.has_texts
-        if may_stop_page and flush.first_now_ns and not self._muting(flush, flush.first_now_ns):
-            return alerts.without(_begun_after(alerts, flush.first_now_ns))
-        if may_stop_page and (awaited := flush.awaited) is not None and not flush.has_twin_on_duty:
+        if (
+            may_stop_page
+            and flush.unusual.first_now_ns
+            and not self._muting(flush, flush.unusual.first_now_ns)
+        ):
+            return alerts.without(_begun_after(alerts, flush.unusual.first_now_ns))
+        if (
+            may_stop_page
+            and (awaited := flush.unusual.awaited) is not None
+            and not flush.unusual.has_twin_on_duty
+        ):
             quiet = self._muters.intervals.muted_spans(flush.shifts, awaited.since_ns, flush.now_ns)
             quiet_since_ns = quiet[0].since_ns if quiet else flush.now_ns
             later = _begun_after(alerts, quiet_since_ns)
@@ -137,7 +145,11 @@ class ActiveIntervals(_IntervalStage):
         intervals = self._muters.intervals
         now_ns = flush.now_ns
         on_duty = (twin for twin in flush.shifts[1:] if not intervals.muted_spans([twin], now_ns, now_ns))
-        return flush._replace(has_twin_on_duty=any(_has_group(twin, flush, alerts) for twin in on_duty))
+        return flush._replace(
+            unusual=flush.unusual._replace(
+                has_twin_on_duty=any(_has_group(twin, flush, alerts) for twin in on_duty)
+            )
+        )
 
     def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
         names = flush.active_time_intervals
@@ -197,7 +209,11 @@ class SilenceStage(_MuteStage):
             for position, end_ns in ends_ns.items()
             if hashes[position] not in resolved
         }
-        return flush._replace(acknowledged=Acknowledged(alerts, acknowledged, acknowledged - resolved, ended))
+        return flush._replace(
+            unusual=flush.unusual._replace(
+                acknowledged=Acknowledged(alerts, acknowledged, acknowledged - resolved, ended)
+            )
+        )
 
     async def next_change_ns(self, flush: Flush, alerts: Alerts) -> int | None:
         return await self._muters.silences.next_change_ns(alerts, flush.now_ns)
@@ -212,7 +228,9 @@ async def _with_muted_after_end(muter: Muter, flush: Flush, alerts: Alerts) -> F
         for position, alert in enumerate(ended)
         if position in spans and _begins_between(spans[position], alert.ends_at_ns, flush.now_ns)
     )
-    return flush._replace(muted_after_end=flush.muted_after_end.union(hashes))
+    return flush._replace(
+        unusual=flush.unusual._replace(muted_after_end=flush.unusual.muted_after_end.union(hashes))
+    )
 
 
 def _begins_between(mutes: Sequence[Span], ended_ns: int, now_ns: int) -> bool:
@@ -244,7 +262,11 @@ class AwaitSenders(Stage):
         context = self._context
         if context is None or context.run_out is None or self.is_idle(flush, alerts):
             return flush
-        return flush._replace(unconfirmed=frozenset(await context.run_out.among(alerts, context.clock)))
+        return flush._replace(
+            unusual=flush.unusual._replace(
+                unconfirmed=frozenset(await context.run_out.among(alerts, context.clock))
+            )
+        )
 
     async def __call__(self, _flush: Flush, alerts: Alerts) -> Alerts:
         return alerts
@@ -283,7 +305,9 @@ class AwaitInhibitors(Stage):
         if not (held := await cold_start.maybe_inhibited(alerts)):
             return flush
         flush.group.flush_by(cold_start.until_us)
-        return flush._replace(maybe_inhibited=held - flush.unconfirmed)
+        return flush._replace(
+            unusual=flush.unusual._replace(maybe_inhibited=held - flush.unusual.unconfirmed)
+        )
 
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
         if self._cold_start is None or not alerts.has_texts or not self._cold_start.may_concern(alerts):

@@ -131,7 +131,7 @@ def test_a_flush_is_only_for_certain_alerts_unless_one_for_all_is_asked_for_too(
     assert scene.group.only_for(is_under_way=True) == hashes(only_for)
     release()
     assert scene.flushed_until(400) == [30, 100, 330]
-    assert [flush.only_for for flush in scene.flushes] == [set(), hashes(only_for), set()]
+    assert [flush.unusual.only_for for flush in scene.flushes] == [set(), hashes(only_for), set()]
     assert scene.flushes[1].regular_ns == at(30).ns
 
 
@@ -172,7 +172,7 @@ def test_a_relapse_is_left_to_the_regular_flush_if_its_peer_wait_would_delay_tha
     scene.fire("a", 290)
     assert not scene.group.only_for(is_under_way=False)
     assert scene.flushed_until(400) == [30, 330]
-    assert not scene.flushes[1].only_for
+    assert not scene.flushes[1].unusual.only_for
 
 
 def test_a_relapse_in_a_group_that_has_escalated_waits_for_the_regular_flush(scene):
@@ -193,7 +193,7 @@ def test_a_flush_remembers_when_it_began_however_often_it_takes_its_alerts_anew(
     for time_s in (40, 50):
         scene.until(time_s)
         flush, _ = scene.run(scene.group.renew(flush, scene.alerts))
-        assert (flush.first_now_ns, flush.now_ns) == (at(30).ns, at(time_s).ns)
+        assert (flush.unusual.first_now_ns, flush.now_ns) == (at(30).ns, at(time_s).ns)
 
 
 @pytest.mark.parametrize(
@@ -257,7 +257,7 @@ def test_a_group_that_still_delivers_its_resolution_begins_anew_unless_an_alert_
     scene.group.begin_delivering(2)
     scene.fire("c", 400)
     assert scene.flushed_until(700) == [30, 330, next_s]
-    assert scene.flushes[2].lingering == hashes("a")
+    assert scene.flushes[2].unusual.lingering == hashes("a")
 
 
 def test_a_pending_resolution_beside_a_firing_alert_lets_no_new_one_put_off_the_next_flush(scene):

@@ -18,7 +18,7 @@ from amfast.tracing.tracer import OtelTracer
 from tests.models.flush_alerts import PlainAlerts
 from tests.support.alerts import alert, at
 from tests.support.deliveries import hashes
-from tests.support.flushes import HOUR_NS, flush_at
+from tests.support.flushes import HOUR_NS, flush_at, with_fields
 from tests.support.nodes import Nodes
 from tests.support.pipelines import FakeIntegration, MutedIf, Node
 from tests.support.virtual import VirtualClock, run_virtual
@@ -48,7 +48,7 @@ class JoinedByB(DetachedGroup):
 
     async def renew(self, flush: Flush, _alerts: Alerts) -> tuple[Flush, Alerts]:
         both = alert(i="a"), alert(i="b", starts=0.1)
-        return flush._replace(first_now_ns=at(0).ns), PlainAlerts(both, flush.now_ns)
+        return with_fields(flush, first_now_ns=at(0).ns), PlainAlerts(both, flush.now_ns)
 
 
 @pytest.mark.parametrize(("has_fallback", "expected"), [(False, "a"), (True, "ab")])

@@ -101,7 +101,9 @@ def test_an_acknowledgement_that_ends_while_a_message_lists_it_is_still_reminded
         team.deliver("a", acknowledged="b")
         ends_ns = dict.fromkeys(hashes("b"), team.clock.now_ns() - NS)
         flush, alerts = team.flush("a b", released="b")
-        flush = flush._replace(acknowledged=flush.acknowledged._replace(ends_ns=ends_ns))
+        flush = flush._replace(
+            unusual=flush.unusual._replace(acknowledged=flush.unusual.acknowledged._replace(ends_ns=ends_ns))
+        )
         team.run(team.first.deliver(flush, alerts, flush.group.renew, 0))
         assert team.pager.messages == ["a b", "a b"]
 

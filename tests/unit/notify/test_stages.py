@@ -76,7 +76,7 @@ def test_a_twin_is_on_duty_only_for_a_group_that_it_has_too(group_by, has_group)
     shifts = Shift(active=("day",), group_by=("name",)), Shift(active=("night",), group_by=group_by)
     flush, alerts = flush_of(*shifts, group_labels={"name": "a"}), flushed_alerts(alert(name="a", host="b"))
     noted = run_virtual(lambda _: ActiveIntervals(BY_TIME).annotate(flush, alerts))
-    assert noted.has_twin_on_duty is has_group
+    assert noted.unusual.has_twin_on_duty is has_group
 
 
 @pytest.mark.parametrize("flush_s", [-7200, 0, 1800])
@@ -109,6 +109,6 @@ def test_the_first_flush_of_a_group_notes_a_silence_that_began_after_an_alert_en
         stage = SilenceStage(BY_TIME._replace(silences=silencer(silences, clock)), context)
         alerts = flushed_alerts(alert(name="a", ends=ends_s), now_ns=clock.now_ns())
         noted = await stage.annotate(flush_at(clock.now_ns(), number=1), alerts)
-        assert bool(noted.muted_after_end) is is_put_off
+        assert bool(noted.unusual.muted_after_end) is is_put_off
 
     run_virtual(main)

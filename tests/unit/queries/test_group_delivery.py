@@ -124,7 +124,7 @@ def test_the_summary_forecasts_only_its_page_with_few_alerts_and_only_after_a_ch
     sizes, run_stage = [], MinAge.__call__
 
     async def counting(stage, flush, alerts):
-        sizes.append(len(flush.background.alerts))
+        sizes.append(len(flush.unusual.background.alerts))
         return await run_stage(stage, flush, alerts)
 
     monkeypatch.setattr(MinAge, "__call__", counting)

@@ -1,0 +1,82 @@
+"""Predicts the decision for a plain flush, as TCP's header prediction does for the segment that comes in order.
+
+Most flushes find that the log already says what the group would say, or have one obvious piece of news. For them the
+rules come down to a few comparisons of the alerts with the entry. Whatever else there is goes to the rules.
+
+A case is plain by its structure: nothing in ``Flush.unusual`` is set, and its record has no notes but those of mutes
+and of earlier resolutions. So a new field of either sends its flushes to the rules without a change here.
+
+For example, the entry has db1 and db2 as firing. While both fire, nothing is due. If db3 joins them, or db2 ends, that
+is the news. But if db2 fires with a later start than the entry, only the rules know whether it is a new incident.
+
+**The rules are the only authority.** In the tests they run behind every prediction, and have to agree
+(``tests/support/predictions.py``).
+"""
+
+from __future__ import annotations
+
+from amfast.dispatch.flush import USUAL
+from amfast.model.notification import ESCALATION_LABEL
+from amfast.notify.decision.case import Case
+from amfast.notify.decision.due import ALL_RESOLVED, FIRST, MORE_FIRING, REPEAT, SOME_RESOLVED, Due
+from amfast.notify.decision.rules import Decision, Why, begun_anew, has_muted_news, muted_alerts_stay_open
+from amfast.notify.decision.terms import listed_ago_ns
+from amfast.notify.log.record import NO_HASHES, NO_RECORD, Record
+
+
+def predict(case: Case) -> Decision | None:
+    """What :func:`amfast.notify.decision.rules.decide` would give; None if the case is not plain."""
+    if not _is_plain(case):
+        return None
+    if case.flush.muted or case.record.pending:
+        case = muted_alerts_stay_open(case)
+    alerts, entry = case.alerts, case.record.entry
+    if not alerts:
+        return Decision(Why.MUTED, case)
+    known = NO_HASHES if entry is None else frozenset(entry.firing)
+    firing, resolved = alerts.firing, alerts.resolved
+    is_repeat_due = entry is not None and listed_ago_ns(case) > case.flush.repeat_interval_ns
+    if not known.issuperset(firing):
+        why, reason = Why.NEW, MORE_FIRING if known else FIRST
+    elif not firing and not known.isdisjoint(resolved):
+        why, reason = Why.OVER, ALL_RESOLVED
+    elif resolved and case.role.send_resolved and not known.isdisjoint(resolved):
+        why, reason = Why.PARTLY_OVER, SOME_RESOLVED
+    elif resolved and not _are_no_news(case):
+        return None
+    elif firing and is_repeat_due:
+        why, reason = Why.REPEAT, REPEAT
+    else:
+        return Decision(Why.UNCHANGED if firing else Why.NOTHING_OPEN, case)
+    sent = alerts.still_firing() if resolved and not case.role.send_resolved else alerts
+    return Decision(why, case, Due(case, firing, resolved, reason, sent, is_repeat_due))
+
+
+def _is_plain(case: Case) -> bool:
+    """Whether no rule would choose other alerts than those that have passed the stages, or find one new again."""
+    flush, alerts, role, record = case.flush, case.alerts, case.role, case.record
+    entry = record.entry
+    if flush.unusual != USUAL or role.is_fallback or ESCALATION_LABEL in flush.route_labels:
+        return False
+    if any(record[1:]) and record != Record(entry, pending=record.pending, resolved_ns=record.resolved_ns):
+        return False
+    if case.stand_ins and any(partner.record is not NO_RECORD for partner in case.stand_ins):
+        return False
+    if (role.only_changes and alerts.resolved) or (flush.muted_resolved and has_muted_news(case)):
+        return False
+    if case.node.restored.downtimes and case.node.restored.may_doubt(alerts):
+        return False
+    may_be_new_again = entry is not None and (
+        entry.receiver_data or len(alerts.begun_before(entry.timestamp_ns + 1)) < len(alerts)
+    )
+    return not (may_be_new_again and begun_anew(case))
+
+
+def _are_no_news(case: Case) -> bool:
+    """Whether it is plain that resolved alerts, which the entry does not have as firing, cause no message."""
+    record, alerts = case.record, case.alerts
+    if not case.role.send_resolved:
+        return bool(alerts.firing or not record.firing)
+    if alerts.firing:
+        return frozenset(record.resolved).issuperset(alerts.resolved)
+    return record.pending.isdisjoint(alerts.resolved)
