@@ -131,7 +131,8 @@ class Pipeline:
                 waited_s = (context.clock.monotonic_us() - flush.began_us) / 1e6
             await context.clock.sleep(max(wait_s - waited_s, least_wait_s))
         if self.fallback is not None:
-            return _combined(await self.fallback.deliver(flush, alerts, self._renew, wait_s * STAGGER))
+            rest = self.fallback.begin(flush, alerts, self._renew, wait_s * STAGGER)
+            return rest if isinstance(rest, frozenset) else _combined(await rest())
         return await self._deliver_to_all(flush, alerts, wait_s * STAGGER)
 
     async def _deliver_to_all(self, flush: Flush, alerts: Alerts, stagger_s: float) -> frozenset[int]:

@@ -271,7 +271,7 @@ def forget_failure(nflog: NotificationLog, key: Key, over: tuple[int, ...]) -> N
 
     A node that merely does not have the alerts must leave the failure to its peers.
     """
-    failure = nflog.peek(key_of_failure(key)) if over else None
+    failure = nflog.peek(key_of_failure(key))
     if failure is not None and failure.firing and frozenset(over).issuperset(failure.firing):
         nflog.record(key_of_failure(key), (), failure.firing, _KEPT_NS, failure.receiver_data)
 

@@ -7,9 +7,9 @@ This runs the deliveries. The rules say what the fallback gets, ``fallback_clock
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from amfast.dispatch.flush import AwaitedFallback, Flush
 from amfast.model.flush_alerts import Alerts
@@ -26,7 +26,7 @@ from amfast.notify.health.failure_log import (
     undelivered_alerts,
 )
 from amfast.notify.log.formats import SIDE_SUFFIXES
-from amfast.notify.log.record import NO_RECORD
+from amfast.notify.log.record import NO_HASHES, NO_RECORD, Hashes
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Renew, Rest
 from amfast.notify.sending.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
 from amfast.notify.sending.fallback_debts import FallbackDebts
@@ -40,6 +40,8 @@ _OF: Final = " (fallback of "
 
 Outcome = frozenset[int] | BaseException
 """What a delivery has ended with: its pending resolutions, or its error."""
+FallbackRest = Callable[[], Awaitable[list[Outcome]]]
+"""What :meth:`Fallback.begin` has left to do, because it has to wait for something."""
 
 
 class FallbackSettings(NamedTuple):
@@ -152,41 +154,83 @@ class Fallback:
             return None
         return AwaitedFallback(since_ns, debts)
 
-    async def deliver(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> list[Outcome]:
-        """Deliver a flush to the first integrations, and to the fallback as far as that is due."""
+    def begin(self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float) -> Hashes | FallbackRest:
+        """Deliver a flush to the first integrations, and to the fallback as far as that is due.
+
+        Gives the pending resolutions if nothing has to be sent or awaited, and otherwise what is left to do.
+        """
         if flush.number == 1:
             for delivery in self.deliveries:
                 if delivery.integration.send_resolved:
                     self._context.outbox.inheritance.take_older(delivery.key(flush), flush, alerts)
                 self.debts.resume(delivery, flush)
-        outcomes: list[Outcome] = []
-        tasks = {}
+        pending = NO_HASHES
+        rests = {}
         for first in self._first_deliveries:
             if isinstance(rest := first.begin(flush, alerts), frozenset):
-                outcomes.append(rest)
+                pending = pending | rest if pending else rest
                 self.forget(first, flush, alerts)
             else:
-                watched = Watched(first, flush, alerts, self._context)
-                tasks[asyncio.ensure_future(self._first(watched, rest, renew, stagger_s))] = watched
-        runs = [self._resolve, self._stand_in]
+                rests[Watched(first, flush, alerts, self._context)] = rest
+        if not rests and self._is_unused(flush):
+            return pending
+        return partial(self._deliver, flush, alerts, renew, stagger_s, pending, rests)
+
+    async def _deliver(
+        self,
+        flush: Flush,
+        alerts: Alerts,
+        renew: Renew,
+        stagger_s: float,
+        pending: Hashes,
+        rests: Mapping[Watched, Rest],
+    ) -> list[Outcome]:
+        """Run the rest of each first delivery in a task, and those of the fallback beside them."""
+        loop = asyncio.get_running_loop()
+        tasks = {
+            loop.create_task(self._first(watched, rest, renew, stagger_s)): watched
+            for watched, rest in rests.items()
+        }
         if self._is_unused(flush):
-            if not tasks:
-                return outcomes
-            runs = [self._stand_in]
-        reason = asyncio.ensure_future(self.clock.reason(flush, tasks))
-        fallback_runs = [
-            run(delivery, flush, alerts, renew, stagger_s, reason)
-            for run in runs
-            for delivery in self.deliveries
-        ]
-        ends = await asyncio.gather(*tasks, *fallback_runs, reason, return_exceptions=True)
-        outcomes += [end for end in ends if isinstance(end, frozenset | BaseException)]
+            # It has nothing to resolve, so it needs no task unless a first integration fails.
+            reason = await self._watch(flush, tasks)
+            if all(map(_has_succeeded, [*tasks, reason])) and not reason.result() and self._is_unused(flush):
+                return [pending, *[task.result() for task in tasks]]
+            runs = [
+                self._stand_in(delivery, flush, alerts, renew, stagger_s, reason, NO_HASHES)
+                for delivery in self.deliveries
+            ]
+        else:
+            reason = loop.create_task(self.clock.reason(flush, tasks))
+            runs = [
+                run(delivery, flush, alerts, renew, stagger_s, reason)
+                for run in (self._resolve, self._stand_in)
+                for delivery in self.deliveries
+            ]
+        ends = await asyncio.gather(*tasks, *runs, reason, return_exceptions=True)
+        outcomes = [pending, *[end for end in ends if isinstance(end, frozenset | BaseException)]]
         is_all_well = not any(isinstance(end, BaseException) for end in ends)
         for delivery in self.deliveries:
             if is_all_well:
                 await self.debts.withdraw(delivery, flush)
             outcomes.append(delivery.record(flush).owed)
         return outcomes
+
+    async def _watch(
+        self, flush: Flush, tasks: dict[asyncio.Task[Hashes], Watched]
+    ) -> asyncio.Future[str | None]:
+        """Wait for :meth:`FallbackClock.reason` in the present task, and give it as a future that is done."""
+        reason: asyncio.Future[str | None] = asyncio.get_running_loop().create_future()
+        try:
+            reason.set_result(await self.clock.reason(flush, tasks))
+        except asyncio.CancelledError:
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+            raise
+        except Exception as defect:  # noqa: BLE001 - the first deliveries go on, and the group then logs it
+            reason.set_exception(defect)
+        return reason
 
     def _is_unused(self, flush: Flush) -> bool:
         """Whether the fallback has had nothing to do with a group."""
@@ -203,7 +247,8 @@ class Fallback:
 
     def forget(self, delivery: Delivery, flush: Flush, alerts: Alerts) -> None:
         """Note that a first integration has nothing to send, so that a later failure is counted from its own start."""
-        forget_failure(self._context.nflog, delivery.key(flush), alerts.resolved + flush.muted)
+        if over := alerts.resolved + flush.muted:
+            forget_failure(self._context.nflog, delivery.key(flush), over)
 
     async def _first(self, watched: Watched, rest: Rest, renew: Renew, stagger_s: float) -> frozenset[int]:
         flush, alerts = watched.flush, watched.alerts
@@ -221,9 +266,14 @@ class Fallback:
         renew: Renew,
         stagger_s: float,
         due: asyncio.Future[str | None],
+        owed_before: Hashes | None = None,
     ) -> frozenset[int]:
-        """Notify one integration of the fallback of the whole group once that is due, or of alerts that get lost."""
-        owed_before = delivery.record(flush).owed
+        """Notify one integration of the fallback of the whole group once that is due, or of alerts that get lost.
+
+        ``owed_before`` is what it was owed when the wait for ``due`` began, if that is not now.
+        """
+        if owed_before is None:
+            owed_before = delivery.record(flush).owed
         if not (reason := await due):
             if delivery.record(flush).owed <= owed_before:
                 return frozenset()
@@ -321,3 +371,7 @@ class Fallback:
             unusual=flush.unusual._replace(fallback_for=self.settings.owner, is_fallback_due=bool(failure)),
             repeat_interval_ns=flush.repeat_interval_ns if failure else FALLBACK_KEPT_NS,
         )
+
+
+def _has_succeeded(future: asyncio.Future[Any]) -> bool:
+    return future.done() and not future.cancelled() and future.exception() is None
