@@ -73,7 +73,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.cold_start import REPEATED_S, ColdStart
-from amfast.notify.view.restored_alerts import MissedNews
+from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.notify.view.stages import Muters, Stage, build_stages
 from amfast.notify.view.unconfirmed import RunOut
 from amfast.oncall import rules
@@ -157,9 +157,9 @@ class App:
             self._answer, self._permission_of, rng, self._store.senders.note_over_limit
         )
         self._installation = self._build_installation(environment)
-        self._missed = MissedNews(self._nflog)
+        self._downtime_news = DowntimeNews(self._nflog)
         saved = parts.saved_alerts(
-            self._store, self._nflog, self.timers, self._timers_hash, self.sharing, self._missed, clock
+            self._store, self._nflog, self.timers, self._timers_hash, self.sharing, self._downtime_news, clock
         )
         self._folder = parts.data_folder(
             options, clock, environment, self._nflog, self._silences, saved, history_store
@@ -231,7 +231,7 @@ class App:
         self._open_folder()
         self._web.check_start(config)
         self._answers.begin_recording()
-        self._missed.begin()
+        self._downtime_news.begin()
         if self._peer is not None:
             self._replicate(self._peer)
             if self._installation is not None:
@@ -325,21 +325,21 @@ class App:
         """Read the saved alerts, and compare them with what was notified since."""
         restored = await self._folder.restore_alerts()
         self._store.unconfirmed.note_start(restored.pauses)
-        missed = self._missed
+        news = self._downtime_news
         table = self._store.table
         clock = self._clock
         if restored.saved_at_ns and not restored.has_incidents:
             self._store.incidents.assume_starts()
         if restored.alerts:
-            self._tasks.begin(missed.watch(table, clock))
-            await missed.recall(restored.notified, restored.doubted_ns, clock)
-            await missed.end_resolved(table, restored.saved_at_ns, clock)
+            self._tasks.begin(news.watch(table, clock))
+            await news.recall(restored.notified, restored.doubted_ns, clock)
+            await news.end_resolved(table, restored.saved_at_ns, clock)
             inhibitor = Inhibitor(config.inhibit_rules, clock)
             mutes = PastMutes(self._silences, inhibitor, restored.saved_at_ns, clock.now_ns())
-            await missed.doubt_left_out(table, mutes.may_have_muted, clock)
-            missed.was_silenced = mutes.was_silenced
+            await news.doubt_left_out(table, mutes.may_have_muted, clock)
+            news.was_silenced = mutes.was_silenced
         else:
-            missed.close()
+            news.close()
         return restored
 
     async def start_dry(
@@ -354,7 +354,7 @@ class App:
         restored = Restored(saved_at_ns=self._clock.now_ns())
         if has_files:
             self._folder.open()
-            self._missed.begin()
+            self._downtime_news.begin()
             from_files = await self._restore_alerts(config)
             if from_files.saved_at_ns:
                 restored = from_files
@@ -493,7 +493,7 @@ class App:
             release_ended=self.on_call.release_ended,
             on_stopped=BriefMutes(self._queries, self._tasks, self._flush_clock).watch,
             external_url=external_url,
-            restored=self._missed.restored_alerts(restored.pauses),
+            restored=self._downtime_news.restored_alerts(restored.pauses),
             cold_start=self._cold_start(has_saved_alerts=bool(restored.saved_at_ns)),
             run_out=RunOut(self._store.unconfirmed, lambda: self._queries.mutes.inhibitor),
             tracing=self._tracing,

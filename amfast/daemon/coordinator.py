@@ -96,7 +96,7 @@ class LastingParts:
     """The monotonic time of the first flush (``--dispatch.start-delay``)."""
     run: RunInThread = _at_once
     """Runs in a thread what takes long for a large configuration: reading it and indexing its matchers."""
-    stand_ins: Callable[[Receiver], Sequence[DeliveryTarget]] | None = None
+    dry_targets: Callable[[Receiver], Sequence[DeliveryTarget]] | None = None
     """A replay builds the integrations with this."""
     prepare_access: Callable[[Config], Callable[[], None]] = lambda _config: lambda: None
     """See :meth:`amfast.daemon.web_access.WebAccess.prepare`."""
@@ -498,8 +498,8 @@ class Coordinator:
                 attrs = {"receiver": receiver.name}
                 self._parts.log.info("Receiver not built, no route uses it", extra={"attrs": attrs})
                 continue
-            if self._parts.stand_ins is not None:
-                targets[receiver.name] = list(self._parts.stand_ins(receiver))
+            if self._parts.dry_targets is not None:
+                targets[receiver.name] = list(self._parts.dry_targets(receiver))
                 continue
             target = partial(DeliveryTarget, only_changes=receiver.extra.only_changes)
             try:

@@ -37,7 +37,7 @@ from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.mute.silences import SilenceLimits, Silences
 from amfast.notify.log.nflog import NotificationLog
-from amfast.notify.view.restored_alerts import MissedNews
+from amfast.notify.view.restored_alerts import DowntimeNews
 from amfast.receivers.payload import JSON_HEADERS
 from amfast.recorder import recorder
 from amfast.runtime.clock import Clock
@@ -145,7 +145,7 @@ def saved_alerts(
     timers: Callable[[], Iterator[tuple[GroupName, int]]],
     config_hash: Callable[[], int],
     sharing: Sharing | None,
-    missed: MissedNews,
+    news: DowntimeNews,
     clock: Clock,
 ) -> Contents:
     """What the file of alerts holds. ``timers`` gives the next flushes of all groups, under ``config_hash``."""
@@ -157,9 +157,9 @@ def saved_alerts(
         recent=store.recent,
         limit=store.limit,
         take_limit=store.restore_limit,
-        notified=lambda: missed.notified(store.table, clock.now_ns()),
+        notified=lambda: news.notified(store.table, clock.now_ns()),
         config_hash=config_hash,
-        doubted=missed.doubted_ns.items,
+        doubted=news.doubted_ns.items,
         latest_debt=lambda: nflog.debts_added if nflog.owing else 0,
         debt_added=nflog.debt_added,
     )

@@ -76,8 +76,8 @@ class Retests:
         attempts = delivery.attempts
         addresses = _addresses(delivery)
         address = next((failed for failed in addresses if _agree(failed.labels, extra_labels)), None)
-        doubted_outage = attempts.doubt.outage if attempts.doubt else None
-        outage = logged_outage(nflog, key) or doubted_outage
+        unproven_outage = attempts.doubt.outage if attempts.doubt else None
+        outage = logged_outage(nflog, key) or unproven_outage
         if (failure := address or outage or next(iter(addresses), None)) is None:
             return Retested(*name[1:], f"nothing was sent, as {_OVERDUE}")
         is_fixed = has_one_address(attempts, delivery.destination)

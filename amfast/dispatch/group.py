@@ -364,7 +364,7 @@ class Group(GroupSchedule):
     def _keeps_awaiting(self, due_us: int) -> bool:
         """Whether the flush that begins comes too early for the awaited alerts, which then stay awaited."""
         is_early = self._flushes == 1 or self.timer.was_asked_for(due_us)
-        if self._awaited in (Awaited.ANY, Awaited.MISSED):
+        if self._awaited in (Awaited.ANY, Awaited.OLDER):
             return is_early or due_us < self._shared.context.timing.not_before_us + _ALL_REPORTED_US
         return is_early and self._awaited is Awaited.SUCCESSOR
 
@@ -428,7 +428,7 @@ class Group(GroupSchedule):
             flushed = self._running[-1].snapshot
             if flushed is not None:
                 self._fired = frozenset(flushed.alerts().firing)
-        is_calm = self._awaited in (Awaited.NONE, Awaited.MISSED, Awaited.POSTED)
+        is_calm = self._awaited in (Awaited.NONE, Awaited.OLDER, Awaited.POSTED)
         if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Its end may now be sent before Alertmanager would. What fires next must not wait for a whole interval.
             self._await(Awaited.RELAPSE if alerts.firing else Awaited.SUCCESSOR)

@@ -224,7 +224,7 @@ class GroupSchedule:
             self._await(Awaited.NONE)
             self.timer.add_phase(first_flush_us)
         elif awaited is Awaited.ANY:
-            self._await(Awaited.MISSED)
+            self._await(Awaited.OLDER)
             self.timer.ask_for(waited_us)
         elif self._is_awaited(alert, has_joined=has_joined):
             self._flush_awaited(waited_us)
@@ -268,7 +268,7 @@ class GroupSchedule:
             await clock.pause()
 
     def _is_awaited(self, alert: StoredAlert, *, has_joined: bool) -> bool:
-        if self._awaited is Awaited.MISSED and self.flushed_us is not None:
+        if self._awaited is Awaited.OLDER and self.flushed_us is not None:
             clock = self._shared.context.clock
             flushed_ns = clock.now_ns() - (clock.monotonic_us() - self.flushed_us) * 1000
             return has_joined and alert.starts_at_ns < flushed_ns

@@ -49,7 +49,7 @@ class Awaited(Enum):
     """Only copies from members fire. Alertmanager would have no group here, so an alert from a sender is awaited."""
     NEW_LIFE = auto()
     """The group would have ended, but still has resolutions to deliver. The next alert gives it a new phase."""
-    MISSED = auto()
+    OLDER = auto()
     """This follows ``ANY``. The last flush may have lacked an older alert that was lost, or posted during the stop."""
 
 

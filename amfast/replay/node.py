@@ -103,7 +103,7 @@ def longest_wait_ns(config: Config) -> int:
     return within_ns + max(wait_ns(route.options) for route in build_routes(config.route).walk())
 
 
-class _StandIn:
+class _DryIntegration:
     """An integration that sends nothing."""
 
     def __init__(self, node: DryNode, whom: str, index: int, config: IntegrationConfig) -> None:
@@ -226,19 +226,19 @@ class DryNode:
         return replace(
             parts,
             load_templates=lambda _config: self._templates,
-            stand_ins=self._stand_ins,
+            dry_targets=self._dry_targets,
             on_flushed=None if self._skipping is None else self._skipping.on_flushed,
         )
 
-    def _stand_ins(self, receiver: Receiver) -> list[DeliveryTarget]:
+    def _dry_targets(self, receiver: Receiver) -> list[DeliveryTarget]:
         targets = []
         only_changes = receiver.extra.only_changes
         for whom, index, config in named(receiver):
-            stand_in: Integration = _StandIn(self, whom, index, config)
+            integration: Integration = _DryIntegration(self, whom, index, config)
             if self._records_listed and only_changes:
-                stand_in = OnlyChanges(stand_in)
+                integration = OnlyChanges(integration)
             destination = self._find_destination(whom, config, receiver)
-            targets.append(DeliveryTarget(stand_in, destination=destination, only_changes=only_changes))
+            targets.append(DeliveryTarget(integration, destination=destination, only_changes=only_changes))
         return targets
 
     async def _collect(self) -> None:

@@ -19,7 +19,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.view.cold_start import REPEATED_S, ColdStart
-from amfast.notify.view.restored_alerts import MissedNews, RestoredAlerts
+from amfast.notify.view.restored_alerts import DowntimeNews, RestoredAlerts
 from amfast.notify.view.stages import AwaitInhibitors, Inhibit
 from amfast.queries.alert_queries import AlertQueries
 from amfast.queries.mutes import Mutes
@@ -117,10 +117,10 @@ class Life:
         """Start. The log of the last process is always on disk."""
         if before is not None:
             self.nflog.load(before.nflog.marshal())
-        missed = MissedNews(self.nflog)
-        missed.begin()
+        news = DowntimeNews(self.nflog)
+        news.begin()
         restored = await self.file.restore()
-        await missed.end_resolved(self.store.table, restored.saved_at_ns, self.clock)
+        await news.end_resolved(self.store.table, restored.saved_at_ns, self.clock)
         context = DeliveryContext(
             clock=self.clock,
             random=random.Random(1),
@@ -129,7 +129,7 @@ class Life:
             counts=self.counts,
             cluster_wait_s=lambda: 0.0,
             external_url=self.external_url,
-            restored=RestoredAlerts(restored.pauses, missed.doubted_ns),
+            restored=RestoredAlerts(restored.pauses, news.doubted_ns),
             cold_start=None if restored.saved_at_ns else self._cold_start(),
         )
         self._running = Coordinator(

@@ -20,7 +20,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.metrics import NotifyCounts
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.pipeline import Pipeline
-from amfast.notify.queue.destination_queue import FREE, UNDER_WAY_MAX
+from amfast.notify.queue.destination_queue import DEAD_AFTER, UNDER_WAY_MAX, UNDER_WAY_MIN
 from amfast.notify.queue.line import Ticket
 from amfast.notify.view.stages import Muters, build_stages
 from tests.models.flush_alerts import PlainAlerts
@@ -149,9 +149,9 @@ class Node:
     def jam(self) -> None:
         """Have the first integration's destination be dead, with no room for a further attempt."""
         queue = self.context.outbox.queue(self.pipeline.deliveries[0].destination)
-        for _ in range(FREE):
+        for _ in range(UNDER_WAY_MIN):
             queue.begin_at_once(Ticket(UNPACED))
-        for _ in range(FREE):
+        for _ in range(DEAD_AFTER):
             queue.on_failed(NotifyError("down", retry=True))
         self.context.outbox.traffic.under_way = UNDER_WAY_MAX
 

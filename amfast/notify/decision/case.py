@@ -42,7 +42,7 @@ class Delay(NamedTuple):
     """How the message of the owed alerts has fared in this process."""
 
     since_ns: int
-    outage: NotifyError | None
+    down_error: NotifyError | None
     """This is set while it has had no chance to arrive, because its destination is down."""
     failed_ns: int
     """When an attempt of the integration has last failed."""

@@ -313,7 +313,7 @@ def _announce_or_give_up(case: Case) -> Case:
     lost = _lost_already(case, ended)
     if given_up := _to_give_up(case, ended - lost):
         lost |= given_up
-        is_refused = case.delay is None or case.delay.outage is None or not case.delay.outage.retry
+        is_refused = case.delay is None or case.delay.down_error is None or not case.delay.down_error.retry
         earlier = record.refused.intersection(case.alerts.resolved) if is_refused else NO_HASHES
         record = record._replace(lost=Lost(lost | earlier, case.now_ns, is_refused))
     record = record._replace(owed=owed - lost).with_pending(lost & record.maybe_fired)
@@ -346,9 +346,9 @@ def _to_give_up(case: Case, ended: Hashes) -> Hashes:
         return NO_HASHES
     if case.now_ns - delay.since_ns > _WAIT_MAX_NS:
         return ended
-    if delay.outage is None or case.role.is_fallback:
+    if delay.down_error is None or case.role.is_fallback:
         return NO_HASHES
-    if not delay.outage.retry:
+    if not delay.down_error.retry:
         return ended
     retried_ns = int((max(case.flush.interval_us / 1e6, FLUSH_TIME_MIN_S) + delay.peer_waits_s) * NS)
     limit_ns = delay.failed_ns - retried_ns

@@ -38,8 +38,8 @@ def recent_loss(nflog: NotificationLog, name: IntegrationName, now_ns: int) -> L
 def report_loss(context: DeliveryContext, case: Case) -> None:
     """Report the alerts that a decision has given up."""
     key, flush, lost = case.key, case.flush, case.given_up
-    outage = None if case.delay is None else case.delay.outage
-    cause = outage or NotifyError(WAITED_FOR_TURN, retry=False)
+    down_error = None if case.delay is None else case.delay.down_error
+    cause = down_error or NotifyError(WAITED_FOR_TURN, retry=False)
     why = str(cause)
     context.counts.of(key[2], flush.receiver).failures[cause.reason] += 1
     attrs = {"receiver": flush.receiver, "integration": f"{key[2]}[{key[3]}]", "aggrGroup": flush.group_key}

@@ -36,12 +36,14 @@ SUCCESSES_PER_STEP: Final = 10
 """After a refusal, one more attempt may be under way for each so many successes."""
 HUNG_US: Final = 10_000_000
 """An attempt without an answer no longer counts among those at once after this time, or a few would hold up all."""
-FREE: Final = 100
-"""After so many failures in a row a destination counts as dead. Each may always have so many attempts under way."""
+DEAD_AFTER: Final = 100
+"""After so many failures in a row a destination counts as dead."""
+UNDER_WAY_MIN: Final = 100
+"""Each destination may have so many attempts under way, however many the node has."""
 SPACING_US: Final = 5_000
 """The time between two attempts to dead destinations. Otherwise thousands of retries would occupy the node."""
 UNDER_WAY_MAX: Final = 2_000
-"""With this many attempts under way on the node, each with a connection, no destination gets more than ``FREE``."""
+"""With this many attempts under way on the node, each with a connection, no destination gets more than the minimum."""
 _PROBE_S: Final = 10.0
 """A destination that is down is tried this often, or an alert could outlast the outage and end within its back-off."""
 _ARRIVAL_US: Final = 500_000
@@ -56,7 +58,7 @@ _CAUTION_US: Final = 1_000_000
 """An attempt waits at most this long for the answer to another, unless the service limits the requests at once."""
 _STORM_SHOWS_US: Final = 500_000
 """The groups of a storm line up within this time. Until then the reserve is kept for its critical alerts."""
-_DOUBTED_US: Final = 60_000_000
+_PEER_HANGS_US: Final = 60_000_000
 """While a peer gets no answers, an attempt of this node has this long to show that the service gives them."""
 _LOOK_US: Final = 1_000_000
 """A queue looks this often whether the node has moved up among its peers, or another queue has given room back."""
@@ -122,7 +124,7 @@ class DestinationQueue:
         """How many reserves that attempt had to leave."""
         self.peer_busy_us = self.peer_urgent_us = 0
         """When a peer last delivered something while it had more in line, and while it had something urgent."""
-        self.doubted: set[Process] = set()
+        self.hanging_peers: set[Process] = set()
         """The peers that get no answers, so that nobody knows how much of the rate they have used."""
         self._unanswered_us = 0
         """When the first attempt began after the last one that got an answer."""
@@ -131,12 +133,12 @@ class DestinationQueue:
 
     @property
     def is_dead(self) -> bool:
-        return self.outage.failures >= FREE
+        return self.outage.failures >= DEAD_AFTER
 
     @property
     def _takes_nothing(self) -> bool:
         """Whether it is dead, or has refused as many attempts. See ``SPACING_US``."""
-        return self.outage.failures + self.outage.refusals >= FREE
+        return self.outage.failures + self.outage.refusals >= DEAD_AFTER
 
     @property
     def has_urgent(self) -> bool:
@@ -302,9 +304,9 @@ class DestinationQueue:
             if left_us > 0:
                 return left_us
             if ticket.setbacks and (self.outage.failures or (self.outage.refusals and not ticket.is_extra)):
-                stand_in = line.in_place_of(ticket)
-                if self._ready_us(stand_in, now_us, stand_in.reserves) <= now_us:
-                    ticket = stand_in
+                substitute = line.in_place_of(ticket)
+                if self._ready_us(substitute, now_us, substitute.reserves) <= now_us:
+                    ticket = substitute
             line.on_turn(ticket)
             self._begin(ticket, now_us)
             self._take_out(ticket, has_turn=True)
@@ -378,7 +380,7 @@ class DestinationQueue:
     def _room_us(self, pace: Pace, now_us: int) -> int:
         """The time from which there is room for a further attempt, unless one ends before."""
         under_way_us = self.under_way_us
-        if len(under_way_us) >= FREE and self._traffic.under_way >= UNDER_WAY_MAX:
+        if len(under_way_us) >= UNDER_WAY_MIN and self._traffic.under_way >= UNDER_WAY_MAX:
             return now_us + HUNG_US
         dead_turn_us = self._dead_turn_us if self._takes_nothing else 0
         room_us = max(self._refilled_us, dead_turn_us)
@@ -395,8 +397,8 @@ class DestinationQueue:
         ):
             if 0 < at_once_max <= len(under_way_us):
                 room_us = max(room_us, under_way_us[-at_once_max] + patience_us)
-        if self.doubted and under_way_us:
-            room_us = max(room_us, under_way_us[-1] + _DOUBTED_US)
+        if self.hanging_peers and under_way_us:
+            room_us = max(room_us, under_way_us[-1] + _PEER_HANGS_US)
         return room_us
 
     # Attempts
@@ -471,7 +473,7 @@ class DestinationQueue:
             self.paused_until_us = min(self.paused_until_us, now_us)
             self._trial = None
         if now_us - ticket.began_us < HUNG_US:
-            self.doubted.clear()
+            self.hanging_peers.clear()
         self.confirm(ticket)
         if ticket.is_extra:
             self._next_extra_us = 0

@@ -79,7 +79,7 @@ class Line:
         """This has all tickets. Urgent ones go first among those that have failed equally often."""
         self._by_spent: _Heap = []
         """This has the tickets that have spent a turn already, the latest turn first."""
-        self._stand_in: Ticket | None = None
+        self._substitute: Ticket | None = None
         """The ticket that got the last turn of :meth:`in_place_of`, unless the first in line did."""
         self._is_turn_of_rank = True
         self._numbers = count()
@@ -140,12 +140,12 @@ class Line:
         and gives way twice in a row only if the second has failed less often still.
         """
         least_failed = self._head(self._by_failures) or first
-        last_stand_in = self._stand_in or first
-        if least_failed.setbacks < min(first.setbacks, last_stand_in.setbacks):
-            self._stand_in = least_failed
+        last_substitute = self._substitute or first
+        if least_failed.setbacks < min(first.setbacks, last_substitute.setbacks):
+            self._substitute = least_failed
         else:
-            self._stand_in = None
-        return self._stand_in or first
+            self._substitute = None
+        return self._substitute or first
 
     def on_turn(self, ticket: Ticket) -> None:
         """Take into account that the ticket of :meth:`first` gets its turn, before it leaves."""

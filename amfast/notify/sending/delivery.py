@@ -126,7 +126,7 @@ class Delivery:
             return None
         since_ns = context.clock.now_ns() - (context.clock.monotonic_us() - waiting.since_us) * 1000
         peer_waits_s = context.last_peer_wait_s() + context.cluster_wait_s()
-        return Delay(since_ns, waiting.outage, self.attempts.failed_ns, peer_waits_s)
+        return Delay(since_ns, waiting.down_error, self.attempts.failed_ns, peer_waits_s)
 
     async def deliver(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None = None

@@ -81,7 +81,7 @@ class Waiting:
     retrying: Retrying | None = None
     queue: DestinationQueue | None = None
     """Where it has last waited."""
-    outage: NotifyError | None = None
+    down_error: NotifyError | None = None
     """This is set while the notification has had no chance to arrive, because its destination is down."""
     refusals: int = 0
     """How often it was refused as too many since it last got a new firing alert."""
@@ -402,9 +402,9 @@ class Outbox:
             queue.window.peers_us.pop((name, 0), None)
             withdrawn = len(queue.window.peers_us.get((name, entry.idx), ())) - len(use.arrivals_us)
             if not use.is_hanging:
-                queue.doubted.discard((name, entry.idx))
-            elif withdrawn > 1:  # A single attempt is that of a node which has had doubts itself.
-                queue.doubted.add((name, entry.idx))
+                queue.hanging_peers.discard((name, entry.idx))
+            elif withdrawn > 1:  # A single attempt is that of a node which was held back by a hanging peer.
+                queue.hanging_peers.add((name, entry.idx))
                 if queue.in_line:
                     # All nodes that were held back get room together, so they take turns from now.
                     queue.peer_busy_us = queue.peer_urgent_us = self._clock.monotonic_us()

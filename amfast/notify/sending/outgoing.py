@@ -302,7 +302,7 @@ class Outgoing:
             elif error.is_ambiguous and self._integration.kind != "email":
                 self._settle(Fate.AMBIGUOUS)  # A mail server's refusal leaves no doubt.
             if not error.retry:
-                self._context.outbox.note(self.flush, self.due).outage = error
+                self._context.outbox.note(self.flush, self.due).down_error = error
                 self._settle(Fate.LEFT_WITH_SOME)
                 if error.is_too_large:
                     self._settle(Fate.TOO_LARGE)
@@ -320,7 +320,9 @@ class Outgoing:
     def _has_had_no_chance(self) -> bool:
         """Whether the latest attempt was made at once or in an outage, and the destination has not worked since."""
         waiting = self._context.outbox.note(self.flush, self.due)
-        was_at_once_or_in_outage = not waiting.queued_us or waiting.outage is not None or waiting.failures > 1
+        was_at_once_or_in_outage = (
+            not waiting.queued_us or waiting.down_error is not None or waiting.failures > 1
+        )
         return was_at_once_or_in_outage and self.queue.worked_us < self._ticket.began_us
 
     async def _get_turn(self, refresh: Refresh) -> bool:
@@ -365,7 +367,7 @@ class Outgoing:
             if waiting.queue is not queue:
                 waiting.queue, waiting.spent_us = queue, 0
             if (
-                waiting.outage is not None
+                waiting.down_error is not None
                 and 0 < self._ticket.began_us < queue.worked_us
                 and self._never_left()
             ):
@@ -389,9 +391,11 @@ class Outgoing:
             ticket.spent_us = waiting.spent_us
             ticket.is_extra = self._is_extra
             ticket.may_probe, self._may_probe = self._may_probe, False
-            waiting.outage = self._outage(is_down=queue.is_down_for(ticket))
+            waiting.down_error = self._down_error(is_down=queue.is_down_for(ticket))
             has_turn = await self._turn(queue, waiting)
-            waiting.outage = self._outage(is_down=ticket.has_outlasted_outage or queue.is_down_for(ticket))
+            waiting.down_error = self._down_error(
+                is_down=ticket.has_outlasted_outage or queue.is_down_for(ticket)
+            )
             if has_turn or self._ended is not None:
                 return has_turn
             if ticket.has_outlasted_outage:
@@ -421,8 +425,8 @@ class Outgoing:
         error = self._error
         return error is not None and error.reason == "other" and not error.may_have_arrived
 
-    def _outage(self, *, is_down: bool) -> NotifyError | None:
-        """See :attr:`amfast.notify.sending.outbox.Waiting.outage`."""
+    def _down_error(self, *, is_down: bool) -> NotifyError | None:
+        """See :attr:`amfast.notify.sending.outbox.Waiting.down_error`."""
         if not (is_down or (self._error is not None and self._error.is_partial)):
             return None
         return self._error or NotifyError(self.queue.outage.error or "the service was down", retry=True)
@@ -591,7 +595,7 @@ class Outgoing:
             waiting.failures += 1
             self._settle(Fate.UNANSWERED)
             if self.failed_attempt_us and self._has_had_no_chance():
-                waiting.outage = NotifyError("no answer", retry=True, is_unanswered=True)
+                waiting.down_error = NotifyError("no answer", retry=True, is_unanswered=True)
         # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
         is_young = context.clock.monotonic_us() + TIMER_RESOLUTION_US < self._began_us + ANSWER_MIN_S * 1e6
         if is_young and self._ended is not None and self._error is not None and report.is_failing:

@@ -47,14 +47,14 @@ class ColdStart:
     async def maybe_inhibited(self, alerts: Alerts) -> frozenset[int]:
         """The hashes of the firing alerts whose inhibiting alert may not have been received yet."""
         old = frozenset(alerts.begun_before(self.began_ns))
-        doubted: set[int] = set()
+        held: set[int] = set()
         if not old:
             return frozenset()
         for start in range(0, len(alerts), STEP_ITEMS):
             await self.clock.pause()
             for position, _ in alerts.marked(start, STEP_ITEMS, self.marks()):
                 if position in old and self.can_be_inhibited(alerts.labels_at(position)):
-                    doubted.add(alerts.hashes[position])
-        if not doubted:
+                    held.add(alerts.hashes[position])
+        if not held:
             return frozenset()
-        return frozenset(doubted.intersection(alerts.firing))
+        return frozenset(held.intersection(alerts.firing))

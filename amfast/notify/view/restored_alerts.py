@@ -53,11 +53,11 @@ class RestoredAlerts:
 
     downtimes: Sequence[tuple[int, int]] = ()
     doubted_ns: Mapping[int, int] = field(default_factory=dict)
-    """See :attr:`MissedNews.doubted_ns`."""
+    """See :attr:`DowntimeNews.doubted_ns`."""
     left_out_ns: Mapping[int, int] = field(default_factory=dict)
-    """See :attr:`MissedNews.left_out_ns`."""
+    """See :attr:`DowntimeNews.left_out_ns`."""
     was_silenced: Callable[[Labels, int], bool] = lambda _labels, _at_ns: False
-    """See :attr:`MissedNews.was_silenced`."""
+    """See :attr:`DowntimeNews.was_silenced`."""
 
     def may_doubt(self, alerts: Alerts) -> bool:
         """False if it is plain that all these alerts are trusted, as their senders have posted them since the start."""
@@ -227,7 +227,7 @@ def _came_without_times(alerts: Alerts, position: int, updated_ns: int) -> bool:
     return alerts.starts_ns(position, 1) == [updated_ns]
 
 
-class MissedNews:
+class DowntimeNews:
     """Collects what the notification log says against restored alerts, because each entry replaces the one before."""
 
     def __init__(self, nflog: NotificationLog) -> None:

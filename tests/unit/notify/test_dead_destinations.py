@@ -8,7 +8,14 @@ import pytest
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import UNPACED
-from amfast.notify.queue.destination_queue import FREE, SPACING_US, UNDER_WAY_MAX, DestinationQueue, Traffic
+from amfast.notify.queue.destination_queue import (
+    DEAD_AFTER,
+    SPACING_US,
+    UNDER_WAY_MAX,
+    UNDER_WAY_MIN,
+    DestinationQueue,
+    Traffic,
+)
 from amfast.notify.queue.line import Ticket
 from amfast.runtime.gate import MANY
 from tests.support.virtual import VirtualClock, run_virtual
@@ -55,7 +62,7 @@ class Receiver:
         return self.works
 
     def die(self) -> None:
-        for _ in range(FREE):
+        for _ in range(DEAD_AFTER):
             self.queue.on_failed(DOWN)
 
     def _now_s(self) -> float:
@@ -78,9 +85,9 @@ def notifying(receiver: Receiver, count: int) -> list[asyncio.Task[None]]:
 def test_nobody_waits_where_attempts_work() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, node(clock), works=True)
-        for _ in range(FREE * 5):
+        for _ in range(DEAD_AFTER * 5):
             await receiver.notify()
-        assert receiver.began_s == [0.0] * FREE * 5
+        assert receiver.began_s == [0.0] * DEAD_AFTER * 5
 
     run_virtual(main)
 
@@ -171,7 +178,7 @@ def test_dead_receivers_take_turns() -> None:
         large, small = Receiver(clock, traffic), Receiver(clock, traffic)
         tasks = notifying(large, 5000)
         await clock.sleep(2)
-        tasks += notifying(small, FREE * 2)
+        tasks += notifying(small, UNDER_WAY_MIN * 2)
         await clock.sleep(10)
         assert abs(large.begun(4, 12) - small.begun(4, 12)) <= 8
         await ended(*tasks)
@@ -238,7 +245,7 @@ def test_a_receiver_that_holds_all_connections_does_not_keep_another_from_being_
     async def main(clock: VirtualClock) -> None:
         traffic = node(clock)
         hanging, back = Receiver(clock, traffic, takes_s=10**6), Receiver(clock, traffic)
-        tasks = notifying(hanging, UNDER_WAY_MAX + FREE)
+        tasks = notifying(hanging, UNDER_WAY_MAX + UNDER_WAY_MIN)
         await clock.sleep(60)
         assert traffic.under_way == UNDER_WAY_MAX
         back.die()
@@ -254,11 +261,11 @@ def test_a_receiver_that_holds_all_connections_does_not_keep_another_from_being_
 def test_queued_attempts_are_admitted_however_many_come_after_them() -> None:
     async def main(clock: VirtualClock) -> None:
         receiver = Receiver(clock, node(clock), works=True)
-        tasks = notifying(receiver, 2 * FREE)
-        for _ in range(10 * FREE):
+        tasks = notifying(receiver, 2 * UNDER_WAY_MIN)
+        for _ in range(10 * UNDER_WAY_MIN):
             await clock.sleep(0)  # one round of the event loop, as a backlog of flushes takes
             tasks += notifying(receiver, 1)
-        assert len(receiver.done_s) > 11 * FREE
+        assert len(receiver.done_s) > 11 * UNDER_WAY_MIN
         await ended(*tasks)
 
     run_virtual(main)

@@ -10,7 +10,7 @@ import pytest
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
 from amfast.model.notification import ANSWER_S, Notification, NotifyError
-from amfast.notify.queue.destination_queue import FREE, SPACING_US
+from amfast.notify.queue.destination_queue import DEAD_AFTER, SPACING_US, UNDER_WAY_MIN
 from amfast.notify.traced import TracedPipeline
 from amfast.tracing.tracer import OtelTracer
 from tests.support.alerts import alert
@@ -315,9 +315,9 @@ def test_a_receiver_that_answers_is_notified_at_once_however_often() -> None:
     async def main(clock: VirtualClock) -> None:
         webhook = FakeIntegration(clock)
         node = Node(clock, webhook)
-        for number in range(2 * FREE):
+        for number in range(2 * UNDER_WAY_MIN):
             await node.flush(alert(i=str(number)))
-        assert [at for at, _, _ in webhook.sent] == [0] * 2 * FREE
+        assert [at for at, _, _ in webhook.sent] == [0] * 2 * UNDER_WAY_MIN
         assert node.context.outbox.traffic.under_way == 0
 
     run_virtual(main)
@@ -333,7 +333,7 @@ def test_many_groups_try_a_dead_receiver_again_so_many_times_a_second() -> None:
         for flush in flushes:
             flush.cancel()
         await asyncio.gather(*flushes, return_exceptions=True)
-        assert len(webhook.attempts) <= FREE + 4e6 / SPACING_US + 1
+        assert len(webhook.attempts) <= DEAD_AFTER + 4e6 / SPACING_US + 1
 
     run_virtual(main)
 

@@ -5,7 +5,7 @@ import pytest
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.alert import Alert
 from amfast.notify.log.log_keys import key_of_failure
-from amfast.notify.view.restored_alerts import MissedNews, RestoredAlerts
+from amfast.notify.view.restored_alerts import DowntimeNews, RestoredAlerts
 from tests.support.alerts import alert, at
 from tests.support.deliveries import KEY, hashes, team_with
 from tests.support.flush_alerts import OneGroup
@@ -106,7 +106,7 @@ def test_a_stop_saves_which_lasting_alerts_were_notified():
     with team_with() as team:
         team.deliver("a b")
         team.hear_from_peer("c", key=key_of_failure(KEY))
-        assert dict(MissedNews(team.nflog).notified(group.table, team.clock.now_ns())) == {
+        assert dict(DowntimeNews(team.nflog).notified(group.table, team.clock.now_ns())) == {
             KEY: [*hashes("a")]
         }
 
@@ -116,7 +116,7 @@ def test_a_notified_alert_that_alertmanager_has_left_out_since_is_doubted_unless
     with team_with() as team:
         team.pass_s(100)
         team.hear_from_peer("c", writer="")
-        news = MissedNews(team.nflog)
+        news = DowntimeNews(team.nflog)
         team.run(news.recall({KEY: [*hashes("abc")]}, {}, team.clock))
         team.run(news.doubt_left_out(group.table, lambda labels, _at_ns: labels["i"] == "b", team.clock))
         assert news.doubted_ns.keys() == hashes("a")
@@ -136,14 +136,14 @@ def test_a_start_ends_the_saved_alerts_that_were_notified_as_resolved_since(key,
         team.pass_s(logged_s)
         team.hear_from_peer("", "a", key=key)
         team.pass_s(100)
-        team.run(MissedNews(team.nflog).end_resolved(group.table, at(100).ns, team.clock))
+        team.run(DowntimeNews(team.nflog).end_resolved(group.table, at(100).ns, team.clock))
         assert set(group.snapshot(team.clock.now_ns()).alerts().resolved) == hashes(resolved)
 
 
 def test_it_also_ends_an_alert_whose_resolution_the_next_entry_has_replaced_during_the_start():
     group = from_disk(alert(i="a", ends=DAY_S))
     with team_with() as team:
-        news = MissedNews(team.nflog)
+        news = DowntimeNews(team.nflog)
         news.begin()
         for firing, resolved in (("", "a"), ("b", "")):
             team.pass_s(10)
