@@ -19,6 +19,7 @@ HTTP_CONFIG: Final = BlockOf(lambda: HttpConfig, based=True)
 OWN_HTTP: Final = "How HTTP requests are made. Replaces the global `http_config` as a whole."
 
 
+# These two bases take the standard decorator, so that a kind of receiver may use either that or amfast's.
 @dataclass(frozen=True, slots=True)
 class IntegrationBlock(Block):
     """The configuration of one integration of a receiver."""
