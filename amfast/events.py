@@ -6,11 +6,11 @@ No event is created while nothing records. An event never changes, so a recorder
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import Alert
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode

@@ -7,12 +7,12 @@ resolution. But Prometheus repeats a resolution with the same end, and a firing 
 from __future__ import annotations
 
 import logging
-import re
 from http import HTTPStatus
 from typing import Final, NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.model.cluster_health import CLOCKS_APART_MAX_S
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 
@@ -29,7 +29,7 @@ _LATE_REPORTS_MIN: Final = 3
 _FIRINGS_MAX: Final = 1000
 _NAME_CHARS_MAX: Final = 80
 _REASON_CHARS_MAX: Final = 250
-_HOST: Final = re.compile(r"\w+://(?:[^/]*@)?([^/?#]+)")
+_HOST: Final = lazy_regex(r"\w+://(?:[^/]*@)?([^/?#]+)")
 
 
 class _EarlyAlert(NamedTuple):

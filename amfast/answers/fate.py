@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from itertools import pairwise
 from typing import Any, Final
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.history.query import HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
+from amfast.model.dataclass import dataclass
 from amfast.model.entry_kinds import CHANGES
 from amfast.model.incident import QUIET_S
 from amfast.model.timestamp import NS, parse_rfc3339

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
 
@@ -23,6 +22,7 @@ from amfast.config.server_tls import (
     pair_of,
 )
 from amfast.matching.matcher import MatcherMode
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import ConfigError
 
 

@@ -6,7 +6,7 @@ nodes. So the full size and depth of the tree are counted, and limited, before a
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cached_property
 from typing import Any, Final
 
@@ -16,6 +16,7 @@ from amfast.config import syntax_errors
 from amfast.config.files import BYTES_MAX
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.scalars import resolve
+from amfast.model.dataclass import dataclass
 
 NODES_MAX: Final = 1_000_000
 """The most nodes of a document in which every alias is written out."""

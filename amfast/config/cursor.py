@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator
 from collections.abc import Mapping as AnyMapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any, Final
 
 from amfast.config import syntax_errors
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.scalars import NULLS
 from amfast.matching.matcher import MatcherMode
+from amfast.model.dataclass import dataclass
 
 MERGE: Final = "<<"
 UNNAMED: Final = "?"

@@ -6,7 +6,7 @@ program finds the values in ``Config.extra`` and ``Receiver.extra``.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Final
 
 from amfast.config import unknown_keys
@@ -31,6 +31,7 @@ from amfast.config.receivers.inspection import inspect_integrations
 from amfast.config.receivers.robots import ROBOTS, DingtalkConfig, FeishuConfig, RobotConfig, WecomConfig
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.matching.matcher import Matcher, valid_label_name
+from amfast.model.dataclass import dataclass
 from amfast.model.notification import WITH_ONE_INCIDENT
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.pace import Pace

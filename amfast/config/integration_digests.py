@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import fields, is_dataclass
@@ -14,6 +13,7 @@ from amfast.config.kinds import JoinedName, Secret
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig
 from amfast.config.url import Url
+from amfast.model.lazy_regex import lazy_regex
 
 _ADDRESS_KEYS: Final = ("api_url", "url", "webhook_url", "smarthost")
 _RECIPIENT_KEYS: Final = (
@@ -22,7 +22,7 @@ _RECIPIENT_KEYS: Final = (
     *("service_key", "api_key", "user_key", "chat_id", "channel_id"),
 )
 """These keys of integrations choose among the recipients behind one destination."""
-_HOST: Final = re.compile(r"://(?:[^/?#]*@)?([^/?#]*)")
+_HOST: Final = lazy_regex(r"://(?:[^/?#]*@)?([^/?#]*)")
 _DIGITS: Final = 8
 
 

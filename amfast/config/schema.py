@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import field, fields, replace
 from typing import Any, ClassVar, Final, Generic, Self, TypeVar
 
 from amfast.config import unknown_keys
@@ -17,6 +17,7 @@ from amfast.config.cursor import ConfigWalk, YamlCursor, describe, is_null, join
 from amfast.config.emit import Tree
 from amfast.config.nodes import Mapping, Node, Scalar, Sequence
 from amfast.config.variables import has_variable, is_variable, unreplaced
+from amfast.model.dataclass import dataclass
 
 __all__ = [
     "Block",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
@@ -31,6 +31,7 @@ from amfast.config.schema import (
     show_rows,
 )
 from amfast.config.types import IntegrationConfig, Intervals, Receiver
+from amfast.model.dataclass import dataclass
 
 _DEFINED: Final = "defined receivers"
 _UNSUPPORTED: Final = "what receivers cannot do"

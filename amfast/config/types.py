@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import ClassVar, Final, Protocol, Self
 
 from amfast.config.containers import Pairs
@@ -12,6 +12,7 @@ from amfast.config.extra import Extra, ReceiverExtra
 from amfast.config.globals import Global
 from amfast.config.observability import EventRecorder, Tracing
 from amfast.matching.matcher import Matcher
+from amfast.model.dataclass import dataclass
 from amfast.model.interval import TimeInterval
 from amfast.model.pace import Pace
 

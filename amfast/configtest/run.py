@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import partial
 from itertools import islice
 from operator import attrgetter, itemgetter
@@ -24,6 +24,7 @@ from amfast.configtest.verdict import (
 )
 from amfast.dispatch.route import build_routes
 from amfast.matching.matcher import Matcher, MatchType
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels, make_labels
 from amfast.model.notification import Notification, NotifyError

@@ -7,11 +7,12 @@ is silenced for a minute, and the pager comes back. Alertmanager pages then, so 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, NamedTuple
 
 from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline

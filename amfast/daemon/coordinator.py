@@ -6,7 +6,6 @@ import asyncio
 import logging
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from functools import partial
 from typing import TypeVar
 
@@ -26,6 +25,7 @@ from amfast.dispatch.route import Route, build_routes
 from amfast.dispatch.route_cache import RouteCache
 from amfast.events import NodeChanged
 from amfast.history.reload_errors import IS_SAFE
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName

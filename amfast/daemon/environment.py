@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Final, Protocol
@@ -16,6 +15,7 @@ from amfast.config.load import load
 from amfast.config.types import Config
 from amfast.history.worker import Worker
 from amfast.matching.matcher import MatcherMode
+from amfast.model.dataclass import dataclass
 from amfast.receivers.mail.client import MailClient
 from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import take_folder

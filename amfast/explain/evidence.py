@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Generator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any, Final
 
 from amfast.explain.explanation import LastFiring
@@ -17,6 +17,7 @@ from amfast.explain.past import Mention, past_of
 from amfast.history.query import LAST_NS, HistoryQuery, NoHistory, TooMuch
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.coverage import Coverage, Gap
+from amfast.model.dataclass import dataclass
 from amfast.model.entry_kinds import OF_FLUSHES, TEST_REASON
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, make_labels

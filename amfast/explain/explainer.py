@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from heapq import nsmallest
 from typing import Final, Protocol
@@ -43,6 +43,7 @@ from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.search_thread import SearchThread
 from amfast.model.alert import NEVER_NS
+from amfast.model.dataclass import dataclass
 from amfast.model.group_name import id_of
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key, make_labels

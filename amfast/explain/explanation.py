@@ -5,12 +5,13 @@ Times are nanoseconds since 1970, or None.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, Literal, NamedTuple
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import NEVER_NS
 from amfast.model.coverage import Coverage
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.members import shown_name
 from amfast.model.span import Span

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -16,6 +15,7 @@ from amfast.history.query import LAST_NS, Counting, HistoryQuery
 from amfast.history.reading import Reader
 from amfast.history.rows import HistoryEntry, fields_of
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time, format_ms
 
@@ -29,7 +29,7 @@ _MISSED_AFTER_NS: Final = 5 * NS
 _ARRIVAL_NS: Final = 60 * NS
 """An alert may take this long to reach a node."""
 _NAME_CHARS_MAX: Final = 200
-_NAME: Final = re.compile(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
+_NAME: Final = lazy_regex(rb'[{,]"alertname":("[^"\\]*(?:\\.[^"\\]*)*")')
 _ANNOTATIONS: Final = b'},"annotations":{'
 _SERIES: Final = {kind: traits.series for kind, traits in TRAITS.items() if traits.series}
 SERIES: Final = tuple(dict.fromkeys(_SERIES.values()))

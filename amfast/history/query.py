@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from amfast.matching.matcher import Matcher
+from amfast.model.dataclass import dataclass
 from amfast.model.span import Span
 
 SHOWN: Final = 10

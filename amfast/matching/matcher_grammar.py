@@ -12,6 +12,8 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from amfast.model.lazy_regex import lazy_regex
+
 Parsed = tuple[str, str, str]
 """Operator, name, value."""
 
@@ -41,7 +43,7 @@ _SINGLE: Final = dict(zip('abfnrtv\\"', '\a\b\f\n\r\t\v\\"', strict=True))
 _RE_SPACE: Final = "\t\n\f\r "
 """White space of the classic grammar around the parts of one matcher."""
 _CLASSIC: Final = rf"[{_RE_SPACE}]*([a-zA-Z_:][a-zA-Z0-9_:]*)[{_RE_SPACE}]*(=~|=|!=|!~)"
-_CLASSIC_ESCAPE = re.compile(r"\\(.)", re.DOTALL)
+_CLASSIC_ESCAPE = lazy_regex(r"\\(.)", re.DOTALL)
 
 
 class _MatcherToken(NamedTuple):
@@ -50,7 +52,7 @@ class _MatcherToken(NamedTuple):
     column: int
 
 
-SIMPLE = re.compile(
+SIMPLE = lazy_regex(
     r' *([a-zA-Z_][a-zA-Z0-9_]*) *(=~|!~|!=|=) *(?:"([^"\\\x00-\x1f]*)"|([a-zA-Z0-9_./:+-]+)) *', re.ASCII
 )
 """One matcher that both grammars read alike: nearly all of them."""

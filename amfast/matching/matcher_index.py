@@ -7,13 +7,13 @@ pattern. The index only proposes candidates. Whether a candidate matches is alwa
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Final, Generic, TypeVar
 
 from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
 from amfast.matching.matcher import Matcher, MatchType
 from amfast.matching.pattern_set import PatternSet
 from amfast.matching.regex import Pattern, PatternError, literals_of
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 
 T = TypeVar("T", bound=Hashable)

@@ -9,11 +9,12 @@ from __future__ import annotations
 from _thread import start_new_thread
 from collections.abc import Callable, Hashable
 from concurrent.futures import Future
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import partial
 from typing import Any, Final, TypeVar
 
 from amfast.matching.budget import Budget, OverBudgetError
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 from amfast.runtime.gate import Gate
 from amfast.runtime.tasks import attempt

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.timestamp import NS, ZERO, Time
 

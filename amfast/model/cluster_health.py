@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final, Literal, NamedTuple
 
+from amfast.model.dataclass import dataclass
 from amfast.model.timestamp import Time, format_ms
 
 SHARING_IS_OFF: Final = "sharing is off on this node"

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any, Final, NamedTuple
 
+from amfast.model.dataclass import dataclass
 from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc3339
 
 NOT_RUNNING: Final = "the node was not running"

@@ -10,9 +10,9 @@ import calendar
 import datetime as dt
 import zoneinfo
 from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.model.timestamp import NS
 
 _LOCAL: Final = "Local"

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Literal, Protocol
 
 from amfast._ext.containers.histogram import Histogram
+from amfast.model.dataclass import dataclass
 
 __all__ = ["Family", "Histogram", "Kind", "Measured", "Summary", "Value", "single"]
 

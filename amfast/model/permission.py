@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels, format_labels
 from amfast.model.silence import Silence
 

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Final, Literal, NamedTuple
 
+from amfast.model.dataclass import dataclass
 from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.timestamp import Time, format_ms, parse_rfc3339
 
 SilenceState = Literal["active", "pending", "expired"]
@@ -41,7 +42,7 @@ KARMA_PREFIX: Final = "ACK!"
 """The comments of karma's and kthxbye's acknowledgements begin with this."""
 UNDO_NS: Final = 30 * 10**9
 """An acknowledgement that somebody ends this soon was a slip, and its end is no reason to notify."""
-_FINGERPRINT: Final = re.compile(r"\b[0-9a-f]{16}\b")
+_FINGERPRINT: Final = lazy_regex(r"\b[0-9a-f]{16}\b")
 
 
 class MatcherSpec(NamedTuple):

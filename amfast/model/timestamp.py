@@ -10,6 +10,8 @@ import re
 from functools import lru_cache
 from typing import NamedTuple
 
+from amfast.model.lazy_regex import lazy_regex
+
 NS = 1_000_000_000
 """Nanoseconds in a second."""
 
@@ -91,7 +93,7 @@ def format_nano(time: Time) -> str:
 
 EPOCH = Time(0)
 
-_FORM = re.compile(
+_FORM = lazy_regex(
     r"(?P<date>\d{4}-\d\d-\d\d)"
     r"(?:(?P<gap>[T ])(?P<hour>\d\d?):(?P<minute>\d\d)"
     r"(?::(?P<second>\d\d)(?:[.,](?P<fraction>\d+))?)?"

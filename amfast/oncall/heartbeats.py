@@ -13,11 +13,11 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from amfast.config.extra import Expectation
 from amfast.matching.matcher import format_matchers
+from amfast.model.dataclass import dataclass
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, make_labels
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING

@@ -17,12 +17,13 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from datetime import date
 from functools import lru_cache
 from itertools import takewhile
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.model.schedule import Schedule, ScheduleError, Window, schedule_of
 from amfast.model.silence import DAY, OF_SERIES, ORIGIN, REPEAT, SERIES, UNTIL, WINDOW, Silence
 from amfast.model.timestamp import NS

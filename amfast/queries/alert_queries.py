@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Generator, Iterator, Sequence
-from dataclasses import dataclass
 from functools import cache, lru_cache, partial
 from typing import Final, TypeVar, cast
 
@@ -18,6 +17,7 @@ from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.matching.matcher import Matcher
 from amfast.matching.search_thread import SearchThread
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family
 from amfast.model.severity import rank_of

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Generator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import IntEnum
 from typing import Final, NamedTuple
 
@@ -16,6 +16,7 @@ from amfast._ext.listing.summary import SummaryWriter
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
+from amfast.model.dataclass import dataclass
 from amfast.model.duration import format_duration
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.reading.readers import IntegrationReader, ReceiverReader, starts_after

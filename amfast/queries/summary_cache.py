@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
 
 from amfast._ext.listing.alert_states import Passing
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 
 SUMMARIES_KEPT: Final = 32

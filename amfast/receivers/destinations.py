@@ -19,6 +19,7 @@ from amfast.config.receivers.wechat import WechatConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.types import IntegrationConfig, Receiver
 from amfast.config.url import Url
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.news import MessageListing
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import Destination, DestinationOf, Pace, Rate, TemplatedAddress
@@ -32,8 +33,8 @@ T = TypeVar("T")
 
 _DIGEST_BYTES: Final = 8
 _SECRET_KEYS: Final = ("url", "url_file", "api_key", "routing_key", "service_key", "user_key")
-_TEMPLATED_HOST: Final = re.compile(r"(?:\w+://)?[^/]*\{\{")
-_PRIVATE_CHAT: Final = re.compile(r"[0-9]{1,19}")
+_TEMPLATED_HOST: Final = lazy_regex(r"(?:\w+://)?[^/]*\{\{")
+_PRIVATE_CHAT: Final = lazy_regex(r"[0-9]{1,19}")
 _ALERTS_SEEN: Final = 100
 """A template that picks its destination by ``.Alerts`` sees only this many, because it is rendered without a pause."""
 _RAISED_FROM: Final = 1.2

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from functools import lru_cache
 from typing import Any, Final
 from urllib.parse import urlsplit
@@ -10,6 +9,7 @@ from urllib.parse import urlsplit
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.discord import DiscordConfig
+from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, markdown_note
 from amfast.receivers.pager import Pager, with_error_messages_only
@@ -22,7 +22,7 @@ _CONTENT: Final = Limit(2000)
 _TITLE_CHARS: Final = 256
 _DESCRIPTION: Final = Limit(4096, note=markdown_note)
 _URLS_REMEMBERED: Final = 1000
-_IN_SECONDS: Final = re.compile(r"/api/v(?:[89]|[1-9][0-9])/")
+_IN_SECONDS: Final = lazy_regex(r"/api/v(?:[89]|[1-9][0-9])/")
 _RED: Final = 0x992D22
 _GREEN: Final = 0x2ECC71
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Final
 
 from amfast.config.receivers.robots import MARKDOWN_MESSAGE
+from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers.limits import Limit, fit, text_note
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
@@ -15,7 +16,7 @@ from amfast.template.rendering import brief
 
 _UNFINISHED_CHARS: Final = 3000
 """The output of a failed template is cut to this length, because the template may have failed by being endless."""
-_SAYS_RESOLVED: Final = re.compile(r"\W*(\w+\W+)?resolved", re.IGNORECASE)
+_SAYS_RESOLVED: Final = lazy_regex(r"\W*(\w+\W+)?resolved", re.IGNORECASE)
 FAILED: Final = "(the template failed, see the log)"
 SUBJECT: Final = '{{ template "__subject" . }}'
 _PARTLY_RESOLVED: Final = "PARTLY RESOLVED: "

@@ -12,6 +12,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final
 
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.own_alerts import SILENCE_ENDS_SOON, reminded_of
 from amfast.template.data import Data, KeyValues, RecoveredAlerts
 
@@ -28,8 +29,8 @@ _DISCORD_MENTION: Final = "@(?=everyone|here)"
 _LINK: Final = r"(?<=\])\(|(?<=\]):(?=\s*\w*:?//)"
 _HIDING: Final = r"`(?=``)|~(?=~)|\|(?=\|)"
 """A code block, a strikethrough or a spoiler that is left open would swallow the alerts behind it."""
-_BARE_AMPERSAND: Final = re.compile("&(?!amp;|lt;|gt;)")
-_ONE_PERSON: Final = re.compile(rf"@{_NOT_EVERYBODY}[\w.-]+|<@(?:[UW][A-Z0-9]+|!?\d+)>")
+_BARE_AMPERSAND: Final = lazy_regex("&(?!amp;|lt;|gt;)")
+_ONE_PERSON: Final = lazy_regex(rf"@{_NOT_EVERYBODY}[\w.-]+|<@(?:[UW][A-Z0-9]+|!?\d+)>")
 """A name, or the id of a user of Slack or Discord."""
 _FALLBACK_REASON: Final = "amfast_fallback_reason"
 

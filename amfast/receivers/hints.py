@@ -14,6 +14,7 @@ from http import HTTPStatus
 from typing import Final, NamedTuple
 
 from amfast.config.types import IntegrationConfig
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import Integration, Notification, NotifyError
 from amfast.model.suspects import Suspect
 
@@ -193,7 +194,7 @@ _PAGERDUTY_1: Final = _KINDS["pagerduty"]._replace(address=_FIXED_ADDRESS, crede
 _ROBOT: Final = _Kind("{url}", "{url}", "title and message")
 """The robots advise on the codes that they know. A kind without an entry gets these hints, too."""
 
-_NAMES_KEY: Final = re.compile(
+_NAMES_KEY: Final = lazy_regex(
     r"^(cannot read )?\w+(_file|_key|_secret|url|token|payload)\b|^payload|\b(tls|http)_config\b",
     re.IGNORECASE,
 )

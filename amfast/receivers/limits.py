@@ -14,12 +14,13 @@ from collections.abc import Callable
 from functools import cache
 from typing import Final, NamedTuple
 
+from amfast.model.lazy_regex import lazy_regex
 from amfast.receivers.requests import cut_to_chars
 from amfast.receivers.texts import Texts
 
 _INTERPOLATIONS: Final = 4
 """The search guesses this often from the sizes, which is enough for similar alerts. Then it halves the range."""
-_PIECE: Final = re.compile(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,8};|.", re.DOTALL)
+_PIECE: Final = lazy_regex(r"<(?P<end>/?)(?P<tag>[A-Za-z][\w-]*)[^<>]*>|&#?\w{1,8};|.", re.DOTALL)
 """This matches the pieces of HTML that must not be cut in two."""
 
 

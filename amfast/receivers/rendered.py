@@ -18,6 +18,7 @@ from amfast.config.compose import YamlError, compose
 from amfast.config.cursor import MERGE
 from amfast.config.nodes import Node, Scalar, Sequence
 from amfast.config.scalars import resolve
+from amfast.model.lazy_regex import lazy_regex
 
 VALUES_MAX: Final = 100_000
 """A rendered text that has more values than this, with aliases expanded, stays a text."""
@@ -32,10 +33,10 @@ _JSON: Final = rf"0|[1-9][0-9]{{0,17}}|\[(?:{_ALERT}(?:,{_ALERT})*+)?+\]"
 
 The pattern is compiled on first use, because that takes longer than reading most configurations.
 """
-_QUOTED: Final = re.compile(r"""\s*+(?:"(?:[^"\\\n]++|\\.)*+"|'(?:[^'\n]++|'')*+')\s*+""")
+_QUOTED: Final = lazy_regex(r"""\s*+(?:"(?:[^"\\\n]++|\\.)*+"|'(?:[^'\n]++|'')*+')\s*+""")
 """This matches one line in quotes. YAML would join several lines."""
-_COMMENT: Final = re.compile(r"(?:^|\s)#")
-_HEADLINE: Final = re.compile(r"\s*\[(?:FIRING(?::\s*\d+)?|RESOLVED)\]")
+_COMMENT: Final = lazy_regex(r"(?:^|\s)#")
+_HEADLINE: Final = lazy_regex(r"\s*\[(?:FIRING(?::\s*\d+)?|RESOLVED)\]")
 """The default subject begins like this. For a group without labels nothing follows, so it would be a valid list."""
 
 

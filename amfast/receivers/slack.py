@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import logging
-import re
 from collections.abc import Mapping
 from typing import Any, Final
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.slack import SlackAction, SlackConfig, SlackConfirm
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import FailureReason, Notification, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.limits import Limit, utf8_bytes
@@ -38,7 +38,7 @@ _TRANSIENT: Final[Mapping[str, FailureReason]] = {
     "ratelimited": "rateLimited",
 }
 """These errors of the API are worth a retry."""
-_BAD_ATTACHMENT: Final = re.compile(rb"invalid_(attachments|payload)")
+_BAD_ATTACHMENT: Final = lazy_regex(rb"invalid_(attachments|payload)")
 _WITH_URLS: Final = ("actions", "title_link", "image_url", "thumb_url")
 _NEW_TOKEN: Final = "the token is wrong or was revoked"  # noqa: S105 - an error text, not a token
 _NEW_WEBHOOK: Final = "the webhook was removed or turned off: make a new one"

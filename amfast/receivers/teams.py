@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from abc import abstractmethod
 from typing import Final, TypeVar
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.msteams import MsteamsConfig
 from amfast.config.receivers.msteamsv2 import Msteamsv2Config
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.pager import Pager
@@ -23,7 +23,7 @@ _BYTES: Final = 25_000
 _BYTES_SURE: Final = 12_000
 """Connectors have been reported to refuse cards from 14,000 bytes on."""
 _FAILED: Final = b"Webhook message delivery failed"
-_STATUS: Final = re.compile(rb"returned HTTP error ([45]\d\d)")
+_STATUS: Final = lazy_regex(rb"returned HTTP error ([45]\d\d)")
 
 C = TypeVar("C", MsteamsConfig, Msteamsv2Config)
 

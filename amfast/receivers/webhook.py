@@ -15,6 +15,7 @@ from amfast.config.http import HttpConfig
 from amfast.config.receivers.webhook import WebhookConfig
 from amfast.config.template_marks import TEMPLATE_MARK
 from amfast.config.url import url_problem
+from amfast.model.lazy_regex import lazy_regex
 from amfast.model.news import MessageListing
 from amfast.model.notification import Notification, NotifyError
 from amfast.receivers.fallback_texts import SUBJECT, FallbackTexts
@@ -33,7 +34,7 @@ from amfast.template.rendering import Renderer, discreet
 _NS_PER_S: Final = 1e9
 _VERSION: Final = "4"
 """The version of the message's format."""
-_MAY_REFUSE: Final = re.compile(rb'[cC]ode"(?!: ?0[,}])|false')
+_MAY_REFUSE: Final = lazy_regex(rb'[cC]ode"(?!: ?0[,}])|false')
 """A body without these bytes need not be parsed."""
 
 

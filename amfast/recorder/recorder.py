@@ -7,7 +7,6 @@ import contextlib
 import logging
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
@@ -16,6 +15,7 @@ from amfast.config.observability import EventRecorder as RecorderConfig
 from amfast.config.observability import KafkaOutput as KafkaConfig
 from amfast.config.observability import WebhookOutput as WebhookConfig
 from amfast.events import Event, Recording
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.metric import Family, single
 from amfast.recorder.event_format import data_of, kind_of

@@ -8,7 +8,7 @@ import random
 from collections import Counter
 from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
 from contextlib import ExitStack, suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from itertools import groupby
 from operator import attrgetter
 from typing import Any, Final, NamedTuple, Self, TypeVar
@@ -24,6 +24,7 @@ from amfast.daemon.maintenance import WATCH_INTERVAL_S
 from amfast.daemon.own_alerts import Watchers
 from amfast.dispatch.route import RouteOptions, build_routes
 from amfast.model.alert import Alert
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels, format_labels, label_key
 from amfast.model.notification import Integration, Notification

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from operator import attrgetter
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS
 

@@ -8,12 +8,12 @@ other alert can be found that would fare otherwise. And no secret may be left un
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from enum import StrEnum
 
 from amfast.config.kinds import SECRET_TEXT, Secret
 from amfast.config.secret_digests import VARIABLES_OF, digest, secrets_by_file, variables_digest
 from amfast.config.types import Config
+from amfast.model.dataclass import dataclass
 from amfast.replay.compare import Difference
 from amfast.replay.past import Past
 from amfast.replay.routing import routes_alike

@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Any, Final, Literal
 
 from amfast.model.errors import AmfastError
+from amfast.model.lazy_regex import lazy_regex
 from amfast.runtime.authorities import certificates_of_system
 from amfast.runtime.host_names import ascii_if_international
 
@@ -30,7 +31,7 @@ Part = Literal["authorities", "certificate", "key"]
 
 _SUITES: Final = "ECDH+AESGCM:ECDH+CHACHA20:ECDH+AES:DHE+AES:!aNULL:!eNULL:!aDSS:!AESCCM"
 """These suites apply up to TLS 1.2. Those of TLS 1.3 are always enabled."""
-_CERTIFICATE: Final = re.compile(rb"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
+_CERTIFICATE: Final = lazy_regex(rb"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 _KEY: Final = b"PRIVATE KEY-----"
 _LEGACY_SERVER_CONNECT: Final = 0x4
 """This option of OpenSSL has a name in ``ssl`` only since Python 3.12."""

@@ -6,7 +6,7 @@ from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from heapq import heappop, heappush
 from operator import attrgetter, itemgetter
 from typing import Final, NamedTuple
@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from amfast.config.types import Config
 from amfast.configtest.messages import Messages
 from amfast.dispatch.route import Route, build_routes
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.own_alerts import is_own_alert
 from amfast.model.span import Span

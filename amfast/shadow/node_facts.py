@@ -16,10 +16,11 @@ import yaml
 from amfast.config.load import loads
 from amfast.dispatch.route import Route, build_routes
 from amfast.model.errors import AmfastError
+from amfast.model.lazy_regex import lazy_regex
 from amfast.shadow.observed import WatchedConfig
 
 _ROUTE_KEYS: Final = "receiver", "match", "match_re", "matchers", "group_wait", "group_interval"
-_FAILED: Final = re.compile(
+_FAILED: Final = lazy_regex(
     r'^alertmanager_notification_requests_failed_total\{[^\n]*?\bintegration="(\w+)"[^\n]*\} (\S+)$',
     re.MULTILINE,
 )

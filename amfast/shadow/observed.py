@@ -6,13 +6,14 @@ import sys
 from base64 import b64decode
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import StrEnum
 from operator import itemgetter
 from typing import Any, Final, NamedTuple
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import decode_silences
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.silence import RELEASED, MatcherSpec, Silence
 from amfast.model.span import Span

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from operator import attrgetter
 from typing import Final, NamedTuple
 
 from amfast.config.types import Config, IntegrationConfig
 from amfast.configtest import pace
 from amfast.configtest.messages import Messages
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
 from amfast.model.notification import Notification, NotifyError

@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final, NamedTuple
 
+from amfast.model.dataclass import dataclass
 from amfast.model.incident import QUIET_S
 from amfast.model.span import Span
 from amfast.model.timestamp import NS

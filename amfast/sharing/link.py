@@ -9,7 +9,6 @@ import asyncio
 import logging
 from collections import deque
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
 from typing import Final
 
 from amfast._ext.sharing.copies import RECORDS_MAX, Copies
@@ -17,6 +16,7 @@ from amfast._ext.sharing.records import MessageError, pack, unpack
 from amfast._ext.sharing.reports import Reports
 from amfast.alerts.store import AlertStore
 from amfast.cluster.requests import RequestError
+from amfast.model.dataclass import dataclass
 from amfast.runtime.arrivals import OTHERS_S
 from amfast.runtime.clock import Clock
 from amfast.sharing.messages import (

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterator
-from dataclasses import dataclass
 from typing import Final
 
 from amfast._ext.alerts.table import StoredAlert
@@ -18,6 +17,7 @@ from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RequestError
 from amfast.cluster.roster import STARTED, LiveMember
 from amfast.model.alert import LEASE_NS
+from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family, single
 from amfast.model.timestamp import NS
 from amfast.model.unconfirmed import SENDER_AWAITED_US, ReportGap

@@ -14,11 +14,12 @@ import errno
 import json
 import logging
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final, TypeAlias
 
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.group_name import GroupName
 from amfast.model.metric import Family, Kind, Summary, Value, single

@@ -11,11 +11,11 @@ import contextlib
 import os
 import threading
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO, Final, NamedTuple
 
+from amfast.model.dataclass import dataclass
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import read_all, size_of, sync_folder, write_all, write_atomically

@@ -7,8 +7,9 @@ record counts only if it is certainly one, and another one, or the end of the fi
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Final
+
+from amfast.model.dataclass import dataclass
 
 RECORD_BYTES_MAX: Final = 4 << 20
 """The longest record that is ever written. After damage, a larger length is taken for more damage."""

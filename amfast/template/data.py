@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import partial
 from itertools import repeat
 from typing import Any, ClassVar, Final
 
 from amfast._ext.template.keyvalues import Pair, sorted_names, sorted_pairs, sorted_values, with_status
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts as FlushAlerts
 from amfast.model.flush_alerts import Moment
 from amfast.model.labels import Labels

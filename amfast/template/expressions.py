@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, nullcontext
-from dataclasses import dataclass, fields, is_dataclass, replace
+from dataclasses import fields, is_dataclass, replace
 from typing import Any
 
+from amfast.model.dataclass import dataclass
 from amfast.template import nodes
 from amfast.template.access import AccessChain, find_field, find_method, is_unexported
 from amfast.template.builtin import AND, CALL, EQ, GE, GT, LE, LEN, LT, NE, NOT, OR

@@ -12,9 +12,11 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Final
 
+from amfast.model.lazy_regex import lazy_regex
+
 FILES_MAX: Final = 10_000
 """One pattern may match at most this many files."""
-_META = re.compile(r"[*?\[\\]")
+_META = lazy_regex(r"[*?\[\\]")
 
 
 class GlobError(ValueError):

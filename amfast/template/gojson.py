@@ -5,11 +5,11 @@ from __future__ import annotations
 import base64
 import json
 import math
-import re
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import Any, Final
 
+from amfast.model.lazy_regex import lazy_regex
 from amfast.template.floats import format_float
 from amfast.template.gotime import TIME, GoTime
 from amfast.template.printing import DEPTH_MAX, OUTPUT_MAX, is_nil
@@ -19,7 +19,7 @@ from amfast.template.values import INTS, STRING, UINTS, FunctionError, GoKind, T
 _encode: Final = json.JSONEncoder(
     ensure_ascii=False, separators=(",", ":"), check_circular=False, allow_nan=False
 ).encode
-_SURROGATE: Final = re.compile("[\ud800-\udfff]")
+_SURROGATE: Final = lazy_regex("[\ud800-\udfff]")
 _ESCAPES: Final = [(char, f"\\u{ord(char):04x}") for char in "<>&\u2028\u2029"]
 """Go's encoder escapes these characters, and Python's does not."""
 _ALL_DIGITS: Final = range(-6, 21)

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
 from typing import Final, NamedTuple
 
+from amfast.model.lazy_regex import lazy_regex
 from amfast.template.durations import DAYS, MONTHS
 from amfast.template.values import FunctionError
 
@@ -15,7 +16,7 @@ TEXT_MAX: Final = 1 << 20
 _CACHED_CHARS_MAX: Final = 100
 """A layout of up to this length is cached in parsed form."""
 
-_ELEMENT: Final = re.compile(
+_ELEMENT: Final = lazy_regex(
     r"""January | Jan(?![a-z]) | Monday | Mon(?![a-z]) | MST
       | 0[1-6] | 002 | 15 | 1 | 2006 | 2 | _2(?!006) | __2 | 3 | 4 | 5 | PM | pm
       | [-Z]070000 | [-Z]07:00:00 | [-Z]0700 | [-Z]07:00 | [-Z]07

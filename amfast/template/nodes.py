@@ -7,7 +7,9 @@ line and column. Parsed trees are cached and shared, so the HTML escaper rewrite
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
+
+from amfast.model.dataclass import dataclass
 
 
 @dataclass(slots=True)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Container
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, NoReturn
 
+from amfast.model.dataclass import dataclass
 from amfast.template import nodes
 from amfast.template.errors import parse_error
 from amfast.template.lexer import Token, TokenKind, tokens

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import Final, TypeVar
@@ -10,6 +9,7 @@ from typing import Final, TypeVar
 import re2
 
 from amfast.matching.regex import PatternError
+from amfast.model.lazy_regex import lazy_regex
 from amfast.template.printing import OUTPUT_MAX
 from amfast.template.quoting import bytes_of, can_backquote, quote, text_of, valid, whole
 from amfast.template.re2_patterns import compiled
@@ -33,7 +33,7 @@ _OPTIONS = re2.Options()
 _OPTIONS.max_mem = _MEMORY_MAX
 _OPTIONS.log_errors = False
 
-_GROUP_NAME: Final = re.compile(r"[A-Za-z0-9_]+")
+_GROUP_NAME: Final = lazy_regex(r"[A-Za-z0-9_]+")
 _INDEX_DIGITS_MAX: Final = 9
 
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from copy import copy
-from dataclasses import dataclass
 from functools import partial
 from typing import Any, Final, NoReturn
 
 from amfast._ext.template.render_budget import FunctionCallSite, TemplateCallSite
+from amfast.model.dataclass import dataclass
 from amfast.template.access import (
     Fields,
     find_field,

@@ -19,10 +19,12 @@ and a pointer to a struct is the struct. So ``isinstance`` gives the kind, and `
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import Enum
 from functools import cache
 from typing import Any, Final, Self
+
+from amfast.model.dataclass import dataclass
 
 Value = Any
 """A Go value, represented as the docstring of this module describes."""

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.template.floats import format_float
 from amfast.template.quoting import RUNE_MAX, bytes_of, can_backquote, is_printable, quote, quote_rune, rune
 

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import codecs
 import json
-import re
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Final
 
-_BEFORE_ITEM: Final = re.compile(r"\s*[\[,]\s*")
-_END: Final = re.compile(r"\s*(\[\s*)?\]\s*")
+from amfast.model.lazy_regex import lazy_regex
+
+_BEFORE_ITEM: Final = lazy_regex(r"\s*[\[,]\s*")
+_END: Final = lazy_regex(r"\s*(\[\s*)?\]\s*")
 
 
 class ListParser:

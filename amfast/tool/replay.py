@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from difflib import get_close_matches
 from functools import partial
 from os.path import realpath
@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from amfast.cli.declare import flag
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.tool import formats, history, times
 from amfast.tool.api import ApiError

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any, Final
 from urllib.parse import quote
 
 from amfast.cli.declare import flag, words
+from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.silence import ACKNOWLEDGED, NAMED
 from amfast.model.timestamp import NS, Time, parse_rfc3339

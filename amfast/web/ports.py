@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, Literal, NamedTuple, Protocol, TypeAlias
 
 from amfast._ext.alerts.alert_parser import PostedAlerts
@@ -11,6 +11,7 @@ from amfast.history.query import Counting, HistoryQuery
 from amfast.matching.budget import Budget
 from amfast.matching.matcher import Matcher
 from amfast.model.cluster_health import ClusterHealth
+from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.members import Unasked
 from amfast.model.permission import Grants

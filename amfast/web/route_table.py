@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.model.permission import Permission
 from amfast.runtime.clock import Clock
 from amfast.web import management, page

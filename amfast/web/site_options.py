@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from amfast.matching.matcher import MatcherMode
+from amfast.model.dataclass import dataclass
 from amfast.web.access.origins import AllowedOrigins
 from amfast.web.ports import BuildInfo
 

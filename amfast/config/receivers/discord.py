@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import ClassVar
 
 from amfast.config.addresses import SECRET_URL
 from amfast.config.kinds import PATH, TEMPLATE, TEXT, Secret
 from amfast.config.receivers.common import HttpIntegration, default
 from amfast.config.schema import key
+from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace, Rate
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import ClassVar, Final, TypeVar
 
 from amfast.config.addresses import HOST_PORT, HostPort
@@ -14,6 +14,7 @@ from amfast.config.kinds import BOOL, BOOL_OR_UNSET, HTML_TEMPLATE, PATH, SECRET
 from amfast.config.receivers.common import IntegrationBlock, default, inherited, needed
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.tls import TlsConfig
+from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace, Rate
 
 T = TypeVar("T")

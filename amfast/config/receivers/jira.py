@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any, ClassVar, Final
 
 from amfast.config.addresses import URL
@@ -14,6 +14,7 @@ from amfast.config.nodes import Scalar
 from amfast.config.receivers.common import HttpIntegration, default, needed, with_http
 from amfast.config.schema import Block, BlockShape, JsonSchema, Kind, YamlCursor, key
 from amfast.config.url import Url
+from amfast.model.dataclass import dataclass
 
 _TYPE: Final = Word(("auto", "cloud", "datacenter"))
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import ClassVar
 
 from amfast.config.addresses import SECRET_URL
@@ -10,6 +10,7 @@ from amfast.config.globals import global_of
 from amfast.config.kinds import PATH, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.schema import YamlCursor, key
+from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace, Rate
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from types import MappingProxyType
 from typing import Any, ClassVar, Final
 
@@ -13,6 +13,7 @@ from amfast.config.kinds import GO_DURATION, PATH, SECRET_TEMPLATE, TEMPLATE, Se
 from amfast.config.receivers.common import HttpIntegration, needed, with_http
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
+from amfast.model.dataclass import dataclass
 
 _DETAILS: Final = {
     "firing": "{{ .Alerts.Firing | toJson }}",

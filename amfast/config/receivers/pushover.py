@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import ClassVar, Final
 
 from amfast.config.kinds import BOOL, GO_DURATION_WITH_UNIT, PATH, SECRET_TEMPLATE, TEMPLATE, Secret
 from amfast.config.receivers.common import HttpIntegration, default
 from amfast.config.schema import key
+from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace
 
 _MINUTE_NS: Final = 60 * 1_000_000_000

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import ClassVar
 
 from amfast.config.addresses import URL
@@ -12,6 +12,7 @@ from amfast.config.kinds import BOOL, BOOL_OR_UNSET, PATH, SECRET_OR_EMPTY, TEMP
 from amfast.config.receivers.common import HttpIntegration, default, with_http, with_secret
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
+from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace
 
 

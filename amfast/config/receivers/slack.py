@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import ClassVar, Final
 
 from amfast.config.addresses import SECRET_URL, URL
@@ -23,6 +23,7 @@ from amfast.config.kinds import (
 from amfast.config.receivers.common import HttpIntegration, default, with_http
 from amfast.config.schema import Block, YamlCursor, key
 from amfast.config.url import Url
+from amfast.model.dataclass import dataclass
 from amfast.model.pace import Pace, Rate
 
 _UPDATES_AT: Final = "https://slack.com/api/chat.postMessage"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any, ClassVar
 
 from amfast.config.addresses import SECRET_TEMPLATE_URL
@@ -10,6 +9,7 @@ from amfast.config.containers import ANYTHING
 from amfast.config.kinds import GO_DURATION, PATH, UINT, Secret
 from amfast.config.receivers.common import HttpIntegration, with_http
 from amfast.config.schema import YamlCursor, key
+from amfast.model.dataclass import dataclass
 
 
 @dataclass(frozen=True, slots=True)

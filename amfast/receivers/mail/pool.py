@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
 
 from amfast.client.answers import Answer
@@ -14,6 +14,7 @@ from amfast.client.tls import ClientTlsContexts
 from amfast.client.tokens import Tokens
 from amfast.config.http import HttpConfig
 from amfast.config.receivers.email import EmailConfig
+from amfast.model.dataclass import dataclass
 from amfast.model.notification import NotifyError
 from amfast.receivers.mail.client import Mail
 from amfast.receivers.mail.connection import SmtpConnection, settings_of

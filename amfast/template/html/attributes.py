@@ -7,6 +7,7 @@ from dataclasses import replace
 from enum import Enum, auto
 from typing import Final
 
+from amfast.model.lazy_regex import lazy_regex
 from amfast.template.html.context import Attr, Context, Element, HtmlState
 
 
@@ -38,7 +39,7 @@ _OTHERS: Final = {
     "srcdoc": AttributeKind.HTML,
     "srclang": AttributeKind.PLAIN,
 }
-_SMELLS_OF_URL: Final = re.compile("src|ur[il]")
+_SMELLS_OF_URL: Final = lazy_regex("src|ur[il]")
 _ATTRS: Final = {
     AttributeKind.URL: Attr.URL,
     AttributeKind.SRCSET: Attr.SRCSET,
@@ -51,7 +52,7 @@ _LOWER: Final = {ord("\u0130"): "i", ord("\u212a"): "k"} | {
 }
 """This maps all characters whose lower case is a letter of ASCII."""
 
-_META_URL: Final = re.compile("url[ \t\n\f\r]*=", re.ASCII | re.IGNORECASE)
+_META_URL: Final = lazy_regex("url[ \t\n\f\r]*=", re.ASCII | re.IGNORECASE)
 
 
 def lowered(name: str) -> str:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import Enum
 from typing import Final
+
+from amfast.model.dataclass import dataclass
 
 
 class HtmlState(Enum):

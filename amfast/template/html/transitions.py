@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
-from dataclasses import dataclass
 from typing import Final
 
+from amfast.model.dataclass import dataclass
+from amfast.model.lazy_regex import lazy_regex
 from amfast.template.html import attributes, css, js, tags, urls
 from amfast.template.html.attributes import lowered
 from amfast.template.html.context import Attr, Context, Delim, Element, HtmlState, failed
@@ -46,11 +46,11 @@ TRANSITIONS: Final[dict[HtmlState, tags.Transition]] = {
 }
 
 DELIM_ENDS: Final = {
-    Delim.DOUBLE: re.compile('"'),
-    Delim.SINGLE: re.compile("'"),
-    Delim.SPACE: re.compile("[ \t\n\f\r>]"),
+    Delim.DOUBLE: lazy_regex('"'),
+    Delim.SINGLE: lazy_regex("'"),
+    Delim.SPACE: lazy_regex("[ \t\n\f\r>]"),
 }
-_DOUBTFUL: Final = re.compile("[\"'<=`]")
+_DOUBTFUL: Final = lazy_regex("[\"'<=`]")
 """Browsers disagree on whether these characters end an attribute value without quotes."""
 
 _TRIMMED: Final = "\t\n\v\f\r \x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(

@@ -8,9 +8,10 @@ failed walk has found out is undone.
 from __future__ import annotations
 
 from collections.abc import Generator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any, Final, TypeAlias
 
+from amfast.model.dataclass import dataclass
 from amfast.template.errors import TemplateError
 from amfast.template.html.context import DEAD, Context, EscapeProblem, HtmlState, failed, joined
 from amfast.template.html.pipelines import escapers

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.runtime.clock import Clock
 from amfast.web.message import WebRequest
 

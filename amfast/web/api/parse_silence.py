@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any, Final, TypeAlias
 
 from amfast.matching.regex import CompileBudget, Pattern, PatternError
+from amfast.model.dataclass import dataclass
 from amfast.model.error_code import ErrorCode
 from amfast.model.goquote import quote
 from amfast.model.labels import Labels, make_labels
