@@ -236,15 +236,14 @@ class _Page:
         second_round = [(node, everything - by_node[node]) for node in by_node]
         for node, needed in (*by_node.items(), *second_round):
             has_more = True
-            while has_more and (needed - self._details.keys() or sources - self._labels.keys()):
+            while has_more and ((keys := needed.difference(self._details)) or sources - self._labels.keys()):
                 if size >= PAGE_BYTES_MAX:
                     return False
-                keys = list(needed - self._details.keys())
                 alerts = [alert for alert, _ in keys]
                 times = [at_ns for _, at_ns in keys]
                 lookup = Describe(alerts, list(sources - self._labels.keys()), times)
-                replies = yield from self._ask({node: lookup}, partial(lookups.details_in, lookup))
-                details, labels, has_more = replies[node]
+                read = partial(lookups.details_in, lookup, is_own=node == self._own_node)
+                details, labels, has_more = (yield from self._ask({node: lookup}, read))[node]
                 self._details |= details
                 self._labels |= labels
                 size += sum(map(len, set(details.values()))) + len(encode(labels))

@@ -1,22 +1,22 @@
 """Finds the labels and annotations that alerts had at given times.
 
 The file has a version of an alert for each time that it began to fire. If an alert has begun twice since an entry was
-made, the entry's version is the third from the end.
+made, the entry's version is the third from the end. The counting starts at the rows of the latest time that is asked
+for, so that an old page costs no more than a new one.
 """
 
 from __future__ import annotations
 
 import json
-from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from amfast.history.chosen_alerts import labels_in
 from amfast.history.packing import numbers, unpack
 from amfast.history.query import LAST_NS
 from amfast.history.reading import Reader
-from amfast.history.rows import changes, lines
+from amfast.history.rows import lines
 
 DETAIL_BYTES_MAX: Final = 2 << 20
 """One reply has about this many bytes of labels and annotations. A larger alert comes without its annotations."""
@@ -31,93 +31,83 @@ class Describe(NamedTuple):
     """Each alert is wanted as it was at this time. An older node sends none, and gets the last version."""
 
 
-class _Version(NamedTuple):
-    """The JSON of an alert, and the asked times at which it held."""
-
-    alert: int
-    text: str
-    times: list[int]
+_Version = tuple[int, str, list[int]]
+"""The hash of an alert, its JSON, and the asked times at which that held."""
+_Pending = dict[int, list[int]]
+"""The asked times of each alert whose version has not been found yet."""
 
 
 def describe(reader: Reader, lookup: Describe) -> tuple[list[object], dict[str, object], bool]:
     """Return the versions of alerts, the labels by fingerprint, and whether the reply had no room left."""
     labels, size = _labels(reader, lookup.fingerprints)
     details: list[object] = []
-    for version in _versions(reader, _times_by_version(reader, lookup)):
+    for alert, text, times in _versions(reader, lookup):
         if size >= DETAIL_BYTES_MAX:
             break
-        if version.text:
-            details.append(version if lookup.times else version[:2])
-            size += len(version.text)
+        if text:
+            details.append((alert, text, times) if lookup.times else (alert, text))
+            size += len(text)
     return details, labels, size >= DETAIL_BYTES_MAX
 
 
-def _times_by_version(reader: Reader, lookup: Describe) -> dict[int, dict[int, list[int]]]:
-    """Return the asked times by alert, and by how often it has begun to fire since."""
+def _versions(reader: Reader, lookup: Describe) -> Iterator[_Version]:
     times = lookup.times or [LAST_NS] * len(lookup.alerts)
-    alerts = set(lookup.alerts)
-    latest_ns = max(times, default=0)
-    begins: dict[int, list[int]] = defaultdict(list)
-    for row in reader.between(min(times, default=LAST_NS), LAST_NS):
-        if alerts.isdisjoint(numbers(unpack(row.changes))):
-            continue
-        if row.since_ns > latest_ns:  # The exact times would take much longer to read.
-            fired = [(row.since_ns, hashes) for has_begun, hashes, _ in changes(row.changes) if has_begun]
-        else:
-            fired = [(entry.at_ns, entry.alerts) for entry in row.entries() if entry.kind == "fired"]  # type: ignore[misc]
-        for at_ns, hashes in fired:
-            for alert in alerts.intersection(hashes):
-                begins[alert].append(at_ns)
-    for begins_ns in begins.values():
-        begins_ns.sort()
-    pending_times: dict[int, dict[int, list[int]]] = defaultdict(dict)
+    pending: _Pending = {}
     for alert, at_ns in zip(lookup.alerts, times, strict=True):
-        begins_ns = begins.get(alert, [])
-        pending_times[alert].setdefault(len(begins_ns) - bisect_right(begins_ns, at_ns), []).append(at_ns)
-    return pending_times
-
-
-def _versions(reader: Reader, pending_times: dict[int, dict[int, list[int]]]) -> Iterable[_Version]:
-    passed: dict[int, int] = defaultdict(int)
-    oldest: dict[int, tuple[int, int]] = {}
-    """The row and the index of the last version that was passed of each alert."""
-    for row in reader.alerts_rows():
-        if not pending_times:
-            return
+        pending.setdefault(alert, []).append(at_ns)
+    if not pending:
+        return
+    last = reader.last_labelled_by(max(times))
+    begins = _begins(reader, set(pending), min(times), last)
+    for row in reader.alerts_rows(last):
         hashes = row.hashes()
-        if pending_times.keys().isdisjoint(hashes):
+        if pending.keys().isdisjoint(hashes):
             continue
         row_lines = None
         for index in reversed(range(len(hashes))):
-            if (alert := hashes[index]) not in pending_times:
+            if (alert := hashes[index]) not in pending:
                 continue
-            if times := pending_times[alert].pop(passed[alert], None):
-                if not row_lines:
-                    row_lines = [line for _, line in row.alerts()]
-                yield _Version(alert, _detail(row_lines[index]), times)
-            passed[alert] += 1
-            oldest[alert] = row.number, index
-            if not pending_times[alert]:
-                del pending_times[alert]
-    yield from _before_the_oldest(reader, pending_times, oldest)
+            fitting = pending.pop(alert)
+            if begins_ns := begins.get(alert):
+                began_ns = begins_ns.pop()
+                if earlier := [at_ns for at_ns in fitting if at_ns < began_ns]:
+                    pending[alert] = earlier
+                fitting = [at_ns for at_ns in fitting if at_ns >= began_ns]
+            if fitting:
+                row_lines = row_lines or [line for _, line in row.alerts()]
+                yield alert, _detail(row_lines[index]), fitting
+        if not pending:
+            return
+    yield from _before_the_oldest(reader, pending)
 
 
-def _before_the_oldest(
-    reader: Reader, pending_times: dict[int, dict[int, list[int]]], oldest: dict[int, tuple[int, int]]
-) -> Iterable[_Version]:
+def _begins(reader: Reader, alerts: set[int], since_ns: int, last: int) -> dict[int, list[int]]:
+    """Return when alerts began to fire after a time and up to the entry ``last``, the earliest first."""
+    begins: dict[int, list[int]] = defaultdict(list)
+    for row in reader.rows_with_changes(since_ns, last):
+        if alerts.isdisjoint(numbers(unpack(row.changes))):
+            continue
+        for entry in row.entries():
+            if entry.kind == "fired" and entry.at_ns > since_ns and entry.number <= last:
+                for alert in alerts.intersection(entry.alerts):
+                    begins[alert].append(entry.at_ns)
+    for begins_ns in begins.values():
+        begins_ns.sort()
+    return begins
+
+
+def _before_the_oldest(reader: Reader, pending: _Pending) -> Iterator[_Version]:
     """Describe alerts at times before this node had them. A version that began later lends only its labels."""
-    by_row: dict[int, list[tuple[int, int]]] = defaultdict(list)
-    for alert in pending_times.keys() & oldest.keys():
-        by_row[oldest[alert][0]].append((oldest[alert][1], alert))
-    for number, indexed_alerts in by_row.items():
-        row = reader.alerts_row(number)
-        row_lines = lines(row.text())
-        starts_ns = numbers(row.packed_since)
-        for index, alert in indexed_alerts:
-            times = [at_ns for version_times in pending_times[alert].values() for at_ns in version_times]
+    for row in reader.alerts_rows(oldest_first=True):
+        if pending.keys().isdisjoint(row.hashes()):
+            continue
+        for (alert, line), starts_ns in zip(row.alerts(), numbers(row.packed_since), strict=True):
+            times = pending.pop(alert, ())
             for has_begun in (True, False):
-                if fitting := [at_ns for at_ns in times if (starts_ns[index] <= at_ns) == has_begun]:
-                    yield _Version(alert, _detail(row_lines[index], with_annotations=has_begun), fitting)
+                if fitting := [at_ns for at_ns in times if (starts_ns <= at_ns) == has_begun]:
+                    yield alert, _detail(line, with_annotations=has_begun), fitting
+        if not pending:
+            return
 
 
 def _labels(reader: Reader, fingerprints: Iterable[str]) -> tuple[dict[str, object], int]:
@@ -140,7 +130,7 @@ def _labels(reader: Reader, fingerprints: Iterable[str]) -> tuple[dict[str, obje
 def _detail(line: bytes, *, with_annotations: bool = True) -> str:
     """Return the JSON in the line of an alert, or nothing if even its labels are too large."""
     text = line.split(b"\t", 1)[0].decode()
-    parsed = json.loads(text)
+    parsed = json.loads(text)  # This finds damage in a row from before there were checksums.
     if len(line) > DETAIL_BYTES_MAX or not with_annotations:
         text = json.dumps(parsed | {"annotations": {}}, separators=(",", ":"), ensure_ascii=False)
     return text if len(text) <= DETAIL_BYTES_MAX else ""

@@ -28,6 +28,7 @@ from amfast.history.sent_annotations import SENT
 from amfast.history.sightings import Sighting, Wanted, find, is_seen_by_many, sighting_of
 from amfast.matching.regex import Pattern
 from amfast.matching.transfer import matchers_from, specs_of
+from amfast.model.json_text import encode
 from amfast.model.span import Span
 
 _COUNT_MAX: Final = 10_000
@@ -209,16 +210,22 @@ def courses_in(reply: bytes) -> Courses:
     )
 
 
-def details_in(lookup: Describe, reply: bytes) -> tuple[dict[tuple[int, int], str], Mapping[str, Any], bool]:
-    """Read the reply to :class:`Describe`: JSON by hash and time, labels by fingerprint, and whether there is more."""
+def details_in(
+    lookup: Describe, reply: bytes, *, is_own: bool = False
+) -> tuple[dict[tuple[int, int], str], Mapping[str, Any], bool]:
+    """Read the reply to :class:`Describe`: JSON by hash and time, labels by fingerprint, and whether there is more.
+
+    The JSON goes into an answer as it is, so it is checked here, unless this node has just done that in its own reply.
+    """
     versions, labels, has_more = json.loads(reply)
     details: dict[tuple[int, int], str] = {}
     latest = {}
     for alert, text, *times in versions:
-        if not (json.loads(text)["labels"] is not None and text.endswith("}")):
+        if not is_own and (json.loads(text)["labels"] is None or not text.endswith("}")):
             raise ValueError("an alert has labels")
         if times:
-            details |= {(alert, at_ns): text for at_ns in times[0]}
+            for at_ns in times[0]:
+                details[alert, at_ns] = text
         else:  # An older node knows only the last version.
             latest[alert] = text
     details |= {
@@ -228,7 +235,7 @@ def details_in(lookup: Describe, reply: bytes) -> tuple[dict[tuple[int, int], st
 
 
 def _json(value: object) -> bytes:
-    return json.dumps(value, separators=(",", ":"), ensure_ascii=False).encode("utf-8", "replace")
+    return encode(value).encode("utf-8", "replace")
 
 
 def _numbers(values: Iterable[Any]) -> list[int]:

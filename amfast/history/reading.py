@@ -17,6 +17,15 @@ RowName = tuple[str, int]
 """A row is named by its table and its number."""
 _BLOBS: Final = 3
 """In both tables, so many columns before the checksum are bytes, and all others are numbers."""
+_ANY_NUMBER: Final = (1 << 63) - 1
+_LAST_LABELLED: Final = """
+SELECT number FROM alerts WHERE number < (
+  SELECT ifnull(min(number), ?2) FROM entries WHERE number > (
+    SELECT ifnull(max(number), 0) FROM entries WHERE since <= ?1
+  )
+) ORDER BY number DESC LIMIT 1
+"""
+"""This selects the last row of alerts that begins before the rows of entries that are all later than a time."""
 
 
 def verified(row: tuple[Any, ...] | None) -> tuple[Any, ...]:
@@ -128,9 +137,21 @@ class Reader:
             self.current = "entries", row[0]
             yield EntriesRow(*verified(row))
 
-    def alerts_rows(self) -> Iterator[AlertsRow]:
-        """Yield all rows of alerts, the newest first."""
-        for row in self._execute("SELECT * FROM alerts ORDER BY number DESC"):
+    def rows_with_changes(self, since_ns: int, last: int) -> Iterator[EntriesRow]:
+        """Yield the rows in which alerts may have begun or ended since a time, up to the entry ``last``."""
+        statement = "SELECT number FROM entries WHERE until >= ? AND number <= ? AND length(changes)"
+        for (number,) in self._execute(statement, (since_ns, last)).fetchall():
+            yield self.entries_row(number)
+
+    def last_labelled_by(self, at_ns: int) -> int:
+        """Return the last entry of the last row of alerts that may have one that began by a time; else 0."""
+        row = self._execute(_LAST_LABELLED, (at_ns, _ANY_NUMBER)).fetchone()
+        return 0 if row is None else self.alerts_row(row[0]).last
+
+    def alerts_rows(self, last: int = _ANY_NUMBER, *, oldest_first: bool = False) -> Iterator[AlertsRow]:
+        """Yield the rows of alerts up to the entry ``last``, by default the newest first."""
+        statement = "SELECT * FROM alerts WHERE number <= ? ORDER BY number"
+        for row in self._execute(statement if oldest_first else f"{statement} DESC", (last,)):
             self.stop_if_given_up()
             self.current = "alerts", row[0]
             yield AlertsRow(*verified(row))

@@ -9,11 +9,13 @@ import shutil
 import sqlite3
 import tracemalloc
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
-from amfast.history import answers
+from amfast.history import answers, reading
 from amfast.history.database import Database
+from amfast.history.descriptions import Describe
 from amfast.history.query import HistoryQuery
 from amfast.history.store import DamageError, HistoryStore
 from tests.support.alert_side import post
@@ -146,6 +148,22 @@ def test_an_export_of_a_large_group_takes_little_memory_and_is_complete(tmp_path
     assert [len(entry["alerts"]) for entry in page["entries"]] == [5000, 5000]
     following = ask(store, f"limit=1000&alerts=10&after={page['next']}")
     assert (len(following["entries"]), following["next"]) == (59, None)
+    store.close()
+
+
+def test_an_old_notification_is_described_without_reading_the_firings_after_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    store = HistoryStore(tmp_path / "history.db", ROOM)
+    for at in range(10, 410, 10):
+        store.write([fired(at, 1, 2, text=f"{at:20000}"), notified(at + 1, [1, 2]), ended(at + 2, 1, 2)], 0)
+    verified = Mock(wraps=reading.verified)
+    monkeypatch.setattr(reading, "verified", verified)
+    for at in (20, 200, 400):
+        verified.reset_mock()
+        versions, _, _ = json.loads(store.serve(Describe([1, 2], [], [at + 1] * 2), 0))
+        assert [int(json.loads(text)["annotations"]["text"]) for _, text, _ in versions] == [at, at]
+        assert verified.call_count <= 6
     store.close()
 
 
