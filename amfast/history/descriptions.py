@@ -55,10 +55,8 @@ def _versions(reader: Reader, lookup: Describe) -> Iterator[_Version]:
     pending: _Pending = {}
     for alert, at_ns in zip(lookup.alerts, times, strict=True):
         pending.setdefault(alert, []).append(at_ns)
-    if not pending:
-        return
-    last = reader.last_labelled_by(max(times))
-    begins = _begins(reader, set(pending), min(times), last)
+    last = reader.last_labelled_by(max(times, default=0))
+    begins = _begins(reader, set(pending), min(times, default=LAST_NS), last)
     for row in reader.alerts_rows(last):
         hashes = row.hashes()
         if pending.keys().isdisjoint(hashes):
