@@ -46,6 +46,7 @@ class Files:
         self.path = path
         self.size_max = max(size_max, ROOM_MIN)
         self.aside = path.with_name(path.name + ASIDE)
+        self._parts, self._aside_parts = _parts(path), _parts(self.aside)
         self._journal = path.with_name(f"{path.name}-journal")
         self.removal_mark = path.with_name(f"{path.name}.removed")
         """This empty file, which even a full disk may take, tells the next write that the history was removed."""
@@ -54,11 +55,11 @@ class Files:
 
     def size(self) -> int:
         """Measure all files."""
-        return _size(self.path) + _size(self.aside)
+        return _size(self._parts) + _size(self._aside_parts)
 
     def aside_size(self) -> int:
         """Measure the file that was set aside; 0 if there is none."""
-        return _size(self.aside)
+        return _size(self._aside_parts)
 
     def journal_size(self) -> int:
         """Measure the journal of the transaction that is under way."""
@@ -73,14 +74,14 @@ class Files:
     def set_aside(self) -> None:
         """Rename a database that cannot be used, in place of the one before."""
         _remove(self.aside)
-        for part, renamed in zip(_parts(self.path), _parts(self.aside), strict=True):
+        for part, renamed in zip(self._parts, self._aside_parts, strict=True):
             if part.exists():
                 part.replace(renamed)
 
     def copy_to(self, target: Path) -> None:
         """Copy the database and its journal, in place of the one at that path."""
         _remove(target)
-        for part, copy in zip(_parts(self.path), _parts(target), strict=True):
+        for part, copy in zip(self._parts, _parts(target), strict=True):
             if part.exists():
                 shutil.copyfile(part, copy)
 
@@ -103,8 +104,8 @@ def _parts(database: Path) -> list[Path]:
     return [database.with_name(database.name + ending) for ending in _ENDINGS]
 
 
-def _size(database: Path) -> int:
-    return sum(map(_file_size, _parts(database)))
+def _size(files: list[Path]) -> int:
+    return sum(map(_file_size, files))
 
 
 def _file_size(file: Path) -> int:

@@ -401,6 +401,7 @@ class History:
     def _note_written(self, written: WriteResult, progress: Progress, finder: ChangeFinder) -> None:
         self._lost += written.too_large
         self._size = written.size
+        self._room_due_us = self._clock.monotonic_us() + int(ROOM_S * 1e6)  # A write checks the room itself.
         if written.revived:
             finder.watch_revived(written.revived)
         if written.was_removed:
