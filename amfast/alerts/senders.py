@@ -131,8 +131,8 @@ class SenderFaults:
         # People and scripts, which name no generator, choose late starts and short lives on purpose.
         if ends_in_s >= -_ON_TIME_S and not _generator_of(alert):
             return
-        sender = _sender_of(alert)
         if starts_s - now_s > CLOCKS_APART_MAX_S:
+            sender = _sender_of(alert)
             sentence = (
                 f"the clock of {sender} seems to be ahead of the node's: "
                 "its alerts start in the future, and their resolutions take effect late"
@@ -144,6 +144,7 @@ class SenderFaults:
             and ends_in_s < _LIFETIME_S - CLOCKS_APART_MAX_S
             and self._keeps_moving((alert.fingerprint, starts_s), ends_s)
         ):
+            sender = _sender_of(alert)
             effect = "run out between its repeats" if ends_in_s > 0 else "arrive as ended and notify nobody"
             doubt = ", or its endsAt is too near" if ends_in_s >= -_ON_TIME_S else ""
             sentence = (
