@@ -36,6 +36,7 @@ def dataclass(cls: type[T] | None = None, /, **options: bool) -> type[T] | Calla
 def _make(cls: type[T], /, **options: bool) -> type[T]:
     if not options.get("slots") or options.keys() & {"init", "order", "unsafe_hash"}:
         return dataclasses.dataclass(**options)(cls)
+    cls.__doc__ = cls.__doc__ or cls.__name__  # The library would make one up with inspect, which is slow.
     is_frozen = options.get("frozen", False)
     # To freeze a class, the library compiles two more methods. It insists on that below a class that it has frozen.
     has_standard_base = cls.__setattr__ not in (object.__setattr__, _refuse_change)

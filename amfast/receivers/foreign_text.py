@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from functools import partial
 from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
@@ -35,12 +34,14 @@ _ONE_PERSON: Final = lazy_regex(rf"@{_NOT_EVERYBODY}[\w.-]+|<@(?:[UW][A-Z0-9]+|!
 _FALLBACK_REASON: Final = "amfast_fallback_reason"
 
 
+def _widened(mark: re.Match[str]) -> str:
+    return mark[0] if mark.lastgroup == "spared" else chr(ord(mark[0]) + _TO_FULL_WIDTH)
+
+
 def _widening(*patterns: str) -> Defuse:
     """Each pattern matches one character, or text that stays as the group ``spared``."""
-    return partial(
-        re.compile("|".join(patterns)).sub,
-        lambda mark: mark[0] if mark.lastgroup == "spared" else chr(ord(mark[0]) + _TO_FULL_WIDTH),
-    )
+    marks = lazy_regex("|".join(patterns))
+    return lambda text: marks.sub(_widened, text)
 
 
 without_tags: Final = _widening("<")
