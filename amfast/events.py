@@ -6,7 +6,7 @@ No event is created while nothing records. An event never changes, so a recorder
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import Alert
@@ -15,6 +15,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName
 from amfast.model.json_text import encode
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import Silence
 from amfast.model.unannounced import WhyUnannounced
 

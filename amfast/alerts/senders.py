@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import logging
 from http import HTTPStatus
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.model.cluster_health import CLOCKS_APART_MAX_S
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.runtime.clock import Clock
 

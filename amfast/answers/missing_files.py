@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.answers.in_force import InForce
 from amfast.config.file_names import files_in
@@ -20,6 +20,7 @@ from amfast.config.receivers.common import HttpIntegration
 from amfast.config.receivers.email import EmailConfig
 from amfast.config.types import Config, IntegrationConfig, Receiver
 from amfast.model.metric import Family, single
+from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.clock import Clock
 from amfast.runtime.rounds import UNTIL_WOKEN, Rounds, Signal
 from amfast.runtime.slices import RunInThread

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import fields
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.cli import grammar
 from amfast.cli.declare import Command, Effect, Flag, flag, flags_of
 from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 
 
 class Feature(NamedTuple):

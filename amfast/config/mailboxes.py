@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.host_names import ascii_host
 
 _COMMENT: Final = r"\((?:[^()\\]|\\.|\((?:[^()\\]|\\.)*+\))*+\)"

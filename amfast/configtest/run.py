@@ -7,7 +7,7 @@ from dataclasses import field, replace
 from functools import partial
 from itertools import islice
 from operator import attrgetter, itemgetter
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 from amfast.config.types import Config, IntegrationConfig, RouteConfig
 from amfast.configtest import file, pace
@@ -27,6 +27,7 @@ from amfast.matching.matcher import Matcher, MatchType
 from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels, make_labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import REPEAT, UNTIL, MatcherSpec, Silence, SilenceRefused

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.configtest.file import ExpectationBlock, Test
 from amfast.matching.matcher import format_matchers
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 
 SLACK_NS: Final = NS // 4

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import field
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.dispatch.flush import Flush
 from amfast.dispatch.group import Group
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.notify.pipeline import Pipeline
 from amfast.queries.alert_queries import AlertQueries

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
 
 from amfast._ext.alerts.table import StoredAlert
 from amfast.explain import explanation as ex
@@ -11,6 +10,7 @@ from amfast.explain.evidence import Evidence
 from amfast.explain.wording import ON_TIME_NS
 from amfast.model.alert import NEVER_NS
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import Silence
 from amfast.model.timestamp import NS
 

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 from amfast.explain.sentences import attempt_elsewhere
 from amfast.explain.wording import UNANSWERED, denial_of, doubt_of, doubts_last, moment
 from amfast.matching.matcher import Matcher
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS, parse_rfc3339
 from amfast.notify.reading.health import SeenAttempt
 

@@ -6,7 +6,7 @@ Times are nanoseconds since 1970, or None.
 from __future__ import annotations
 
 from dataclasses import field
-from typing import Final, Literal, NamedTuple
+from typing import Final, Literal
 
 from amfast.matching.matcher import Matcher
 from amfast.model.alert import NEVER_NS
@@ -14,6 +14,7 @@ from amfast.model.coverage import Coverage
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.members import shown_name
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.unannounced import WhyUnannounced
 from amfast.notify.reading.forecast import NextNotification

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.explain.evidence import hole_in, period_of
 from amfast.explain.explanation import (
@@ -35,6 +35,7 @@ from amfast.explain.wording import (
 from amfast.model.alert import NEVER_NS
 from amfast.model.duration import format_duration
 from amfast.model.incident import QUIET_S
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 
 _EXPIRED: Final = (

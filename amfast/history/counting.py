@@ -6,7 +6,7 @@ import json
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.history.chosen_alerts import ChosenAlerts
 from amfast.history.extent import GAPS_MAX, Extent
@@ -16,6 +16,7 @@ from amfast.history.reading import Reader
 from amfast.history.rows import HistoryEntry, fields_of
 from amfast.model.entry_kinds import FLUSH_NS, NOTIFICATIONS, OF_FLUSHES, OVER, TRAITS
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.timestamp import NS, Time, format_ms
 

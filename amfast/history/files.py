@@ -6,8 +6,9 @@ import contextlib
 import logging
 import shutil
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
+from amfast.model.named_tuple import NamedTuple
 from amfast.storage.disk import free_bytes
 
 ASIDE: Final = ".aside"

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.matching.matcher import Matcher
 from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 
 SHOWN: Final = 10

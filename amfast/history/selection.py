@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from hashlib import blake2b
 from heapq import nsmallest
 from operator import attrgetter
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 from zlib import crc32
 
 from amfast.history.chosen_alerts import ChosenAlerts
@@ -26,6 +26,7 @@ from amfast.model.entry_kinds import (
     TEST_REASON,
 )
 from amfast.model.labels import make_labels
+from amfast.model.named_tuple import NamedTuple
 
 WEIGHT_MAX: Final = 20_000
 """A selection ends with the entry that brings it to this many alerts, of which each counts like 128 bytes of text."""

@@ -7,7 +7,7 @@ import tempfile
 import threading
 from collections.abc import Collection
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.runtime.allocator import give_back
 from amfast.history import lookups
@@ -17,6 +17,7 @@ from amfast.history.extent import NOT_WRITTEN, Progress
 from amfast.history.files import ROOM_MIN, Files, Room, log
 from amfast.history.reading import Reader
 from amfast.history.salvage import Salvage
+from amfast.model.named_tuple import NamedTuple
 
 _BUSY_S: Final = 0.25
 """A writer that needs room waits this long for the history's thread, and then retries its write."""

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Final, Literal, NamedTuple
+from typing import Final, Literal
 
 from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import Time, format_ms
 
 SHARING_IS_OFF: Final = "sharing is off on this node"

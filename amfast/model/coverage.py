@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS, Time, format_ms, format_nano, parse_rfc3339
 
 NOT_RUNNING: Final = "the node was not running"

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import Final
+
+from amfast.model.named_tuple import NamedTuple
 
 QUIET_S: Final = 300
 """An incident ends when its alert has not fired for this long."""

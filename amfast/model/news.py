@@ -16,9 +16,9 @@ of a group that fires keeps a firing alert. See :func:`positions_to_keep`.
 from __future__ import annotations
 
 from collections.abc import Container, Sequence
-from typing import NamedTuple
 
 from amfast.model.flush_alerts import Alerts
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Need, Notification
 
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final, NamedTuple
+from typing import Final
 
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Notification
 from amfast.model.rate import Rate
 

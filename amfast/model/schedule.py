@@ -7,12 +7,13 @@ import re
 import zoneinfo
 from collections.abc import Iterator
 from functools import lru_cache
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.model.dataclass import dataclass
 from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import REPEAT, UNTIL
 from amfast.model.timestamp import NS
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 
 ALL_LABELS: Final = ("...",)
 

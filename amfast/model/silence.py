@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import Final, Literal, NamedTuple
+from typing import Final, Literal
 
 from amfast.model.dataclass import dataclass
 from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import Time, format_ms, parse_rfc3339
 
 SilenceState = Literal["active", "pending", "expired"]

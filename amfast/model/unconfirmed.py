@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import Final
+
+from amfast.model.named_tuple import NamedTuple
 
 SENDER_AWAITED_US: Final = 3600 * 1_000_000
 """A sender that has restarted with a node gets this long to report its alerts again, as it counts ``for`` anew."""

@@ -10,12 +10,13 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.alerts.fingerprint import label_fingerprint
 from amfast.matching.matcher import Matcher
 from amfast.model.incident import QUIET_S
 from amfast.model.labels import Labels, label_key
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import reminded_of
 from amfast.model.permission import Grants
 from amfast.model.silence import ACKNOWLEDGED, UNDO_NS, Silence, SilenceRefused

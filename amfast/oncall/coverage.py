@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.matching.matcher import MatchType
 from amfast.model.labels import Labels
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.silence import MatcherSpec
 
 ALERTS_MAX: Final = 200

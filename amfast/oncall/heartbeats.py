@@ -13,13 +13,14 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.config.extra import Expectation
 from amfast.matching.matcher import format_matchers
 from amfast.model.dataclass import dataclass
 from amfast.model.duration import format_duration
 from amfast.model.labels import Labels, make_labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import EXPECT_LABEL, HEARTBEAT_MISSING
 from amfast.oncall.heartbeat_listener import Beat, HeartbeatListener
 from amfast.oncall.last_report import NEVER_US, LastReport, OpenLoggedTime

@@ -10,11 +10,12 @@ import datetime as dt
 from collections.abc import Generator
 from contextlib import suppress
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.model.error_code import ErrorCode
 from amfast.model.labels import Labels, make_labels
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import Grants, OutOfScopeError
 from amfast.model.schedule import schedule_of
 from amfast.model.silence import (

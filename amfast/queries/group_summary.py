@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from functools import lru_cache
 from heapq import heappop, heappush
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.codec.instant import format_times_ms
@@ -18,6 +18,7 @@ from amfast._ext.messages.message import json_labels, json_text
 from amfast.dispatch.dispatcher import Dispatcher
 from amfast.dispatch.group import Group
 from amfast.model.json_text import encode_for_html
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.severity import rank_of
 from amfast.model.silence import NO_COMMENT, Silence
 from amfast.model.timestamp import Time, format_ms

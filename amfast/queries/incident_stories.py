@@ -10,7 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Generator, Mapping
 from dataclasses import field
 from enum import IntEnum
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.listing.summary import SummaryWriter
 from amfast.dispatch.dispatcher import Dispatcher
@@ -18,6 +18,7 @@ from amfast.dispatch.group import Group
 from amfast.dispatch.route import Route
 from amfast.model.dataclass import dataclass
 from amfast.model.duration import format_duration
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import Time, format_ms
 from amfast.notify.reading.readers import IntegrationReader, ReceiverReader, starts_after
 from amfast.notify.reading.receipts import Receipt

@@ -9,12 +9,13 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from functools import cached_property
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 from urllib.parse import quote
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.jira import JiraConfig
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.jira_fields import DESCRIPTION_UNITS, WrittenFields, changes, description, fields

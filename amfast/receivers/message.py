@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import NamedTuple
 
 from amfast._ext.messages.webhook import webhook_message
 from amfast.model.flush_alerts import Alerts, AlertsJson
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.news import MessageListing, only, order_in_list
 from amfast.model.notification import Need, Notification, receiver_seen
 from amfast.receivers.payload import Pause

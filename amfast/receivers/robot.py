@@ -7,12 +7,13 @@ import hmac
 import re
 from abc import abstractmethod
 from collections.abc import Collection, Mapping, Sequence
-from typing import ClassVar, Final, NamedTuple, TypeVar
+from typing import ClassVar, Final, TypeVar
 
 from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.robots import EVERYBODY, ProtectedRobotConfig, RobotConfig
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import FailureReason, NotifyError
 from amfast.receivers.fallback_texts import FallbackTexts
 from amfast.receivers.foreign_text import without_markdown, without_tags

@@ -7,10 +7,11 @@ import time
 from collections.abc import Mapping
 from functools import lru_cache
 from hashlib import sha256
-from typing import Final, NamedTuple
+from typing import Final
 from urllib.parse import quote
 
 from amfast.client.urls import in_parts, target_of
+from amfast.model.named_tuple import NamedTuple
 
 _NS: Final = 1_000_000_000
 _ALGORITHM: Final = "AWS4-HMAC-SHA256"

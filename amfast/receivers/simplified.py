@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, NamedTuple
+from typing import Any
 
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.receivers.requests import Request
 

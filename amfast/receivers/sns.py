@@ -6,7 +6,7 @@ import hashlib
 import os
 import sys
 from dataclasses import replace
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.client.answers import Answer
 from amfast.client.http import HttpClient
@@ -14,6 +14,7 @@ from amfast.config.http import HttpConfig
 from amfast.config.receivers.common import default
 from amfast.config.receivers.sns import SnsConfig
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.model.version import USER_AGENT
 from amfast.receivers.aws import Aws, check_can_sign

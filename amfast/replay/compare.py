@@ -7,13 +7,14 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from operator import attrgetter
-from typing import Final, Literal, NamedTuple
+from typing import Final, Literal
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast.config.types import Config
 from amfast.dispatch.route import Route, build_routes
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import EXPECT_LABEL
 from amfast.model.timestamp import NS
 from amfast.notify.decision.due import FIRST, REPEAT

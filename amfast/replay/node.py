@@ -11,7 +11,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import field, replace
 from itertools import groupby
 from operator import attrgetter
-from typing import Any, Final, NamedTuple, Self, TypeVar
+from typing import Any, Final, Self, TypeVar
 
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.codec.pb import encode_silence
@@ -27,6 +27,7 @@ from amfast.model.alert import Alert
 from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels, format_labels, label_key
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Integration, Notification
 from amfast.model.pace import DestinationOf
 from amfast.model.timestamp import NS, Time, format_nano

@@ -9,13 +9,14 @@ from contextlib import closing
 from dataclasses import field, replace
 from heapq import heappop, heappush
 from operator import attrgetter, itemgetter
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.config.types import Config
 from amfast.configtest.messages import Messages
 from amfast.dispatch.route import Route, build_routes
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.own_alerts import is_own_alert
 from amfast.model.span import Span
 from amfast.model.timestamp import NS

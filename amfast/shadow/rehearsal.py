@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import field, replace
 from operator import attrgetter
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.config.types import Config, IntegrationConfig
 from amfast.configtest import pace
@@ -14,6 +14,7 @@ from amfast.configtest.messages import Messages
 from amfast.model.dataclass import dataclass
 from amfast.model.errors import AmfastError
 from amfast.model.labels import Labels
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.own_alerts import is_own_alert
 from amfast.receivers.fallback_texts import FAILED

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from enum import StrEnum
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.model.dataclass import dataclass
 from amfast.model.incident import QUIET_S
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.span import Span
 from amfast.model.timestamp import NS
 from amfast.shadow.observed import Told, WatchedFiring

@@ -13,9 +13,10 @@ import threading
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
-from typing import BinaryIO, Final, NamedTuple
+from typing import BinaryIO, Final
 
 from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.gate import Gate
 from amfast.runtime.slices import RunInThread
 from amfast.storage.atomic_files import read_all, size_of, sync_folder, write_all, write_atomically

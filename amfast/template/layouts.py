@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.template.durations import DAYS, MONTHS
 from amfast.template.values import FunctionError
 

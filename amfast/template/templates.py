@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from itertools import accumulate
-from typing import Final, NamedTuple, Self, TypeAlias
+from typing import Final, Self, TypeAlias
 
 from amfast._ext.template.render_budget import RenderRun, length_from
+from amfast.model.named_tuple import NamedTuple
 from amfast.template import html
 from amfast.template.access import type_of_all
 from amfast.template.builtin import BUILTINS

@@ -6,10 +6,11 @@ import time
 import zoneinfo
 from collections.abc import Callable
 from datetime import datetime, timedelta
-from typing import ClassVar, Final, NamedTuple
+from typing import ClassVar, Final
 
 from amfast.model.dataclass import dataclass
 from amfast.model.lazy_regex import lazy_regex
+from amfast.model.named_tuple import NamedTuple
 from amfast.template.values import STRING, Function, FunctionError, GoKind, Type
 
 _CYCLE_S: Final = 146_097 * 86_400

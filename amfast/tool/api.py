@@ -12,7 +12,7 @@ from functools import cached_property
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from math import inf
-from typing import Any, Final, NamedTuple, Protocol
+from typing import Any, Final, Protocol
 from urllib.parse import SplitResult, unquote, urlencode, urljoin, urlsplit
 
 from amfast import __version__
@@ -21,6 +21,7 @@ from amfast.model.dataclass import dataclass
 from amfast.model.error_code import ERROR_HEADER, ErrorCode
 from amfast.model.errors import AmfastError
 from amfast.model.metric import gauge_in
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.timestamp import NS
 from amfast.runtime.host_names import ascii_if_international
 from amfast.runtime.tls import client_context, trust

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
-from typing import Final, Literal, NamedTuple, Protocol, TypeAlias
+from typing import Final, Literal, Protocol, TypeAlias
 
 from amfast._ext.alerts.alert_parser import PostedAlerts
 from amfast.history.query import Counting, HistoryQuery
@@ -14,6 +14,7 @@ from amfast.model.cluster_health import ClusterHealth
 from amfast.model.dataclass import dataclass
 from amfast.model.labels import Labels
 from amfast.model.members import Unasked
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.permission import Grants
 from amfast.model.silence import Silence
 from amfast.model.timestamp import Time

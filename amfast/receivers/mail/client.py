@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 from amfast.config.receivers.email import EmailConfig
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.receivers.payload import Pause
 

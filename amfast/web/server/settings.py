@@ -6,7 +6,7 @@ import logging
 import ssl
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.config.contexts import RenewedContext, server_source
 from amfast.config.files import read_bytes
@@ -16,6 +16,7 @@ from amfast.config.schema import is_null
 from amfast.config.server_tls import IF_GIVEN, REQUIRED
 from amfast.config.web_config import WebConfig, parse_web_config
 from amfast.model.errors import AmfastError, ConfigError
+from amfast.model.named_tuple import NamedTuple
 from amfast.runtime.tls import certificates_in, subject_names
 
 _FILE_DESCRIPTION: Final = "the file of --web.config.file"
