@@ -206,7 +206,11 @@ class Dispatcher:
                 route, context.clock, context.render_labels, recorded_route(route, pipeline)
             )
             interval_us = route.options.group_interval_ns // 1000
-            group_route = GroupRoute(route, pipeline, self._places, details, context, interval_us)
+            needs_task = route.options.labels_are_templates or context.on_flushed is not None
+            has_short_way = pipeline.has_short_way and not needs_task
+            group_route = GroupRoute(
+                route, pipeline, self._places, details, context, interval_us, has_short_way
+            )
             self._group_routes[route] = group_route
         return group_route
 
@@ -255,7 +259,7 @@ class Dispatcher:
         return iter(self._groups)
 
     def flushes_under_way(self) -> int:
-        return len(self._context.flushing)
+        return len(self._context.flushing) + len(self._context.peer_waits)
 
     def routes_with_groups(self) -> list[Route]:
         return self._groups.routes()

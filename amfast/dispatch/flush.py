@@ -9,9 +9,11 @@ from typing import Final, NamedTuple, Protocol
 from amfast.events import GroupInfo
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
+from amfast.model.mutes_found import NO_MUTES, MutesFound
 from amfast.model.notification import ESCALATION_LABEL
 from amfast.model.shift import Rota, Shift
 from amfast.model.unannounced import GroupWaits
+from amfast.runtime.clock import Clock
 
 STAGGER: Final = 0.1
 """The part of its peer wait by which a node waits longer when a notification is due.
@@ -101,7 +103,15 @@ class PagerTimers(Protocol):
 class FlushedGroup(Protocol):
     """What the pipeline may ask of the group that is being flushed."""
 
-    escalation: Escalation
+    inhibited: MutesFound
+    silenced: MutesFound
+    """What the last flush on the short way has found."""
+
+    @property
+    def escalation(self) -> Escalation: ...
+
+    @escalation.setter
+    def escalation(self, escalation: Escalation) -> None: ...
 
     def mark_muted(self, intervals: tuple[str, ...], alerts: Alerts, /) -> None:
         """Note the time intervals that mute the group now, which the API shows."""
@@ -133,6 +143,7 @@ class DetachedGroup:
     """Stands for the group where a flush must not change one, and whose alerts stay as they are."""
 
     is_halted = False
+    inhibited = silenced = NO_MUTES
 
     def __init__(self, escalation: Escalation = NO_ESCALATION) -> None:
         self.escalation = escalation
@@ -289,6 +300,31 @@ RenderLabels = Callable[[Flush, Alerts], Generator[None, None, tuple[Labels, Seq
 """Renders the route labels of a flush in steps. It gives the labels, and an error for each that is left out."""
 
 
+Rest = Callable[[], Awaitable[frozenset[int]]]
+"""The part of a flush that has to wait for something. It gives and raises what :class:`FlushPipeline` does."""
+
+
+class Staged(NamedTuple):
+    """A flush whose alerts have been through the stages, with what is left to do."""
+
+    flush: Flush
+    wait_s: float
+    """The peer wait, which counts from ``Flush.began_us``; 0 if there is nothing to wait for."""
+    deliver: Callable[[], frozenset[int] | Rest]
+    """Is called after that wait. For most flushes nothing is due, and it gives the pending resolutions at once."""
+    end: Callable[[], None] | None
+    """Is called when the flush is over, in whatever way."""
+
+    async def finish(self, clock: Clock, least_wait_s: float = 0.0) -> frozenset[int]:
+        """Wait for what is left of the peer wait, and deliver."""
+        if self.wait_s:
+            began_us = self.flush.began_us
+            waited_s = (clock.monotonic_us() - began_us) / 1e6 if began_us else 0.0
+            await clock.sleep(max(self.wait_s - waited_s, least_wait_s))
+        rest = self.deliver()
+        return rest if isinstance(rest, frozenset) else await rest()
+
+
 class FlushPipeline(Protocol):
     """Takes a flush and its alerts, in group order, to the receiver."""
 
@@ -300,6 +336,15 @@ class FlushPipeline(Protocol):
     @property
     def min_age_ns(self) -> int:
         """How long an alert has to fire before it is notified; 0 if there is no such limit."""
+        ...
+
+    @property
+    def has_short_way(self) -> bool:
+        """Whether it is worth trying :meth:`stage_at_once`."""
+        ...
+
+    def stage_at_once(self, flush: Flush, alerts: Alerts, /) -> Staged | None:
+        """Run the stages for no more alerts than make one step; None if that needs a wait, and so a task."""
         ...
 
     def wants_blip(self, group_key: str, labels: Labels, *, is_rested: bool) -> bool:

@@ -13,6 +13,7 @@ from typing import Final, Protocol
 
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.pacer import BUDGET_US
 from amfast.runtime.tasks import attempt
 
 SPACING_US: Final = 100_000
@@ -42,9 +43,9 @@ Entry = tuple[int, int, Ticking]
 class FlushTimers:
     """Calls what is due, in the order of the times.
 
-    At most ``at_once`` are called together. Their number is limited and not their time, because the work is done by
-    the tasks that they start or cancel. Calls that become due within ``spacing_us`` of the last ones wait for the end
-    of that time.
+    At most ``at_once`` are called together, because much of their work may be done by the tasks that they start or
+    cancel. Those that need no task get no more time together than other long work. Calls that become due within
+    ``spacing_us`` of the last ones wait for the end of that time.
     """
 
     def __init__(self, clock: Clock, at_once: int, spacing_us: int = 0) -> None:
@@ -96,6 +97,8 @@ class FlushTimers:
             self._not_before_us = now_us + self._spacing_us
             if not attempt(due.tick) and due.due_us == due_us:
                 self.put(now_us + _RETRY_US, due)
+            if self._clock.monotonic_us() - now_us >= BUDGET_US:
+                break
         self._timer = asyncio.get_running_loop().create_task(self._go_on())
 
     async def _go_on(self) -> None:

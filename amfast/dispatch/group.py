@@ -10,7 +10,8 @@ import asyncio
 import logging
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import Final
+from functools import partial
+from typing import Final, TypeVar
 from weakref import WeakKeyDictionary
 
 from amfast._ext.alerts.grouping import GroupRows, Places
@@ -26,6 +27,9 @@ from amfast.dispatch.flush import (
     FlushPipeline,
     PagerTimers,
     RenderLabels,
+    Rest,
+    Staged,
+    Unusual,
 )
 from amfast.dispatch.flush_timers import SPACING_US, FlushTimers
 from amfast.dispatch.group_details import GroupDetails
@@ -33,22 +37,28 @@ from amfast.dispatch.group_schedule import GroupSchedule
 from amfast.dispatch.group_state import (
     BEFORE_DELIVERING,
     NO_HASHES,
+    USUAL_GROUP,
     Awaited,
     GroupState,
+    PeerWait,
     RunningFlush,
 )
 from amfast.dispatch.group_timer import GroupTiming
 from amfast.dispatch.route import Route
-from amfast.dispatch.snapshots import snapshot_between_requests
+from amfast.dispatch.snapshots import snapshot_at_once, snapshot_between_requests
 from amfast.events import AlertResolved, GroupInfo, GroupMuted, Recording
 from amfast.model.flush_alerts import Alerts
 from amfast.model.group_name import GroupName, id_of
 from amfast.model.labels import Labels, labels_order
+from amfast.model.mutes_found import NO_MUTES
 from amfast.model.notification import NotifyError
 from amfast.model.unannounced import GroupWaits
 from amfast.runtime.arrivals import Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, in_steps
+from amfast.runtime.tasks import attempt
+
+T = TypeVar("T")
 
 LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
@@ -77,7 +87,9 @@ class GroupContext:
     is_shared_copy: Callable[[StoredAlert], bool] = lambda _alert: False
     """Says whether the node has an alert only because it shares alerts."""
     flushing: dict[asyncio.Task[None], Group] = field(default_factory=dict)
-    """The flushes that are under way, in the order in which they began."""
+    """The flushes that have a task, in the order in which they got it."""
+    peer_waits: dict[Group, PeerWait] = field(default_factory=dict)
+    """The groups whose flush waits for the peers without one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +102,7 @@ class GroupRoute:
     details: GroupDetails
     context: GroupContext
     interval_us: int
+    has_short_way: bool = False
     ended: EndedGroups = field(default_factory=EndedGroups)
     recorded_infos: WeakKeyDictionary[Group, GroupInfo] = field(default_factory=WeakKeyDictionary)
     """How the event recorder names each group. Without it, they need no room for that."""
@@ -101,15 +114,14 @@ class Group(GroupSchedule):
     # There may be tens of thousands of groups. Their names are made at first use, and kept in slots too.
     __slots__ = (
         "__weakref__",
-        "_cut_off_began_us",
         "_first_starts_ns",
         "_flushes",
         "_id",
         "_info",
-        "_pending",
         "_started_us",
-        "_undelivered",
         "has_failed",
+        "inhibited",
+        "silenced",
         "slot",
     )
 
@@ -128,15 +140,10 @@ class Group(GroupSchedule):
         self.has_failed = False
         """Whether the last flush that has ended has left something undelivered."""
         self._first_starts_ns = first_starts_ns
-        self._cut_off_began_us = 0
-        """When a flush began that a reload has cut off. The next one counts its peer wait from there."""
         self._flushes = 0
         self._started_us: int | None = None
         """When the group began, if it has skipped ``group_wait``. Otherwise its first flush tells."""
-        self._pending = NO_HASHES
-        """The hashes of resolved alerts that stay in the group because their resolution is pending."""
-        self._undelivered = NO_HASHES
-        """The hashes of the resolved alerts of a flush that has begun to deliver and has not succeeded."""
+        self.inhibited = self.silenced = NO_MUTES
         self._id = ""
         self._info: GroupInfo | None = None
 
@@ -185,15 +192,13 @@ class Group(GroupSchedule):
 
         With ``at_once`` the group flushes now, unless it still waits for its first flush, and then keeps its phase.
         """
-        self.escalation, self._blips = old.escalation, old._blips
+        self._unusual = self._unusual._replace(escalation=old.escalation, blips=old._unusual.blips)
         if old.route.options != self.route.options or (due_us := old.next_due_us()) is None:
             return
         if self.route.active_time_intervals or self.route.mute_time_intervals:
             self.rows.muted_by = old.rows.muted_by
-        self._cut_off_began_us, self.flushed_us = old._cut_off_began_us, old.flushed_us
+        self._unusual, self.flushed_us, self._started_us = old._unusual, old.flushed_us, old._started_us
         self.rows.has_flushed = old.rows.has_flushed
-        self._pending, self._started_us = old._pending, old._started_us
-        self._undelivered, self._fired = old._undelivered, old._fired
         awaited = Awaited.NONE if old._awaited is Awaited.EXTRA_FLUSH else old._awaited
         self._await(awaited)
         if at_once and not old.is_in_group_wait():
@@ -234,8 +239,8 @@ class Group(GroupSchedule):
             self.state = GroupState.RESTING
             self._first_starts_ns = 0
             self.timer.start(self)
-            if self._shared.ended:
-                self._blips = self._shared.ended.pop(self.key, self._blips)
+            if self._shared.ended and (blips := self._shared.ended.pop(self.key, None)) is not None:
+                self._unusual = self._unusual._replace(blips=blips)
                 self._await(self._awaited)
 
     def is_in_group_wait(self) -> bool:
@@ -280,6 +285,10 @@ class Group(GroupSchedule):
             return
         context = self._shared.context
         latest = self._running[-1]
+        if (peer_wait := context.peer_waits.pop(self, None)) is not None and latest.staged is not None:
+            # No timer of the dispatcher fires any more, and it waits only for tasks.
+            peer_wait.due_us = None
+            self._deliver_in_task(latest, partial(latest.staged.finish, context.clock))
         turn_us = latest.began_us + int(context.timing.cluster_wait_s() * (1 + STAGGER) * 1e6)
         if latest.is_late or (is_reload and context.clock.monotonic_us() < turn_us):
             self._cut_off(latest)
@@ -293,7 +302,8 @@ class Group(GroupSchedule):
         if not running.is_cut_off:
             running.is_cut_off = True
             running.cancel()
-            self._cut_off_began_us = self._cut_off_began_us or running.began_us
+            began_us = self._unusual.cut_off_began_us or running.began_us
+            self._unusual = self._unusual._replace(cut_off_began_us=began_us)
 
     async def let_go(self) -> None:
         """Release all alerts."""
@@ -309,10 +319,12 @@ class Group(GroupSchedule):
             self._begin_flush(due_us)
             return
         self.state = GroupState.OVERDUE
-        latest = self._running[-1]
-        # No deadline comes before the next flush is due, so only now is a timer needed for it.
-        if latest.due_us is None:
-            self._shared.context.deadlines.put(latest.deadline_us, latest)
+        self._set_deadline(self._running[-1])
+
+    def _set_deadline(self, running: RunningFlush) -> None:
+        """No deadline comes before the next flush is due or within the peer wait, so only then is a timer needed."""
+        if self.state is GroupState.OVERDUE and running.task is not None and running.due_us is None:
+            self._shared.context.deadlines.put(running.deadline_us, running)
 
     def begin_delivering(self, number: int) -> None:
         """See :class:`amfast.dispatch.flush.FlushedGroup`."""
@@ -321,7 +333,9 @@ class Group(GroupSchedule):
         latest = self._running[-1]
         latest.due_us = None
         if latest.snapshot is not None:
-            self._undelivered = frozenset(latest.snapshot.alerts().resolved) or NO_HASHES
+            resolved = latest.snapshot.alerts().resolved
+            if resolved or self._unusual.undelivered:
+                self._unusual = self._unusual._replace(undelivered=frozenset(resolved))
         if self.state is GroupState.OVERDUE:
             self._begin_flush(self._shared.context.clock.monotonic_us())
             return
@@ -339,27 +353,33 @@ class Group(GroupSchedule):
     # The flush
 
     def _begin_flush(self, due_us: int) -> None:
-        context = self._shared.context
+        shared, timer, unusual = self._shared, self.timer, self._unusual
+        context = shared.context
         self.state = GroupState.PREPARING
         self._flushes += 1
-        keeps_awaiting = self._keeps_awaiting(due_us)
-        is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_extra(due_us)
-        only_for = self._fired if is_extra else NO_HASHES
-        self.timer.forget_asked()
-        self.timer.ask_for_second_phase(due_us)
-        if not keeps_awaiting:
+        is_extra = self._awaited is Awaited.EXTRA_FLUSH and timer.is_extra(due_us)
+        only_for = unusual.fired if is_extra else NO_HASHES
+        may_await = self._awaited is not Awaited.NONE or unusual is not USUAL_GROUP
+        if may_await and not self._keeps_awaiting(due_us):
             self._await(Awaited.NONE)
+        timer.forget_asked()
+        timer.ask_for_second_phase(due_us)
         flushed_before_us = self.flushed_us
         now_us = self.flushed_us = context.clock.monotonic_us()
         self.rows.has_flushed = True
-        deadline_us = now_us + self.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
-        running = RunningFlush(self._flushes, self._cut_off_began_us or now_us, deadline_us, only_for)
-        running.flushed_before_us = flushed_before_us
-        self._cut_off_began_us = 0
-        self._fired = only_for
-        running.task = asyncio.get_running_loop().create_task(self._run_flush(running, due_us))
+        deadline_us = (
+            now_us + shared.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
+        )
+        began_us = unusual.cut_off_began_us or now_us
+        running = RunningFlush(self._flushes, began_us, deadline_us, flushed_before_us, only_for)
+        if unusual is not USUAL_GROUP:
+            self._unusual = unusual._replace(cut_off_began_us=0, fired=only_for)
         self._running += (running,)
-        context.flushing[running.task] = self
+        # The event recorder gets each mute of each flush, so it would miss those that a group remembers.
+        if shared.has_short_way and len(self._running) == 1 and context.recording.to_recorder is None:
+            self._without_task(self._take_short_way, running, due_us)
+        else:
+            self._in_task(running, partial(self._take_long_way, running, due_us))
 
     def _keeps_awaiting(self, due_us: int) -> bool:
         """Whether the flush that begins comes too early for the awaited alerts, which then stay awaited."""
@@ -368,26 +388,68 @@ class Group(GroupSchedule):
             return is_early or due_us < self._shared.context.timing.not_before_us + _ALL_REPORTED_US
         return is_early and self._awaited is Awaited.SUCCESSOR
 
-    async def _flush(self, running: RunningFlush, due_us: int) -> None:
+    def _time_of_flush_ns(self, due_us: int) -> int:
+        """The wall time for which a flush that begins now decides."""
+        clock = self._shared.context.clock
+        late_us = clock.monotonic_us() - due_us
+        return clock.now_ns() - (late_us * 1000 if 0 < late_us <= LATE_MAX_US else 0)
+
+    def _take_short_way(self, running: RunningFlush, due_us: int) -> None:
+        """Do as :meth:`_take_long_way` does, and leave to a task only what has to wait for more than the peers."""
+        shared = self._shared
+        context = shared.context
+        has_receivers = shared.pipeline.has_receivers
+        now_ns = self._time_of_flush_ns(due_us)
+        snapshot = snapshot_at_once(
+            self.rows, context.arrivals, context.clock.now_ns(), with_texts=has_receivers
+        )
+        if snapshot is not None:
+            info = self.info if context.recording.to_history else None
+            flush = self.flush_at(now_ns, running.deadline_us, self, info, running.began_us, running.number)
+            alerts = snapshot.alerts()
+            running.staged = shared.pipeline.stage_at_once(self._with_unusual(flush, running), alerts)
+        if snapshot is None or (staged := running.staged) is None:
+            self._in_task(running, partial(self._take_long_way, running, due_us))
+            return
+        self._note_snapshot(running, snapshot, alerts, now_ns)
+        if not staged.wait_s:
+            self._deliver(running, staged)
+            return
+        # The flush keeps its snapshot, so an alert that ends meanwhile still goes out if the peers do not send it.
+        peer_wait = context.peer_waits[self] = PeerWait(
+            partial(self._without_task, self._on_turn, running, staged)
+        )
+        context.timing.on_time.put(running.began_us + int(staged.wait_s * 1e6), peer_wait)
+
+    def _on_turn(self, running: RunningFlush, staged: Staged) -> None:
+        del self._shared.context.peer_waits[self]
+        self._deliver(running, staged)
+
+    def _deliver(self, running: RunningFlush, staged: Staged) -> None:
+        if isinstance(rest := staged.deliver(), frozenset):
+            self._conclude(running, staged.flush, rest)
+            self._end_flush(running, has_failed=False)
+            self._go_on(is_latest=True)
+        else:
+            self._deliver_in_task(running, rest)
+
+    def _deliver_in_task(self, running: RunningFlush, rest: Rest) -> None:
+        self._in_task(running, partial(self._deliver_rest, running, rest))
+        self._set_deadline(running)
+
+    async def _deliver_rest(self, running: RunningFlush, rest: Rest) -> None:
+        pending = await rest()
+        if running.staged is not None:
+            self._conclude(running, running.staged.flush, pending)
+
+    async def _take_long_way(self, running: RunningFlush, due_us: int) -> None:
         """Take the alerts through the receiver's pipeline, and forget those whose resolution was notified."""
         context = self._shared.context
-        await context.clock.pause()
-        late_us = context.clock.monotonic_us() - due_us
-        now_ns = context.clock.now_ns()
-        if 0 < late_us <= LATE_MAX_US:
-            now_ns -= late_us * 1000
-        if context.log.isEnabledFor(logging.DEBUG):
-            self._log(logging.DEBUG, "Flushing", alerts=len(self.rows))
+        now_ns = self._time_of_flush_ns(due_us)
         flush, snapshot = await self._prepare(now_ns, running.deadline_us, running.began_us, running.number)
-        running.snapshot = snapshot
         alerts = snapshot.alerts()
-        if self._undelivered or running.only_for:
-            flush = flush._replace(
-                unusual=flush.unusual._replace(lingering=self._undelivered, only_for=running.only_for)
-            )
-        if self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns:
-            self._note_ended(running, alerts, now_ns)
-            self._note_copies(alerts.still_firing())
+        flush = self._with_unusual(flush, running)
+        self._note_snapshot(running, snapshot, alerts, now_ns)
         pending = await self._shared.pipeline(flush, alerts)
         if self.escalation is not NO_ESCALATION:
             watch_us = self.watch_after(context.clock.monotonic_us() + MARGIN_US, self.escalation)
@@ -395,10 +457,24 @@ class Group(GroupSchedule):
                 self.flush_by(watch_us)
         if context.on_flushed is not None:
             await context.on_flushed(self, flush, alerts)
-        for other_flush in self._running:
-            if other_flush is not running:
-                other_flush.held += self.rows.stored()
-        self._forget_resolved(flush, snapshot, pending)
+        self._conclude(running, flush, pending)
+
+    def _with_unusual(self, flush: Flush, running: RunningFlush) -> Flush:
+        if not (self._unusual.undelivered or running.only_for):
+            return flush
+        return flush._replace(unusual=Unusual(lingering=self._unusual.undelivered, only_for=running.only_for))
+
+    def _note_snapshot(
+        self, running: RunningFlush, snapshot: Snapshot, alerts: SnapshotAlerts, now_ns: int
+    ) -> None:
+        """Keep the snapshot of a flush, and see which alerts are to be awaited from now on."""
+        running.snapshot = snapshot
+        if self._shared.context.log.isEnabledFor(logging.DEBUG):
+            self._log(logging.DEBUG, "Flushing", alerts=len(alerts))
+        if self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns:
+            if alerts.resolved or self._unusual is not USUAL_GROUP or not alerts:
+                self._note_ended(running, alerts, now_ns)
+            self._note_copies(alerts.still_firing() if alerts.resolved else alerts)
 
     def _note_copies(self, firing: SnapshotAlerts) -> None:
         """Await an alert from a sender if all that fire come from members."""
@@ -408,10 +484,13 @@ class Group(GroupSchedule):
 
     def _note_ended(self, running: RunningFlush, alerts: SnapshotAlerts, now_ns: int) -> None:
         """Watch for the return of the alerts that a flush finds resolved."""
-        if alerts.resolved or self._blips.found_ns:
-            self._blips = self._blips.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
-            self._await(self._awaited)
-        if (running.number == 1 or self._pending) and not (alerts.firing or self._has_firing()):
+        before = self._unusual.blips
+        if alerts.resolved or before.found_ns:
+            blips = before.after_flush(alerts, now_ns, self.route.options.group_interval_ns)
+            if blips is not before:
+                self._unusual = self._unusual._replace(blips=blips)
+                self._await(self._awaited)
+        if (running.number == 1 or self._unusual.pending) and not (alerts.firing or self._has_firing()):
             # A reload or a repeated resolution makes a group of alerts that are long over. It ends with this flush,
             # which lasts for the peer wait. An alert that fires meanwhile must not wait for a whole interval.
             # The same holds for each flush of a group that lives on only for pending resolutions.
@@ -424,10 +503,10 @@ class Group(GroupSchedule):
         )
         alerts = snapshot.alerts()
         has_ended = snapshot.has_texts and not frozenset(alerts.resolved).isdisjoint(before.firing)
-        if has_ended and not self._fired and self._running:
+        if has_ended and not self._unusual.fired and self._running:
             flushed = self._running[-1].snapshot
             if flushed is not None:
-                self._fired = frozenset(flushed.alerts().firing)
+                self._unusual = self._unusual._replace(fired=frozenset(flushed.alerts().firing))
         is_calm = self._awaited in (Awaited.NONE, Awaited.OLDER, Awaited.POSTED)
         if has_ended and is_calm and not (self.is_halted or self.escalation.has_begun):
             # Its end may now be sent before Alertmanager would. What fires next must not wait for a whole interval.
@@ -514,35 +593,58 @@ class Group(GroupSchedule):
                 self._log(logging.ERROR, "A route label is left out", err=error)
         return flush, snapshot
 
-    def _forget_resolved(self, flush: Flush, snapshot: Snapshot, pending: frozenset[int]) -> None:
+    def _conclude(self, running: RunningFlush, flush: Flush, pending: frozenset[int]) -> None:
         """Remove the resolved alerts, unless they were posted again meanwhile or their resolution is pending."""
+        if (snapshot := running.snapshot) is None:
+            return
+        for other_flush in self._running:
+            if other_flush is not running:
+                other_flush.held += tuple(self.rows.stored())
         is_recorded = flush.group_info and snapshot.has_texts
         to_recorder = self._shared.context.recording.to_recorder if is_recorded else None
         if pending or to_recorder is not None:
             resolved = snapshot.alerts().only_resolved()
             if to_recorder is not None:
                 for alert, resolved_hash in zip(resolved, resolved.hashes, strict=True):
-                    if resolved_hash not in self._pending:
+                    if resolved_hash not in self._unusual.pending:
                         to_recorder(AlertResolved(alert, self.info))
             pending = pending.intersection(resolved.hashes)
-        self._pending = pending or NO_HASHES
-        self._undelivered = NO_HASHES
+        if pending or self._unusual is not USUAL_GROUP:
+            unusual = self._unusual._replace(pending=pending or NO_HASHES, undelivered=NO_HASHES)
+            self._unusual = USUAL_GROUP if unusual == USUAL_GROUP else unusual
         snapshot.forget_resolved(pending)
         if pending and len(pending) == len(self.rows) and not self._has_firing():
             self._await_new_life(flush.unusual.only_for)
 
-    async def _run_flush(self, running: RunningFlush, due_us: int) -> None:
-        """Flush, log what goes wrong, and go on with the next flush or end the group."""
-        context = self._shared.context
+    def _without_task(
+        self, step: Callable[[RunningFlush, T], None], running: RunningFlush, argument: T
+    ) -> None:
+        """Do a step of the short way, with the care that :meth:`_run_flush` takes of a task."""
+        try:
+            step(running, argument)
+        except Exception as defect:  # noqa: BLE001 - a defect must not end the group
+            self._log_failure(f"{type(defect).__name__}: {defect}")
+            if running in self._running and running.task is None:
+                self._end_flush(running, has_failed=True)
+                self._go_on(is_latest=True)
+
+    def _in_task(self, running: RunningFlush, work: Callable[[], Awaitable[None]]) -> None:
+        task = running.task = asyncio.get_running_loop().create_task(self._run_flush(running, work))
+        self._shared.context.flushing[task] = self
+
+    async def _run_flush(self, running: RunningFlush, work: Callable[[], Awaitable[None]]) -> None:
+        """Do the rest of a flush, log what goes wrong, and go on with the next flush or end the group."""
         has_failed = True
         try:
-            await self._flush(running, due_us)
+            await self._shared.context.clock.pause()
+            await work()
             has_failed = False
         except NotifyError as error:
             # The delivery has logged it, and the traceback refers to the error itself.
             error.with_traceback(None)
         except asyncio.CancelledError:
-            if running.is_cut_off or (running.task.cancelling() and not running.is_late):
+            is_cancelled = running.task is not None and running.task.cancelling()
+            if running.is_cut_off or (is_cancelled and not running.is_late):
                 raise
             limit_s = (running.deadline_us - (self.flushed_us or 0)) / 1e6
             late = f"notifying did not end within {limit_s:g} s"
@@ -550,15 +652,19 @@ class Group(GroupSchedule):
         except Exception as defect:  # noqa: BLE001 - a defect must not end the group
             self._log_failure(f"{type(defect).__name__}: {defect}")
         finally:
-            self.has_failed = has_failed
-            running.due_us = None
-            self._running = tuple(
-                [other_flush for other_flush in self._running if other_flush is not running]
-            )
-            is_latest = running.number == self._flushes
-            # A cancelled task keeps this frame, which must not refer to it.
-            del context.flushing[running.task], running.task
-        self._go_on(is_latest=is_latest)
+            self._end_flush(running, has_failed=has_failed)
+        self._go_on(is_latest=running.number == self._flushes)
+
+    def _end_flush(self, running: RunningFlush, *, has_failed: bool) -> None:
+        self.has_failed = has_failed
+        self._running = tuple([other_flush for other_flush in self._running if other_flush is not running])
+        if running.task is not None:
+            del self._shared.context.flushing[running.task]
+        staged = running.staged
+        # A cancelled task keeps the frames that refer to this object, and the heap of deadlines may keep it too.
+        running.task = running.staged = running.due_us = None
+        if staged is not None and staged.end is not None:
+            attempt(staged.end)
 
     def _go_on(self, *, is_latest: bool) -> None:
         """After a flush: end the group if it is empty, or else begin the flush that is overdue, or rest."""
@@ -569,8 +675,8 @@ class Group(GroupSchedule):
             self.timer.stop()
             self.timer.due_us = self.rows.on_alert = None
             self.rows.close()
-            if self._blips is not NO_BLIPS:
-                self._shared.ended.keep(self.key, self._blips, self._shared.context.clock.now_ns())
+            if self._unusual.blips is not NO_BLIPS:
+                self._shared.ended.keep(self.key, self._unusual.blips, self._shared.context.clock.now_ns())
             self._shared.context.on_empty(self)
         elif is_latest and self.state is GroupState.OVERDUE:
             self._begin_flush(self._shared.context.clock.monotonic_us())

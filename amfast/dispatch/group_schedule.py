@@ -17,10 +17,8 @@ from typing import Protocol
 from amfast._ext.alerts.fingerprint import alert_hash
 from amfast._ext.alerts.grouping import GroupRows
 from amfast._ext.alerts.table import StoredAlert
-from amfast.dispatch.blips import NO_BLIPS
 from amfast.dispatch.flush import (
     MARGIN_US,
-    NO_ESCALATION,
     STAGGER,
     Escalation,
     FlushPipeline,
@@ -31,6 +29,7 @@ from amfast.dispatch.flush import (
 from amfast.dispatch.group_state import (
     NO_HASHES,
     STOPPED,
+    USUAL_GROUP,
     Awaited,
     GroupState,
     RunningFlush,
@@ -82,13 +81,11 @@ class GroupSchedule:
 
     __slots__ = (
         "_awaited",
-        "_blips",
-        "_fired",
         "_key",
         "_labels",
         "_running",
         "_shared",
-        "escalation",
+        "_unusual",
         "flushed_us",
         "pager",
         "rows",
@@ -111,16 +108,9 @@ class GroupSchedule:
         """The monotonic time at which the last flush began, also under an earlier configuration."""
         self._running: tuple[RunningFlush, ...] = ()
         """The latest comes last. The others deliver."""
-        self._fired = NO_HASHES
-        """The hashes that become ``Unusual.only_for`` at an ``Awaited.EXTRA_FLUSH``.
-
-        When an alert ends while its notification waits, they are set to the firing alerts of the latest flush.
-        :meth:`flush_for` adds those whose mute has ended.
-        """
-        self._blips = NO_BLIPS
+        self._unusual = USUAL_GROUP
         self._key = ""
         self._labels: Labels | None = None
-        self.escalation = NO_ESCALATION
         self._await(Awaited.NONE)
 
     @property
@@ -153,6 +143,14 @@ class GroupSchedule:
         """The monotonic time of the next flush, once it is set."""
         return self.timer.due_us
 
+    @property
+    def escalation(self) -> Escalation:
+        return self._unusual.escalation
+
+    @escalation.setter
+    def escalation(self, escalation: Escalation) -> None:
+        self._unusual = self._unusual._replace(escalation=escalation)
+
     # Flushes that other parts ask for
 
     def flush_by(self, time_us: int) -> None:
@@ -164,7 +162,7 @@ class GroupSchedule:
     def flush_for(self, hashes: frozenset[int]) -> None:
         """Flush now for the integrations that lack one of these alerts, or for all if more is asked for."""
         if self._awaited is Awaited.EXTRA_FLUSH or not self.timer.is_asked_for:
-            self._fired |= hashes
+            self._unusual = self._unusual._replace(fired=self._unusual.fired | hashes)
             self._await(Awaited.EXTRA_FLUSH)
         self.timer.ask_for(self._shared.context.clock.monotonic_us())
 
@@ -173,7 +171,7 @@ class GroupSchedule:
         if is_under_way:
             return self._running[-1].only_for if self._running else NO_HASHES
         is_extra = self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_next_extra
-        return self._fired if is_extra else NO_HASHES
+        return self._unusual.fired if is_extra else NO_HASHES
 
     def on_older_incidents(self) -> None:
         """Incidents have turned out to be older: flush soon if an escalation is awaited, as that may be due."""
@@ -188,7 +186,9 @@ class GroupSchedule:
     def _await(self, awaited: Awaited) -> None:
         """Note which alerts are awaited. The rows call :meth:`_on_alert` only while needed, as they may be many."""
         self._awaited = awaited
-        is_watching = awaited is not Awaited.NONE or self._blips.in_step or self._shared.pipeline.min_age_ns
+        is_watching = (
+            awaited is not Awaited.NONE or self._unusual.blips.in_step or self._shared.pipeline.min_age_ns
+        )
         self.rows.on_alert = self._on_alert if is_watching else None
         self.rows.awaits_post = awaited is Awaited.POSTED
 
@@ -228,7 +228,7 @@ class GroupSchedule:
             self.timer.ask_for(waited_us)
         elif self._is_awaited(alert, has_joined=has_joined):
             self._flush_awaited(waited_us)
-        elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
+        elif self._unusual.blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
             clock.call_later(group_wait_ns / 1e9, partial(self._flush_if_still_firing, alert))
         if min_age_ns and self.escalation.has_begun:
             self._flush_for_further(alert, now_ns, waited_us)
@@ -261,7 +261,7 @@ class GroupSchedule:
             for alert in alerts:
                 if not was_firing.get(alert.row):
                     self._on_alert(alert, alert.row not in was_firing)
-                elif self._blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
+                elif self._unusual.blips.is_to_catch(alert, now_ns) and self._wants_blip(alert, now_ns):
                     # The predecessor's timer for this blip does nothing any more.
                     left_ns = max(alert.starts_at_ns + self.pager.group_wait_ns - now_ns, 0)
                     clock.call_later(left_ns / 1e9, partial(self._flush_if_still_firing, alert))
@@ -273,7 +273,7 @@ class GroupSchedule:
             flushed_ns = clock.now_ns() - (clock.monotonic_us() - self.flushed_us) * 1000
             return has_joined and alert.starts_at_ns < flushed_ns
         if self._awaited is Awaited.RELAPSE:
-            return not has_joined and alert_hash(alert.labels) in self._fired
+            return not has_joined and alert_hash(alert.labels) in self._unusual.fired
         return self._awaited is Awaited.SUCCESSOR
 
     # Blips
@@ -288,8 +288,12 @@ class GroupSchedule:
         """Flush out of turn for an alert that no regular flush would see firing."""
         clock = self._shared.context.clock
         now_ns = clock.now_ns()
-        if not self.is_halted and alert.ends_at_ns > now_ns and self._blips.is_to_catch(alert, now_ns):
-            self._blips = self._blips.catching(now_ns)
+        if (
+            not self.is_halted
+            and alert.ends_at_ns > now_ns
+            and self._unusual.blips.is_to_catch(alert, now_ns)
+        ):
+            self._unusual = self._unusual._replace(blips=self._unusual.blips.catching(now_ns))
             self.flush_by(clock.monotonic_us())
 
     # Escalation

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from dataclasses import dataclass
 from enum import Enum, auto
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast._ext.alerts.snapshot import Snapshot
 from amfast._ext.alerts.table import StoredAlert
+from amfast.dispatch.blips import NO_BLIPS, Blips
+from amfast.dispatch.flush import NO_ESCALATION, Escalation, Staged
 
 NO_HASHES: Final[frozenset[int]] = frozenset()
 
@@ -53,6 +56,28 @@ class Awaited(Enum):
     """This follows ``ANY``. The last flush may have lacked an older alert that was lost, or posted during the stop."""
 
 
+class UnusualGroup(NamedTuple):
+    """What a group carries from one flush to a later one. Most have none of it, and share :data:`USUAL_GROUP`."""
+
+    cut_off_began_us: int = 0
+    """When a flush began that a reload has cut off. The next one counts its peer wait from there."""
+    pending: frozenset[int] = NO_HASHES
+    """The hashes of resolved alerts that stay in the group because their resolution is pending."""
+    undelivered: frozenset[int] = NO_HASHES
+    """The hashes of the resolved alerts of a flush that has begun to deliver and has not succeeded."""
+    fired: frozenset[int] = NO_HASHES
+    """The hashes that become ``Unusual.only_for`` at an ``Awaited.EXTRA_FLUSH``.
+
+    When an alert ends while its notification waits, they are set to the firing alerts of the latest flush.
+    ``GroupSchedule.flush_for`` adds those whose mute has ended.
+    """
+    blips: Blips = NO_BLIPS
+    escalation: Escalation = NO_ESCALATION
+
+
+USUAL_GROUP: Final = UnusualGroup()
+
+
 @dataclass(slots=True, eq=False)
 class RunningFlush:
     """A flush that is under way. It is also the timer of its deadline."""
@@ -61,13 +86,16 @@ class RunningFlush:
     began_us: int
     """When it began, or when the flush did that a reload has cut off and which it replaces."""
     deadline_us: int
-    task: asyncio.Task[None] = field(init=False)
-    only_for: frozenset[int] = NO_HASHES
-    """See :attr:`amfast.dispatch.flush.Unusual.only_for`."""
-    flushed_before_us: int | None = None
+    flushed_before_us: int | None
     """When the flush before this one began."""
+    only_for: frozenset[int]
+    """See :attr:`amfast.dispatch.flush.Unusual.only_for`."""
+    task: asyncio.Task[None] | None = None
+    """A flush on the short way gets one only when it has something to send."""
     snapshot: Snapshot | None = None
-    held: list[StoredAlert] = field(default_factory=list)
+    staged: Staged | None = None
+    """This is set on the short way, where the group and not the pipeline does the peer wait."""
+    held: tuple[StoredAlert, ...] = ()
     """Keeps the alerts of its snapshots in the table when another flush removes them from the group."""
     due_us: int | None = None
     is_late: bool = False
@@ -79,4 +107,13 @@ class RunningFlush:
 
     def cancel(self) -> None:
         # A task that is cancelled before its first step would never run its ``finally``.
-        asyncio.get_running_loop().call_soon(self.task.cancel)
+        if self.task is not None:
+            asyncio.get_running_loop().call_soon(self.task.cancel)
+
+
+@dataclass(slots=True, eq=False)
+class PeerWait:
+    """The timer of a flush that waits for its turn among the peers without a task."""
+
+    tick: Callable[[], None]
+    due_us: int | None = None

@@ -17,6 +17,17 @@ _COMPARISONS: Final = 20
 """Sorting takes at most this many comparisons for each alert, in a group of up to a million."""
 
 
+def snapshot_at_once(
+    rows: GroupRows, arrivals: Arrivals, now_ns: int, *, with_texts: bool
+) -> Snapshot | None:
+    """What :func:`snapshot_between_requests` gives, if that takes one step and no wait; otherwise None."""
+    if len(rows) > STEP_ITEMS or arrivals.is_under_way or not rows.sort(STEP_ITEMS * _COMPARISONS):
+        return None
+    snapshot = Snapshot(rows, now_ns, make_alert)
+    snapshot.read(STEP_ITEMS, with_texts)
+    return snapshot
+
+
 async def snapshot_between_requests(
     rows: GroupRows, arrivals: Arrivals, clock: Clock, *, with_texts: bool
 ) -> Snapshot:

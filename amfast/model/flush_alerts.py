@@ -100,6 +100,10 @@ class Alerts(Protocol):
         """One alert as the table has it by now. Valid only during the flush."""
         ...
 
+    def has_ended(self, position: int, /) -> bool:
+        """Whether one alert is resolved."""
+        ...
+
     def without(self, positions: list[int], /) -> Alerts:
         """All alerts but those at these positions, which must be in order."""
         ...

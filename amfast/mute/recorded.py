@@ -9,10 +9,12 @@ from typing import Final, TypeVar
 from amfast._ext.alerts.fingerprint import alert_hash, label_fingerprint
 from amfast._ext.containers.large import LargeDict
 from amfast.events import Inhibited, InhibitionMuted, Recording, Silenced, SilenceMuted
-from amfast.matching.budget import Budget, OverBudgetError
+from amfast.matching.budget import QUICK_STEPS, Budget, OverBudgetError
 from amfast.matching.search_thread import FLUSH_WAIT_US
-from amfast.model.flush_alerts import Alerts, Cohort
+from amfast.model.alert import NEVER_NS
+from amfast.model.flush_alerts import Alerts, Asked, Cohort
 from amfast.model.labels import Labels
+from amfast.model.mutes_found import NO_MUTES, MutesFound
 from amfast.model.silence import Silence
 from amfast.model.span import Span
 from amfast.mute.inhibition import Inhibitor, Verdict
@@ -26,7 +28,12 @@ REMEMBERED_MAX: Final = 100_000
 """For this many alerts the node remembers what muted them last."""
 PASSES_MAX: Final = 5
 """If silences keep changing during a flush, its alerts are checked at most this often."""
-_NO_HASHES: Final[frozenset[int]] = frozenset()
+_AT_ONCE_STEPS: Final = 4 * QUICK_STEPS
+"""All matches of a flush that takes the short way share this budget, because it cannot pause."""
+_AT_ONCE_SILENCES: Final = 20
+"""For the same reason, each of its alerts may match only so many silences."""
+_WORTH_REMEMBERING: Final = 3
+"""To ask about fewer alerts costs no more than to check that they are still the same."""
 Marks = Callable[[], int]
 """Gives the marks of which an alert has one if it may be muted. The other alerts are not checked."""
 
@@ -66,9 +73,11 @@ def _hashes_of(alerts: Alerts, cohort: Cohort) -> list[int]:
     return [hashes[position] for position, _, _ in cohort]
 
 
-def _resolved_among(alerts: Alerts) -> frozenset[int]:
-    """The hashes of the resolved alerts. A group whose receiver has no integrations keeps none."""
-    return frozenset(alerts.resolved) if alerts.has_texts else _NO_HASHES
+def _digest_of(alerts: Alerts, asked: Asked) -> int:
+    """See :attr:`MutesFound.digest`. The starts count too, because the history records the mute of each firing."""
+    if len(asked) < _WORTH_REMEMBERING:
+        return 0
+    return hash((*asked, *alerts.starts_ns(0, STEP_ITEMS)))
 
 
 class _Searches:
@@ -140,13 +149,42 @@ class RecordingInhibitor:
             return False
         return len(alerts) > STEP_ITEMS or bool(alerts.marked(0, STEP_ITEMS, self._marks()))
 
+    def muted_at_once(
+        self, alerts: Alerts, now_ns: int, before: MutesFound, *, is_recorded: bool
+    ) -> MutesFound | None:
+        """See :meth:`amfast.notify.view.stage.Muter.muted_at_once`."""
+        inhibitor = self._inhibitor
+        if not inhibitor.rules or not (asked := alerts.marked(0, STEP_ITEMS, marks := self._marks())):
+            return NO_MUTES
+        digest = _digest_of(alerts, asked)
+        if digest and not inhibitor.is_up_to_date():
+            return None
+        if digest and (digest, inhibitor.version) == (before.digest, before.version):
+            return before
+        muted = []
+        budget = Budget(_AT_ONCE_STEPS)
+        for cohort in alerts.cohorts(0, STEP_ITEMS, marks, inhibitor.tested):
+            first, key, _ = cohort[0]
+            verdict, is_known = inhibitor.known(key, now_ns)
+            if not is_known:
+                try:
+                    verdict = inhibitor.verdict(alerts.labels_at(first), key, now_ns, budget=budget)
+                except OverBudgetError:
+                    return None
+            self._searches.deadlines.pop(key, None)
+            if verdict is not None:
+                muted += [position for position, _, _ in cohort]
+            if is_recorded:
+                self._record(alerts, cohort, verdict)
+        muted.sort()
+        return MutesFound(muted, digest, inhibitor.version)
+
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are inhibited. The first alert of a cohort is asked about for all."""
         inhibitor = self._inhibitor
         deadlines = self._searches.deadlines
         muted = []
         deadline_us = 0
-        resolved_hashes = _NO_HASHES
         for start in range(0, len(alerts), STEP_ITEMS):
             if start:
                 await self._clock.pause()
@@ -166,11 +204,8 @@ class RecordingInhibitor:
                     deadlines.pop(key, None)
                 if verdict is not None:
                     muted += [position for position, _, _ in cohort]
-                    if is_recorded:
-                        resolved_hashes = resolved_hashes or _resolved_among(alerts)
-                        self._record(alerts, cohort, verdict, resolved_hashes)
-                elif is_recorded and is_known:
-                    self._last.forget_alerts([key for _, key, _ in cohort])
+                if is_recorded and (verdict is not None or is_known):
+                    self._record(alerts, cohort, verdict)
         muted.sort()
         return muted
 
@@ -191,10 +226,11 @@ class RecordingInhibitor:
             await self._clock.pause()
         return by_position
 
-    def _record(
-        self, alerts: Alerts, cohort: Cohort, verdict: Verdict, resolved_hashes: frozenset[int]
-    ) -> None:
+    def _record(self, alerts: Alerts, cohort: Cohort, verdict: Verdict | None) -> None:
         """Tell the event recorder each time, and the history only what is new."""
+        if verdict is None:
+            self._last.forget_alerts([key for _, key, _ in cohort])
+            return
         to_recorder, to_history = self._recording.to_recorder, self._recording.to_history
         rule = verdict[0]
         source = verdict[1].fingerprint
@@ -211,11 +247,15 @@ class RecordingInhibitor:
         _, _, starts_ns = news[0]
         since_ns = self._inhibited_since_ns(asked_key, starts_ns, alerts.now_ns)
         hashes = _hashes_of(alerts, news)
-        if firing := [hashed for hashed in hashes if hashed not in resolved_hashes]:
-            to_history(Inhibited(rule.name, source, firing, since_ns, is_over=False))
-        if len(firing) < len(hashes):
-            resolved = [hashed for hashed in hashes if hashed in resolved_hashes]
-            to_history(Inhibited(rule.name, source, resolved, since_ns, is_over=True))
+        if not (alerts.has_texts and alerts.resolved):
+            to_history(Inhibited(rule.name, source, hashes, since_ns, is_over=False))
+            return
+        for is_over in (False, True):
+            ends = (alerts.has_ended(position) for position, _, _ in news)
+            if chosen := [
+                hashed for hashed, has_ended in zip(hashes, ends, strict=True) if has_ended is is_over
+            ]:
+                to_history(Inhibited(rule.name, source, chosen, since_ns, is_over=is_over))
 
     def _inhibited_since_ns(self, key: int, starts_ns: int, now_ns: int) -> int:
         spans = self._inhibitor.spans(key, now_ns)
@@ -257,12 +297,61 @@ class RecordingSilences:
             return True
         return bool(alerts.marked(0, STEP_ITEMS, self._marks()))
 
+    def muted_at_once(
+        self, alerts: Alerts, now_ns: int, before: MutesFound, *, is_recorded: bool
+    ) -> MutesFound | None:
+        """See :meth:`amfast.notify.view.stage.Muter.muted_at_once`. Acknowledgements are left to the long way."""
+        silences = self._silences
+        if not silences.are_indexed:
+            return None
+        if not (asked := alerts.marked(0, STEP_ITEMS, self._marks())):
+            return NO_MUTES
+        digest, version = _digest_of(alerts, asked), silences.version
+        is_unchanged = digest and (digest, version) == (before.digest, before.version)
+        if is_unchanged and before.since_ns <= now_ns < before.until_ns:
+            silences.count_known(len(asked))
+            return before
+        if (matches := self._matching_at_once(alerts, asked)) is None:
+            return None
+        muted = []
+        for (position, key), matching in zip(asked, matches, strict=True):
+            if ids := matching and silences.active(matching, now_ns):
+                muted.append(position)
+            if is_recorded:
+                self._record(alerts, position, key, ids)
+        if not digest:
+            return MutesFound(muted)
+        # A silence that begins or ends at this very moment is a change too.
+        until_ns = silences.next_change_ns(set().union(*matches), now_ns - 1)
+        return MutesFound(muted, digest, version, now_ns, until_ns or NEVER_NS)
+
+    def _matching_at_once(self, alerts: Alerts, asked: Asked) -> list[tuple[str, ...]] | None:
+        """The silences that match each alert. None if that takes long, or one of them is an acknowledgement."""
+        silences = self._silences
+        acknowledgements = silences.kinds.acknowledgements
+        budget = Budget(_AT_ONCE_STEPS)
+        matches = []
+        cached = 0
+        for position, key in asked:
+            if (matching := silences.known(key)) is not None:
+                cached += 1
+            else:
+                try:
+                    matching = silences.matching(alerts.labels_at(position), key, budget)
+                except OverBudgetError:
+                    return None
+            if len(matching) > _AT_ONCE_SILENCES or any(map(acknowledgements.__contains__, matching)):
+                return None
+            self._searches.deadlines.pop(key, None)
+            matches.append(matching)
+        silences.count_known(cached)
+        return matches
+
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are silenced."""
         silences = self._silences
         muted: list[int] = []
         deadline_us = self._searches.deadline_us()
-        resolved_hashes = _NO_HASHES
         for _ in range(PASSES_MAX):
             # A silence that has arrived mutes nothing until its matchers are indexed.
             await silences.wait_indexed()
@@ -273,11 +362,8 @@ class RecordingSilences:
                 ids = silences.active(matching, now_ns) if matching else ()
                 if ids:
                     muted.append(position)
-                    if is_recorded:
-                        resolved_hashes = resolved_hashes or _resolved_among(alerts)
-                        self._record(alerts, position, key, ids, resolved_hashes)
-                elif is_recorded and is_known:
-                    self._last.forget_alerts([key])
+                if is_recorded and (ids or is_known):
+                    self._record(alerts, position, key, ids)
                 if len(matching) > STEP_ITEMS or count % STEP_ITEMS == 0:
                     await self._clock.pause()
             if silences.version == version:
@@ -368,9 +454,10 @@ class RecordingSilences:
             silences.count_known(cached)
         return matches
 
-    def _record(
-        self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...], resolved_hashes: frozenset[int]
-    ) -> None:
+    def _record(self, alerts: Alerts, position: int, key: int, ids: tuple[str, ...]) -> None:
+        if not ids:
+            self._last.forget_alerts([key])
+            return
         to_recorder, to_history = self._recording.to_recorder, self._recording.to_history
         if ids is not self._hashed_ids:
             self._hashed_ids = ids
@@ -390,13 +477,8 @@ class RecordingSilences:
             for silence in self._stored:
                 to_recorder(SilenceMuted(silence, labels, fingerprint))
         if to_history is not None:
-            to_history(
-                Silenced(
-                    self._stored,
-                    labels,
-                    is_over=bool(resolved_hashes) and alerts.hashes[position] in resolved_hashes,
-                )
-            )
+            is_over = alerts.has_texts and alerts.has_ended(position)
+            to_history(Silenced(self._stored, labels, is_over=is_over))
 
 
 def _last_end_ns(acknowledgements: Iterable[Silence], now_ns: int) -> int:

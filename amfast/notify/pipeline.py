@@ -8,7 +8,8 @@ from functools import partial
 from itertools import filterfalse
 from typing import ClassVar, Final
 
-from amfast.dispatch.flush import STAGGER, Background, Flush
+from amfast.dispatch.flush import STAGGER, Background, Flush, Staged
+from amfast.dispatch.flush import Rest as RestOfFlush
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.news import only
@@ -18,13 +19,15 @@ from amfast.notify.decision.rules import begun_anew, has_muted_news
 from amfast.notify.decision.terms import listed_ago_ns
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.log.log_keys import IntegrationName
-from amfast.notify.log.record import latest
+from amfast.notify.log.record import NO_HASHES, latest
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Rest
 from amfast.notify.sending.fallback import Fallback, FallbackSettings
 from amfast.notify.unannounced import Announced, Departures
 from amfast.notify.view.stages import Stage
+from amfast.runtime.slices import exhaust, in_steps
 
 Step = Callable[[Flush, Alerts], Awaitable[Alerts]]
+_Conclude = Callable[[Flush, Alerts], frozenset[int]]
 
 _WAIT_AFTER_SETTLING: Final = 1 / 3
 """The part of its peer wait that a flush has left at least, if it has waited for the cluster to settle.
@@ -67,6 +70,7 @@ class Pipeline:
             self._all_deliveries += self.fallback.deliveries
         self.has_receivers = bool(integrations)
         self.min_age_ns = min_age_ns
+        self.has_short_way = self._skips_idle_stages and not any(stage.needs_background for stage in stages)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """Run one flush."""
@@ -77,16 +81,15 @@ class Pipeline:
             await context.cluster.wait_settled()
             least_wait_s = context.cluster_wait_s() * _WAIT_AFTER_SETTLING
             flush, alerts = await self._after_settling(flush, alerts)
-        departures = None
-        if flush.group_info and self.deliveries and alerts.resolved and (waits := flush.group.waits()):
-            departures = Departures(waits, partial(self._announced, flush))
-            await departures.sort_out(alerts, flush.now_ns, context.clock)
+        if (departures := self._departures(flush, alerts)) is not None:
+            await in_steps(departures.sorting_out(alerts, flush.now_ns), context.clock.pause)
         flush, alerts = await self._run_stages(flush, alerts, is_counted=True)
+        staged = self._staged(flush, alerts, departures)
         try:
-            pending = await self._deliver(flush, alerts, least_wait_s)
+            pending = await staged.finish(context.clock, least_wait_s)
         finally:
-            if departures is not None:
-                departures.record(flush, context.recording)
+            if staged.end is not None:
+                staged.end()
         if flush.unusual.unconfirmed:
             return pending.union(
                 *[
@@ -95,6 +98,36 @@ class Pipeline:
                 ]
             )
         return pending
+
+    def stage_at_once(self, flush: Flush, alerts: Alerts) -> Staged | None:
+        context = self.context
+        if context.cluster is not None and not context.cluster.is_settled:
+            return None
+        if self.fallback is not None:
+            flush = self.fallback.annotate(flush)
+        passed = alerts
+        drops = []
+        for stage in self.stages:
+            if not passed:
+                break
+            before = passed
+            if (staged := stage.at_once(flush, passed)) is None:
+                return None
+            flush, passed = staged
+            if passed is not before and (dropped := len(before) - len(passed)):
+                drops.append((stage.reason, dropped))
+                flush = flush._replace(is_quiet_time=True) if stage.is_by_time else flush
+        if drops:
+            flush = self._note_drops(flush, alerts, passed, drops, is_counted=True)
+        if (departures := self._departures(flush, alerts)) is not None:
+            exhaust(departures.sorting_out(alerts, flush.now_ns))
+        return self._staged(flush, passed, departures)
+
+    def _departures(self, flush: Flush, alerts: Alerts) -> Departures | None:
+        """What finds out for the history why alerts have ended unannounced; None if none can have."""
+        if flush.group_info and self.deliveries and alerts.resolved and (waits := flush.group.waits()):
+            return Departures(waits, partial(self._announced, flush))
+        return None
 
     def _announced(self, flush: Flush) -> list[Announced]:
         announced = []
@@ -105,51 +138,51 @@ class Pipeline:
             )
         return announced
 
-    async def _deliver(self, flush: Flush, alerts: Alerts, least_wait_s: float) -> frozenset[int]:
-        """Take the alerts that have passed the stages to the integrations, and give the pending resolutions."""
+    def _staged(self, flush: Flush, alerts: Alerts, departures: Departures | None) -> Staged:
+        """Say what is left to do with the alerts that have passed the stages."""
         context = self.context
-        deliveries = self.deliveries
+        unusual = flush.unusual
+        end = None if departures is None else partial(departures.record, flush, context.recording)
         if flush.number == 1:
             for delivery in self._all_deliveries:
                 context.outbox.inheritance.take_debts(delivery.key(flush), flush, alerts)
-        if flush.muted:
-            owed = (
-                self._on_their_way(flush) if flush.unusual.only_for else self.never_arrived(flush.group_key)
-            )
+        if flush.muted and (unusual.only_for or self.fallback is not None):
+            owed = self._on_their_way(flush) if unusual.only_for else self.never_arrived(flush.group_key)
             self._report_stopped(flush, owed)
         if not alerts and flush.is_off_duty:
-            return await self._stand_by(flush)
-        self._inherit_acknowledged(flush)
-        if not deliveries or not (
+            return Staged(flush, 0.0, partial(self._in_place_of_earlier, self._stand_by, flush, alerts), end)
+        if unusual.acknowledged is not None:
+            self._inherit_acknowledged(flush)
+        if not self.deliveries or not (
             alerts or any(has_muted_news(delivery.case(flush, alerts)) for delivery in self._all_deliveries)
         ):
-            return await self._send_nothing(flush, alerts)
+            return Staged(flush, 0.0, partial(self._in_place_of_earlier, self._pass_over, flush, alerts), end)
         # The peers that come before this node get their time to notify.
-        if wait_s := context.cluster_wait_s():
-            waited_s = 0.0
-            if flush.began_us:
-                waited_s = (context.clock.monotonic_us() - flush.began_us) / 1e6
-            await context.clock.sleep(max(wait_s - waited_s, least_wait_s))
-        if self.fallback is not None:
-            rest = self.fallback.begin(flush, alerts, self._renew, wait_s * STAGGER)
-            return rest if isinstance(rest, frozenset) else _combined(await rest())
-        return await self._deliver_to_all(flush, alerts, wait_s * STAGGER)
+        wait_s = context.cluster_wait_s()
+        return Staged(flush, wait_s, partial(self._deliver, flush, alerts, wait_s * STAGGER), end)
 
-    async def _deliver_to_all(self, flush: Flush, alerts: Alerts, stagger_s: float) -> frozenset[int]:
-        """No integration waits for another, and a failure is raised only when all have ended."""
-        pending: frozenset[int] = frozenset()
+    def _deliver(self, flush: Flush, alerts: Alerts, stagger_s: float) -> frozenset[int] | RestOfFlush:
+        """See :attr:`amfast.dispatch.flush.Staged.deliver`."""
+        if self.fallback is not None:
+            runs = self.fallback.begin(flush, alerts, self._renew, stagger_s)
+            return runs if isinstance(runs, frozenset) else partial(_combining, runs)
+        pending = NO_HASHES
         rests = []
         for delivery in self.deliveries:
-            if isinstance(rest := delivery.begin(flush, alerts), frozenset):
-                pending |= rest
-            else:
+            if not isinstance(rest := delivery.begin(flush, alerts), frozenset):
                 rests.append(rest)
+            elif rest:
+                pending |= rest
+        return partial(self._deliver_to_all, rests, pending, stagger_s) if rests else pending
+
+    async def _deliver_to_all(
+        self, rests: Sequence[Rest], pending: frozenset[int], stagger_s: float
+    ) -> frozenset[int]:
+        """No integration waits for another, and a failure is raised only when all have ended."""
         if len(rests) == 1:
-            pending |= await rests[0](self._renew, stagger_s, None)
-        elif rests:
-            delivering = [self._deliver_in_task(rest, stagger_s) for rest in rests]
-            pending |= _combined(await asyncio.gather(*delivering, return_exceptions=True))
-        return pending
+            return pending | await rests[0](self._renew, stagger_s, None)
+        delivering = [self._deliver_in_task(rest, stagger_s) for rest in rests]
+        return pending | _combined(await asyncio.gather(*delivering, return_exceptions=True))
 
     async def _after_settling(self, flush: Flush, before: Alerts) -> tuple[Flush, Alerts]:
         """Take the alerts anew. Those that have ended while the cluster settled stay due."""
@@ -167,24 +200,32 @@ class Pipeline:
                         delivery.key(flush), flush, flush.unusual.acknowledged.hashes
                     )
 
-    async def _send_nothing(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
-        """End what earlier flushes still try to deliver, and give the alerts whose resolution is pending."""
+    def _in_place_of_earlier(
+        self, conclude: _Conclude, flush: Flush, alerts: Alerts
+    ) -> frozenset[int] | RestOfFlush:
+        """Conclude a flush that sends nothing, once earlier flushes have ceased to deliver."""
+        for delivery in self._all_deliveries:
+            if delivery.outgoing(delivery.key(flush)) is not None:
+                return partial(self._take_over, conclude, flush, alerts)
+        return conclude(flush, alerts)
+
+    async def _take_over(self, conclude: _Conclude, flush: Flush, alerts: Alerts) -> frozenset[int]:
         for delivery in self._all_deliveries:
             await delivery.take_over(flush)
+        return conclude(flush, alerts)
+
+    def _pass_over(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
+        """Take in a flush that is news to nobody, and give the alerts whose resolution is pending."""
         if self.fallback is not None:
             for delivery in self.deliveries:
                 self.fallback.forget(delivery, flush, alerts)
-        return frozenset[int]().union(
-            *[delivery.pass_over(flush, alerts) for delivery in self._all_deliveries]
-        )
+        return NO_HASHES.union(*[delivery.pass_over(flush, alerts) for delivery in self._all_deliveries])
 
-    async def _stand_by(self, flush: Flush) -> frozenset[int]:
+    def _stand_by(self, flush: Flush, _alerts: Alerts) -> frozenset[int]:
         """Leave the log and all that is owed to the twin on duty, and keep the alerts whose end it has yet to notify.
 
         With one route for the day and one for the night, the night's group would else take the day's alerts for muted.
         """
-        for delivery in self._all_deliveries:
-            await delivery.take_over(flush)
         return self._told_or_owed(flush)
 
     def _told_or_owed(self, flush: Flush) -> frozenset[int]:
@@ -240,9 +281,9 @@ class Pipeline:
 
     async def _run_stages(self, flush: Flush, alerts: Alerts, *, is_counted: bool) -> tuple[Flush, Alerts]:
         """Give the alerts that pass all stages, and the flush with the hashes of the others."""
-        context = self.context
         passed = alerts
         count = len(alerts)
+        drops = []
         flush = flush if self.fallback is None else self.fallback.annotate(flush)
         for stage, step in self._steps:
             if stage.is_idle(flush, passed) and self._skips_idle_stages:
@@ -258,18 +299,33 @@ class Pipeline:
             passed = await step(flush, passed)
             if dropped := count - len(passed):
                 count -= dropped
-                if stage.is_by_time:
-                    flush = flush._replace(is_quiet_time=True)
-                if is_counted:
-                    context.counts.suppressed[stage.reason] += dropped
-        if self.deliveries and count < len(alerts):
-            has_passed = frozenset(passed.hashes).__contains__
-            flush = flush._replace(
-                muted=tuple(filterfalse(has_passed, alerts.hashes)),
-                muted_among=alerts,
-                muted_resolved=tuple(filterfalse(has_passed, alerts.resolved)),
-            )
+                drops.append((stage.reason, dropped))
+                flush = flush._replace(is_quiet_time=True) if stage.is_by_time else flush
+        if drops:
+            flush = self._note_drops(flush, alerts, passed, drops, is_counted=is_counted)
         return flush, passed
+
+    def _note_drops(
+        self,
+        flush: Flush,
+        alerts: Alerts,
+        passed: Alerts,
+        drops: Sequence[tuple[str, int]],
+        *,
+        is_counted: bool,
+    ) -> Flush:
+        """Give the flush with the alerts that have not passed. ``drops`` says how many there are for each reason."""
+        if is_counted:
+            for reason, dropped in drops:
+                self.context.counts.suppressed[reason] += dropped
+        if not self.deliveries:
+            return flush
+        has_passed = frozenset(passed.hashes).__contains__
+        return flush._replace(
+            muted=tuple(filterfalse(has_passed, alerts.hashes)),
+            muted_among=alerts,
+            muted_resolved=tuple(filterfalse(has_passed, alerts.resolved)),
+        )
 
     def _background(self, flush: Flush, alerts: Alerts) -> Background:
         cases = [delivery.case(flush, alerts) for delivery in self.deliveries]
@@ -326,6 +382,12 @@ class Pipeline:
                     for position, alert_hash in enumerate(stopped.hashes)
                 },
             )
+
+
+async def _combining(
+    runs: Callable[[], Awaitable[Sequence[frozenset[int] | BaseException]]],
+) -> frozenset[int]:
+    return _combined(await runs())
 
 
 def _combined(outcomes: Sequence[frozenset[int] | BaseException]) -> frozenset[int]:

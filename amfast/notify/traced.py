@@ -74,7 +74,7 @@ class TracedPipeline(Pipeline):
 
     _delivery_class = _TracedDelivery
     _skips_idle_stages = False
-    """Alertmanager's traces have a span for every stage."""
+    """Alertmanager's traces have a span for every stage, so there is no short way either."""
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         tracing = self.context.tracing

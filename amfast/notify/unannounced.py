@@ -7,14 +7,13 @@ the entry that shows what the receiver knew. It records only afterwards, because
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Generator, Sequence
 from typing import NamedTuple
 
 from amfast.dispatch.flush import Flush
 from amfast.events import Recording, Unannounced
 from amfast.model.flush_alerts import Alerts
 from amfast.model.unannounced import GroupWaits, Hindrance
-from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS
 
 
@@ -38,8 +37,8 @@ class Departures:
         self._before = read()
         self._by_cause: dict[Hindrance, list[int]] = defaultdict(list)
 
-    async def sort_out(self, alerts: Alerts, now_ns: int, clock: Clock) -> None:
-        """Find the causes. ``alerts`` are all of the flush, also the muted."""
+    def sorting_out(self, alerts: Alerts, now_ns: int) -> Generator[None, None, None]:
+        """Find the causes, in steps. ``alerts`` are all of the flush, also the muted."""
         resolved = frozenset(alerts.resolved)
         stale = [_of_earlier_firings(alerts, resolved, announced) for announced in self._before]
         no_news = frozenset[int]().union(*stale)
@@ -73,7 +72,7 @@ class Departures:
                 if cause and alert_hash in is_news_to_some and not may_have_passed:
                     self._by_cause[cause].append(alert_hash)
             if len(alerts) > STEP_ITEMS:
-                await clock.pause()
+                yield
 
     def record(self, flush: Flush, recording: Recording) -> None:
         """Make one entry for each cause, without the alerts that somebody has got in the meantime."""

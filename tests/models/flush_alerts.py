@@ -65,6 +65,9 @@ class PlainAlerts:
         )
         return PlainAlerts(tuple(shown), self.now_ns)
 
+    def has_ended(self, position: int) -> bool:
+        return self.alerts[position].resolved_at(self.now_ns)
+
     def only_resolved(self) -> PlainAlerts:
         return self._those([one.resolved_at(self.now_ns) for one in self.alerts])
 

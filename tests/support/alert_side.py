@@ -37,6 +37,7 @@ class Nobody:
     """A pipeline without receivers."""
 
     has_receivers = False
+    has_short_way = False
     min_age_ns = 0
 
     async def __call__(self, _flush: Flush, _alerts: Alerts) -> frozenset[int]:

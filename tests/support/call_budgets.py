@@ -11,12 +11,10 @@ from functools import partial
 from pathlib import Path
 from types import FrameType
 from typing import Final
-from unittest.mock import patch
 
 import amfast
-from amfast.notify.decision import plain
-from amfast.notify.sending import delivery
 from tests.support.nodes import Nodes
+from tests.support.predictions import unchecked
 
 TABLE: Final = Path(__file__).parents[1] / "call_budgets.json"
 _PACKAGE: Final = f"{Path(amfast.__file__).parent}/"
@@ -46,8 +44,7 @@ def _calls(work: Callable[[], object]) -> int:
             calls += file.startswith(_PACKAGE) and not file.startswith(_SIMULATED)
 
     profiler = sys.getprofile()
-    # A node does not ask the rules behind the short way, as the tests do.
-    with patch.object(delivery, "predict", plain.predict):
+    with unchecked():
         sys.setprofile(count)
         try:
             work()

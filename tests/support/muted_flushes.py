@@ -15,6 +15,7 @@ class Flushed:
     """A pipeline that keeps the alerts it was given last."""
 
     has_receivers = True
+    has_short_way = False
     min_age_ns = 0
     alerts: Alerts
 

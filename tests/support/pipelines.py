@@ -12,6 +12,7 @@ from amfast.dispatch.flush import DetachedGroup, Flush
 from amfast.model.alert import Alert
 from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
+from amfast.model.mutes_found import MutesFound
 from amfast.model.notification import Notification, NotifyError
 from amfast.model.pace import UNPACED
 from amfast.model.span import Span
@@ -40,9 +41,14 @@ class MutedIf:
     def may_mute(self, _alerts: Alerts) -> bool:
         return True
 
-    async def muted(self, alerts: Alerts, _now_ns: int, **_: bool) -> list[int]:
+    def muted_at_once(self, alerts: Alerts, *_: object, **_options: bool) -> MutesFound:
         asked = alerts.marked(0, len(alerts), ALL_MARKS)
-        return [position for position, key in asked if self._is_muted(alerts.labels_at(position), key)]
+        return MutesFound(
+            [position for position, key in asked if self._is_muted(alerts.labels_at(position), key)]
+        )
+
+    async def muted(self, alerts: Alerts, _now_ns: int, **_: bool) -> list[int]:
+        return self.muted_at_once(alerts).positions
 
     async def muted_spans(self, _alerts: Alerts, _since_ns: int, _now_ns: int) -> dict[int, list[Span]]:
         return {}

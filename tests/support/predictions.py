@@ -1,11 +1,21 @@
-"""Has the rules run behind every decision of the short way, in all tests that run a node in their own process."""
+"""Has the rules run behind every decision of the short way, in all tests that run a node in their own process.
+
+Likewise a mute that a group has remembered is worked out anew.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import inspect
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import wraps
+from unittest.mock import patch
 
 import pytest
 
+from amfast.model.mutes_found import NO_MUTES, MutesFound
+from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
+from amfast.mute.silences import Silences
 from amfast.notify.decision import plain, rules
 from amfast.notify.decision.case import Case
 from amfast.notify.sending import delivery
@@ -34,13 +44,42 @@ class Predictions:
                 self.disagreements.append(f"the short way says {ours}, and the rules say {theirs}")
         return predicted
 
+    def checked(self, muted_at_once: Callable[..., MutesFound | None]) -> Callable[..., MutesFound | None]:
+        @wraps(muted_at_once)
+        def check(muter, alerts, now_ns, before, *, is_recorded):
+            found = muted_at_once(muter, alerts, now_ns, before, is_recorded=is_recorded)
+            if found is before and before is not NO_MUTES:
+                # The second question must not show in the metrics.
+                with patch.object(Silences, "count_known"):
+                    anew = muted_at_once(muter, alerts, now_ns, NO_MUTES, is_recorded=False)
+                if anew is not None and anew.positions != found.positions:
+                    self.disagreements.append(f"a group remembers {found}, and the truth is {anew}")
+            return found
+
+        return check
+
+
+_MUTERS = RecordingInhibitor, RecordingSilences
+
+
+@contextmanager
+def unchecked() -> Iterator[None]:
+    """Have the short way work as in a real node."""
+    with pytest.MonkeyPatch.context() as patches:
+        patches.setattr(delivery, "predict", plain.predict)
+        for muter in _MUTERS:
+            patches.setattr(muter, "muted_at_once", inspect.unwrap(muter.muted_at_once))
+        yield
+
 
 @pytest.fixture(autouse=True, scope="session")
 def predictions() -> Iterator[Predictions]:
     """It lasts for the session, because some nodes run in the fixtures of a whole module."""
     checked = Predictions()
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(delivery, "predict", checked.predict)
+    with pytest.MonkeyPatch.context() as patches:
+        patches.setattr(delivery, "predict", checked.predict)
+        for muter in _MUTERS:
+            patches.setattr(muter, "muted_at_once", checked.checked(muter.muted_at_once))
         yield checked
 
 

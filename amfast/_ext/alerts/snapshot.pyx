@@ -316,6 +316,11 @@ cdef class SnapshotAlerts:
             raise IndexError(i)
         return self.snapshot.table.look_at(self.snapshot.rows[self._index(i)])
 
+    def has_ended(self, uint32_t i):
+        if i >= self.size:
+            raise IndexError(i)
+        return bool(self._seen()[self._index(i)].has_ended)
+
     # Selections
 
     cpdef SnapshotAlerts without(self, list gone):

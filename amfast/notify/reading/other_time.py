@@ -58,6 +58,9 @@ class _NoInhibitions:
     def may_mute(self, _alerts: Alerts) -> bool:
         return False
 
+    def muted_at_once(self, *_arguments: object, **_options: object) -> None:
+        """A forecast takes the long way."""
+
     async def muted(self, _alerts: Alerts, _now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
         return []
 
@@ -77,6 +80,9 @@ class _PlannedSilences:
 
     def may_mute(self, _alerts: Alerts) -> bool:
         return bool(self._silences)
+
+    def muted_at_once(self, *_arguments: object, **_options: object) -> None:
+        """A forecast takes the long way."""
 
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:  # noqa: ARG002
         coming = as_of(self._silences, now_ns, self._today_ns)

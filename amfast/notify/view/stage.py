@@ -8,6 +8,7 @@ from typing import ClassVar, NamedTuple, Protocol
 
 from amfast.dispatch.flush import Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.model.mutes_found import MutesFound
 from amfast.model.shift import Shift
 from amfast.model.span import Span
 from amfast.notify.delivery_context import DeliveryContext
@@ -24,6 +25,15 @@ class Muter(Protocol):
         """The positions of the alerts that are muted at a time, in order.
 
         ``is_recorded`` is false for explain, and for real flushes while history and recorder are both off.
+        """
+        ...
+
+    def muted_at_once(
+        self, alerts: Alerts, now_ns: int, before: MutesFound, /, *, is_recorded: bool
+    ) -> MutesFound | None:
+        """What :meth:`muted` gives, for no more alerts than make one step; None if that needs a pause or a wait.
+
+        ``before`` is the answer that their group has got last, which may still hold.
         """
         ...
 
@@ -111,6 +121,14 @@ class Stage(ABC):
     def is_idle(self, _flush: Flush, _alerts: Alerts, /) -> bool:
         """Whether it is plain that the stage would let all alerts pass and note nothing, so that it need not run."""
         return False
+
+    def at_once(self, flush: Flush, alerts: Alerts, /) -> tuple[Flush, Alerts] | None:
+        """What :meth:`annotate` and the stage itself would give, if that needs no wait; otherwise None.
+
+        None sends the flush the long way, where all stages run again. A stage that does not override this is thus
+        never passed over while it has something to do.
+        """
+        return (flush, alerts) if self.is_idle(flush, alerts) else None
 
     async def annotate(self, flush: Flush, _alerts: Alerts, /) -> Flush:
         """Before the stage runs: give the flush with what the deliveries need to know."""

@@ -15,6 +15,7 @@ from typing import Final
 
 from amfast.dispatch.flush import Acknowledged, Flush
 from amfast.model.flush_alerts import Alerts
+from amfast.model.mutes_found import NO_MUTES
 from amfast.model.news import only
 from amfast.model.shift import Shift
 from amfast.model.span import Span
@@ -22,6 +23,7 @@ from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.view.cold_start import ColdStart
 from amfast.notify.view.min_age import MinAge
 from amfast.notify.view.stage import Muter, Muters, Stage
+from amfast.runtime.slices import completed
 
 __all__ = ["STAGES", "Muters", "Stage", "build_stages"]
 
@@ -45,7 +47,7 @@ class _MuteStage(Stage):
         """
         if self._context is None or not (self._context.nflog.owing or flush.number == 1):
             return False
-        return bool(alerts.resolved)
+        return alerts.has_texts and bool(alerts.resolved)
 
 
 class Inhibit(_MuteStage):
@@ -55,6 +57,16 @@ class Inhibit(_MuteStage):
 
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
         return not self._muters.inhibitions.may_mute(alerts)
+
+    def at_once(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts] | None:
+        group = flush.group
+        found = self._muters.inhibitions.muted_at_once(
+            alerts, alerts.now_ns, group.inhibited, is_recorded=flush.group_info is not None
+        )
+        if found is None or (found is not NO_MUTES and self._may_put_off(flush, alerts)):
+            return None
+        group.inhibited = found if found.digest else NO_MUTES
+        return flush, alerts.without(found.positions)
 
     async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
         if not self._may_put_off(flush, alerts):
@@ -89,7 +101,22 @@ class _IntervalStage(Stage):
     def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
         """The intervals that mute the route at a time."""
 
+    def _annotated(self, flush: Flush, _alerts: Alerts) -> Flush:
+        return flush
+
+    def at_once(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
+        if self.is_idle(flush, alerts):
+            return flush, alerts
+        flush = self._annotated(flush, alerts)
+        return flush, self._passing(flush, alerts)
+
+    async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
+        return self._annotated(flush, alerts)
+
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
+        return self._passing(flush, alerts)
+
+    def _passing(self, flush: Flush, alerts: Alerts) -> Alerts:
         muting = self._muting(flush, flush.now_ns)
         may_stop_page = muting and alerts.has_texts
         if (
@@ -139,7 +166,7 @@ class ActiveIntervals(_IntervalStage):
     span_name = "notify.TimeActiveStage.Exec"
     reason = "active_time_interval"
 
-    async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
+    def _annotated(self, flush: Flush, alerts: Alerts) -> Flush:
         if len(flush.shifts) <= 1:
             return flush
         intervals = self._muters.intervals
@@ -175,6 +202,16 @@ class SilenceStage(_MuteStage):
 
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
         return not self._muters.silences.may_mute(alerts)
+
+    def at_once(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts] | None:
+        group = flush.group
+        found = self._muters.silences.muted_at_once(
+            alerts, flush.now_ns, group.silenced, is_recorded=flush.group_info is not None
+        )
+        if found is None or (found is not NO_MUTES and self._may_put_off(flush, alerts)):
+            return None
+        group.silenced = found if found.digest else NO_MUTES
+        return flush, alerts.without(found.positions)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         is_recorded = flush.group_info is not None
@@ -257,6 +294,12 @@ class AwaitSenders(Stage):
     def is_idle(self, _flush: Flush, alerts: Alerts) -> bool:
         context = self._context
         return context is None or context.run_out is None or not context.run_out.may_concern(alerts)
+
+    def at_once(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts] | None:
+        context = self._context
+        if context is None or context.run_out is None or not context.run_out.may_concern(alerts):
+            return flush, alerts
+        return None if completed(context.run_out.finding(alerts, context.clock)) else (flush, alerts)
 
     async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
         context = self._context

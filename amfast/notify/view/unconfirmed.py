@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -11,7 +11,7 @@ from amfast.model.flush_alerts import Alerts
 from amfast.model.labels import Labels
 from amfast.model.unconfirmed import ReportGap
 from amfast.runtime.clock import Clock
-from amfast.runtime.slices import STEP_ITEMS
+from amfast.runtime.slices import STEP_ITEMS, in_steps
 
 
 class _Copies(Protocol):
@@ -48,6 +48,10 @@ class RunOut:
 
         The copies of a cause and of its symptoms run out in any order, and the symptoms must not page in between.
         """
+        return await in_steps(self.finding(alerts, clock), clock.pause)
+
+    def finding(self, alerts: Alerts, clock: Clock) -> Generator[None, None, dict[int, ReportGap]]:
+        """Find what :meth:`among` gives, in steps."""
         rules = self.rules()
         has_doubts = rules.has_doubts
         candidates = frozenset(alerts.resolved).union(
@@ -56,7 +60,7 @@ class RunOut:
         gaps = {}
         for position, alert_hash in enumerate(alerts.hashes):
             if position and position % STEP_ITEMS == 0:
-                await clock.pause()
+                yield
             if not (has_doubts or alert_hash in candidates):
                 continue
             stored = alerts.stored_at(position)

@@ -33,6 +33,7 @@ class Recorder:
     """A pipeline that notes every flush and can be set to fail or to take its time."""
 
     has_receivers = True
+    has_short_way = False
     min_age_ns = 0
 
     def __init__(self, clock: VirtualClock) -> None:

@@ -347,7 +347,7 @@ def test_a_defect_after_a_flush_does_not_end_the_group(
     def forget(*_: object, **_more: object) -> None:
         raise ZeroDivisionError("oops")
 
-    monkeypatch.setattr(Group, "_forget_resolved", forget)
+    monkeypatch.setattr(Group, "_conclude", forget)
 
     async def main(clock: VirtualClock) -> None:
         recorder = Recorder(clock)
@@ -515,6 +515,7 @@ def test_a_flush_carries_the_intervals_of_its_route_which_children_do_not_inheri
 
     class Noting:
         has_receivers = True
+        has_short_way = False
         min_age_ns = 0
 
         async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:

@@ -28,6 +28,7 @@ class Scene:
     """A dispatcher with one group, and its pipeline. Alerts are named by a letter."""
 
     has_receivers = True
+    has_short_way = False
     min_age_ns = 0
     pending = failed = frozenset()
 

@@ -26,6 +26,7 @@ class Hanging:
     """A receiver that never answers."""
 
     has_receivers = True
+    has_short_way = False
     min_age_ns = 0
 
     def __init__(self) -> None:
