@@ -40,8 +40,6 @@ _ITEM_STEPS: Final = QUICK_STEPS // 5
 """This is the budget of one item or pair where the event loop goes through many."""
 _UNION_STEPS: Final = 10 * QUICK_STEPS
 """Beyond this many steps, the patterns of a union are tried one by one even where there is time."""
-_COMMONNESS: Final = {"alertname": 1, "severity": 2}
-"""Many alerts share a name, and still more a severity. Any other label is taken to single out fewer."""
 
 
 def needs_of(matchers: Iterable[Matcher]) -> Needs:
@@ -127,14 +125,14 @@ class _Node(Generic[T]):
             return ()
         return tuple([keys for keys in needs if len(keys) == 1 and keys[0] not in self.path])
 
-    def rank(self, keys: tuple[Key, ...]) -> tuple[int, int, bool, int]:
+    def rank(self, keys: tuple[Key, ...]) -> tuple[int, int, bool, bool]:
         """Sorts first the need that the fewest items share, and then the one that the fewest alerts may have."""
         sharing = 0
         for bucket in map(self.bucket, keys):
             items = bucket.items if isinstance(bucket, _Node) else bucket
             sharing = max(sharing, len(items))
         name, value = keys[0]
-        return sharing, len(keys), isinstance(value, Pattern), _COMMONNESS.get(name, 0)
+        return sharing, len(keys), isinstance(value, Pattern), name == "alertname"
 
     def collect(self, candidates: list[T], labels: Labels, proposed: Mapping[str, Sequence[Pattern]]) -> None:
         candidates += self.always

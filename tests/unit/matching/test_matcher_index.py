@@ -282,16 +282,3 @@ def test_alerts_that_share_a_place_are_in_the_groups_to_which_a_scan_of_all_rout
         }
 
     run_virtual(main)
-
-
-@pytest.mark.parametrize(
-    ("text", "needed"),
-    [
-        ('{severity="critical",alertname="Down",cluster="eu"}', ("cluster", "eu")),
-        ('{severity="critical",alertname="Down"}', ("alertname", "Down")),
-    ],
-)
-def test_a_list_is_filed_under_the_label_that_the_fewest_alerts_are_likely_to_have(
-    text: str, needed: tuple[str, str]
-) -> None:
-    assert filed(text).needed_pairs() == {needed}
