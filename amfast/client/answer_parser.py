@@ -30,8 +30,19 @@ _SWITCHING_PROTOCOLS: Final = 101
 _WITHOUT_BODY: Final = (_SWITCHING_PROTOCOLS, 204, 304)
 _COMPRESSED: Final = ("gzip", "x-gzip", "deflate")
 _GZIP_OR_ZLIB: Final = 32 + zlib.MAX_WBITS
-_HEADS_REMEMBERED: Final = 16
-"""In a storm of notifications, the heads of one server differ only by the second in ``Date``."""
+_REMEMBERED: Final = 16
+"""In a storm of notifications, the heads of one server differ only by the second in ``Date``, and often its answers."""
+SHORT_BYTES: Final = 1024
+"""A longer answer is not worth remembering, because it usually quotes the message."""
+
+
+class ParsedAnswer(NamedTuple):
+    """What a server has answered. Several requests may get the same object, so its headers must not be changed."""
+
+    status: int
+    body: bytes
+    headers: Mapping[str, str]
+    is_reusable: bool
 
 
 class _Head(NamedTuple):
@@ -95,6 +106,10 @@ class AnswerParser:
                 pass
         return self._body[:BODY_BYTES_MAX]
 
+    def result(self) -> ParsedAnswer:
+        """Return the answer as far as it has arrived."""
+        return ParsedAnswer(self.status or 0, self.body(), self.headers, self.is_reusable)
+
     def _read_head(self) -> bool:
         """Read one head, which may be that of an interim answer. Return False if it is not complete yet."""
         buffer = self._buffer = self._buffer.lstrip(b"\r\n")
@@ -146,7 +161,17 @@ class AnswerParser:
         return False
 
 
-@lru_cache(_HEADS_REMEMBERED)
+@lru_cache(_REMEMBERED)
+def parse_whole(data: bytes) -> ParsedAnswer | None:
+    """Parse an answer that has come in one piece. The result is None if it is incomplete or malformed."""
+    parser = AnswerParser()
+    try:
+        return parser.result() if parser.feed(data) else None
+    except ValueError:
+        return None
+
+
+@lru_cache(_REMEMBERED)
 def _parse_head(head: bytes) -> _Head | None:
     """Parse a head, and decide where its body ends (RFC 9112, section 6.3). Raises ValueError.
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Final, cast
 
 from amfast.client import answers
-from amfast.client.answer_parser import AnswerParser
+from amfast.client.answer_parser import SHORT_BYTES, AnswerParser, ParsedAnswer, parse_whole
 from amfast.client.answers import EXTRAS_END_S, NO_SECRETS, Answer
 from amfast.client.errors import HttpError
 
@@ -31,18 +31,16 @@ class ClientConnection(asyncio.Protocol):
         self.opened_s = self.loop.time()
         self.edition: object = None
         """The state of the configuration and of its TLS files with which the connection was opened."""
+        self.bytes_received = 0
+        """The number of bytes that have arrived since the last request was sent."""
         self._on_idle = on_idle
         self._transport: asyncio.Transport | None = None
         self._answer: asyncio.Future[Answer] | None = None
         self._secrets = NO_SECRETS
-        self._parser = AnswerParser()
+        self._parser: AnswerParser | None = None
+        """The parser of an answer of which a part has arrived."""
         self._body_end_s = 0.0
         self._body_timer: asyncio.TimerHandle | None = None
-
-    @property
-    def bytes_received(self) -> int:
-        """The number of bytes that have arrived since the last request was sent."""
-        return self._parser.received
 
     def send(self, head: bytes, body: bytes | None, secrets: frozenset[str]) -> asyncio.Future[Answer]:
         """Send a request. The future gives the answer, which carries ``secrets`` on, or raises HttpError.
@@ -51,7 +49,7 @@ class ClientConnection(asyncio.Protocol):
         """
         answer = self._answer = self.loop.create_future()
         self._secrets = secrets
-        self._parser = AnswerParser()
+        self.bytes_received = 0
         self._body_end_s = EXTRAS_END_S.get()
         if self._transport is None or self._transport.is_closing():
             self._fail(HttpError("the server closed the connection"))
@@ -77,27 +75,42 @@ class ClientConnection(asyncio.Protocol):
         if self._transport is not None:
             self._transport.abort()
 
-    def _succeed(self) -> None:
+    def _succeed(self, parsed: ParsedAnswer) -> None:
         if self._body_timer is not None:
             self._body_timer.cancel()
             self._body_timer = None
         answer, self._answer = self._answer, None
-        parser = self._parser
+        self._parser = None
         if answer is not None and not answer.done():
-            answer.set_result(Answer(parser.status or 0, parser.body(), parser.headers, self._secrets))
+            answer.set_result(Answer(parsed.status, parsed.body, parsed.headers, self._secrets))
 
     def _fail(self, error: HttpError) -> None:
         self.close()
-        if self._parser.status is not None:  # The status already shows whether the request worked.
-            self._succeed()
+        if self._parser is not None and self._parser.status is not None:
+            self._succeed(self._parser.result())  # The status already shows whether the request worked.
             return
         answer, self._answer = self._answer, None
         if answer is not None and not answer.done():
             answer.set_exception(error)
 
-    def _truncate_body(self) -> None:
+    def _truncate_body(self, parser: AnswerParser) -> None:
         self.close()
-        self._succeed()
+        self._succeed(parser.result())
+
+    def _parse_piece(self, data: bytes) -> ParsedAnswer | None:
+        """Parse the next bytes of an answer, and return the answer if they end it."""
+        parser = self._parser = self._parser or AnswerParser()
+        try:
+            if parser.feed(data):
+                return parser.result()
+        except ValueError:
+            # The server has read the request, so a retry would only deliver it twice.
+            self._fail(HttpError(_NOT_HTTP, retry=False, suspect="scheme"))
+            return None
+        if parser.status is not None and self._body_timer is None:
+            end_s = min(self.loop.time() + answers.BODY_WAIT_S, self._body_end_s)
+            self._body_timer = self.loop.call_at(end_s, self._truncate_body, parser)
+        return None
 
     # The event loop calls the following methods.
 
@@ -118,28 +131,19 @@ class ClientConnection(asyncio.Protocol):
         if self._answer is None:
             self.close()
             return
-        try:
-            has_ended = self._parser.feed(data)
-        except ValueError:
-            # The server has read the request, so a retry would only deliver it twice.
-            self._fail(HttpError(_NOT_HTTP, retry=False, suspect="scheme"))
-            return
-        status = self._parser.status
-        if status is None:
-            return
-        if has_ended:
-            self._succeed()
-            self._keep_or_close(status)
-        elif self._body_timer is None:
-            end_s = min(self.loop.time() + answers.BODY_WAIT_S, self._body_end_s)
-            self._body_timer = self.loop.call_at(end_s, self._truncate_body)
+        may_be_whole = not self.bytes_received and len(data) <= SHORT_BYTES
+        self.bytes_received += len(data)
+        parsed = (parse_whole(data) if may_be_whole else None) or self._parse_piece(data)
+        if parsed is not None:
+            self._succeed(parsed)
+            self._keep_or_close(parsed)
 
-    def _keep_or_close(self, status: int) -> None:
+    def _keep_or_close(self, parsed: ParsedAnswer) -> None:
         transport = self._transport
         # A server may answer early, and the unsent rest of a request must not become the start of the next one.
         is_sent = transport is not None and not self.is_closed and not transport.get_write_buffer_size()
         # Behind a load balancer, only a new connection can reach another server than the one that has failed.
-        if is_sent and self._parser.is_reusable and status < _SERVER_ERROR and status != MISDIRECTED:
+        if is_sent and parsed.is_reusable and parsed.status < _SERVER_ERROR and parsed.status != MISDIRECTED:
             self._on_idle(self)
         else:
             self.close()

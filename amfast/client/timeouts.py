@@ -22,19 +22,22 @@ class Timeouts:
         """The limits whose blocks are running and that have not expired."""
         self.due_s = math.inf
         """The time at which the timer fires."""
+        self.loop: asyncio.AbstractEventLoop | None = None
+        """The event loop of the timer, while that is set. Python 3.11 makes a system call to find the running loop."""
         self._timer: asyncio.TimerHandle | None = None
 
     def close(self) -> None:
         """Cancel the timer."""
         if self._timer is not None:
             self._timer.cancel()
-            self._timer = None
+            self._timer = self.loop = None
             self.due_s = math.inf
 
     def set_timer(self, due_s: float) -> None:
         """Move the timer to a time of the event loop."""
         self.close()
-        self._timer = asyncio.get_running_loop().call_at(due_s, self._expire)
+        self.loop = asyncio.get_running_loop()
+        self._timer = self.loop.call_at(due_s, self._expire)
         self.due_s = due_s
 
     def _expire(self) -> None:
@@ -53,7 +56,7 @@ class Timeout:
     __slots__ = ("_cancelling", "_timeouts", "end_s", "task")
 
     def __init__(self, timeouts: Timeouts, seconds: float) -> None:
-        task = asyncio.current_task()
+        task = asyncio.current_task(timeouts.loop)
         assert task is not None  # noqa: S101 - only a task can await
         self.task = task
         self.end_s = task.get_loop().time() + seconds

@@ -69,3 +69,15 @@ def test_a_limit_within_another_one_leaves_it_alone() -> None:
         assert clock.elapsed_s == pytest.approx(3, abs=0.05)
 
     run_virtual(main)
+
+
+def test_limits_that_were_closed_serve_another_event_loop() -> None:
+    limits = Timeouts()
+
+    async def main(_clock: VirtualClock) -> None:
+        with Timeout(limits, 1.0):
+            await asyncio.sleep(0.5)
+        limits.close()
+
+    for _ in range(2):
+        run_virtual(main)
