@@ -230,6 +230,7 @@ DATA: Final = Type(
 POINTER: Final = Type("*template.Data", GoKind.POINTER, elem=DATA, is_exact=True)
 Data.go_type = POINTER
 DataItself.go_type = DATA
+_ALL_UNANSWERED: Final = repeat(Need.UNANSWERED)
 
 
 def data_in_steps(
@@ -242,7 +243,8 @@ def data_in_steps(
     listed, common_of = listing or (notification.alerts, notification.group_alerts)
     hashes = listed.hashes
     are_news = map(news_in(notification).__contains__, hashes)
-    conversion = listed.convert(partial(_alert, are_news, map(notification.need_of, hashes)))
+    needs = map(notification.need_of, hashes) if notification.needs else _ALL_UNANSWERED
+    conversion = listed.convert(partial(_alert, are_news, needs))
     while not conversion.advance(STEP_ITEMS):
         yield
     labels: Labels = conversion.common_labels
@@ -269,7 +271,7 @@ def data_in_steps(
 
 
 def _worst_firing(group: FlushAlerts) -> Generator[None, None, TemplateAlert]:
-    firing = group.still_firing().convert(partial(_alert, repeat(False), repeat(Need.UNANSWERED)))
+    firing = group.still_firing().convert(partial(_alert, repeat(False), _ALL_UNANSWERED))
     while not firing.advance(STEP_ITEMS):
         yield
     return min(firing.objects, key=lambda alert: alert.urgency)

@@ -65,8 +65,9 @@ class GoTime:
     go_type: ClassVar[Type] = TIME
 
     @staticmethod
+    @lru_cache(256)
     def of(ns: int, offset_s: int = 0) -> GoTime:
-        """Return a time that was written with an offset from UTC."""
+        """Return a time that was written with an offset from UTC. The alerts of an outage share few times."""
         return GoTime(ns, offset_zone(offset_s))
 
     @staticmethod

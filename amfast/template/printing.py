@@ -37,7 +37,7 @@ _POINTERS: Final = (GoKind.POINTER, GoKind.FUNC, GoKind.MAP, GoKind.SLICE)
 
 def is_nil(value: Value, go_type: Type) -> bool:
     """Return whether ``value`` is a nil slice, map or pointer."""
-    return value is None or (go_type.kind in (GoKind.SLICE, GoKind.MAP) and getattr(value, "nil", False))
+    return value is None or (getattr(value, "nil", False) and go_type.kind in (GoKind.SLICE, GoKind.MAP))
 
 
 def sorted_keys(mapping: dict[Value, Value]) -> list[Value]:

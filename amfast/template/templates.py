@@ -194,7 +194,7 @@ class Templates:
             raise TemplateError("template: the text takes too much memory") from None
         finally:
             meter.leave(outer)
-        return whole(text)
+        return text if text.isascii() else whole(text)
 
 
 @lru_cache(_SOURCES_CACHED)
