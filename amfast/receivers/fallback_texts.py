@@ -37,14 +37,14 @@ class FallbackTexts:
 
     def text(self, template: str, instead: str = "") -> str:
         """Render a text for people. If it fails before it has any output, the template ``instead`` is rendered."""
-        if (fixed := self._fixed.get(template)) is not None:
-            return self._marked(fixed, instead)
         try:
-            return self._marked(self._text(template), instead)
+            if (text := self._fixed.get(template)) is None:
+                text = self._text(template)
         except TemplateError as error:
             self.note(brief(error))
             text = error.written if error.written.strip() else self._attempt(instead)
             return f"{cut_to_chars(text, _UNFINISHED_CHARS).rstrip()} {FAILED}".lstrip()
+        return self._marked(text, instead) if self._mark else text
 
     def line(self, template: str, most: int, instead: str = "") -> str:
         """Render a title or another short text of at most ``most`` characters, which has no room for a note."""
@@ -53,8 +53,7 @@ class FallbackTexts:
     def to_be_cut(self, template: str, most: int, instead: str = "") -> str:
         """Render a text that the caller cuts to ``most`` characters. If it is longer, it begins with the news."""
         text = self.text(template, instead)
-        total = len(self.texts.data.alerts)
-        if total > 1 and len(text) > most:
+        if len(text) > most and (total := len(self.texts.data.alerts)) > 1:
             return FallbackTexts(self.texts.of_first(total)).text(template, instead)
         return text
 
@@ -137,13 +136,11 @@ class FallbackTexts:
             return f"{text.rstrip()} {FAILED}".lstrip()
         if required and (not text or text.isspace()):
             return self.instead_of_blank(instead)
-        return self._marked(text, instead)
+        return self._marked(text, instead) if self._mark else text
 
     def _marked(self, text: str, instead: str) -> str:
         """Mark a text if it is a title or a body. Only those have a default ``instead``."""
-        if self._mark and instead:
-            return self.marked(text)
-        return text
+        return self.marked(text) if instead else text
 
     def marked(self, text: str) -> str:
         """Put the mark before a text, so that a resolution does not read as a failure.

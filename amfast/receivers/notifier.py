@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Iterator
+from collections.abc import Awaitable, Iterable, Iterator
 from dataclasses import fields, is_dataclass
 from functools import cache
 from typing import Any, Generic, TypeVar
@@ -57,9 +57,9 @@ class Notifier(ABC, Generic[C]):
         """Return all secrets that a server may have got from this integration."""
         return secrets_of(self.config).union(self._file_secrets.values(), self._sent_secrets)
 
-    async def data(self, notification: Notification) -> template_data.Data:
+    def data(self, notification: Notification) -> Awaitable[template_data.Data]:
         """Build the data that templates see."""
-        return await in_steps(template_data.data_in_steps(notification), self._pause)
+        return in_steps(template_data.data_in_steps(notification), self._pause)
 
     @abstractmethod
     async def send(self, texts: Texts) -> None:

@@ -21,6 +21,8 @@ from amfast.receivers.simplified import Simplified, differences
 from amfast.template.quoting import bytes_of
 
 _URL: Final = "https://api.pushover.net/1/messages.json"
+_QUERY_HEADERS: Final = {"User-Agent": USER_AGENT, "Content-Type": "text/plain"}
+_FORM_HEADERS: Final = {"User-Agent": USER_AGENT, "Content-Type": "application/x-www-form-urlencoded"}
 _TITLE_CHARS: Final = 250
 _TEXT: Final = Limit(1024)
 _HTML: Final = Limit(1024, note=html_note, cut=cut_html)
@@ -50,15 +52,15 @@ class Pushover(Pager[PushoverConfig]):
         token = secret(self.secret(config.token, config.token_file, "token_file"), "token")
         user = secret(self.secret(config.user_key, config.user_key_file, "user_key_file"), "user_key")
         message = {"token": token, "user": user, **fields(config, fallback)}
-        query = _encoded(message)
-        first = Request(f"{_URL}?{query}", b"", headers=_headers("text/plain"))
+        query = form_of(message, bytes_of)
+        first = Request(f"{_URL}?{query}", b"", headers=_QUERY_HEADERS)
 
         def simplified() -> Simplified:
             better = acceptable(message, fallback)
             if better == message and len(query) <= _QUERY_CHARS_SURE:
                 return Simplified(first, "")
-            form = _encoded(better).encode()
-            request = Request(_URL, form, headers=_headers("application/x-www-form-urlencoded"))
+            form = form_of(better, bytes_of).encode()
+            request = Request(_URL, form, headers=_FORM_HEADERS)
             return Simplified(request, differences(message, better) or "as a form")
 
         await self.insist(fallback, first, simplified)
@@ -76,14 +78,6 @@ class Pushover(Pager[PushoverConfig]):
             reason = shown(body_text(with_error_messages_only(answer)))
             raise NotifyError(f"Pushover refused the message: {reason}", retry=False, reason="clientError")
         return answer
-
-
-def _encoded(message: Fields) -> str:
-    return form_of({name: bytes_of(value) for name, value in message.items()})
-
-
-def _headers(content_type: str) -> Mapping[str, str]:
-    return {"User-Agent": USER_AGENT, "Content-Type": content_type}
 
 
 def fields(config: PushoverConfig, fallback: FallbackTexts) -> Fields:

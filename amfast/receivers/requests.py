@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any, Final
 from urllib.parse import parse_qsl, urlencode, urlsplit, urlunsplit
@@ -60,9 +60,16 @@ def _below(url: str, path: str, **query: str) -> str:
     return urlunsplit(parts._replace(path=f"{parts.path.rstrip('/')}/{path}", fragment=""))
 
 
-def form_of(fields: Mapping[str, bytes]) -> str:
-    """Encode fields as a query or a form, sorted by name. The names must not need escaping."""
-    return "&".join([f"{name}={query_escaped(value)}" for name, value in sorted(fields.items())])
+def form_of(fields: Mapping[str, str], encode: Callable[[str], bytes]) -> str:
+    """Encode fields as a query or a form, sorted by name. The names must not need escaping.
+
+    ``encode`` gives the bytes of a value that is not ASCII.
+    """
+    pairs = []
+    for name in sorted(fields):
+        value = fields[name]
+        pairs.append(f"{name}={query_escaped(value.encode() if value.isascii() else encode(value))}")
+    return "&".join(pairs)
 
 
 def json_body(value: Any) -> bytes:  # noqa: ANN401 - any JSON value
@@ -71,24 +78,28 @@ def json_body(value: Any) -> bytes:  # noqa: ANN401 - any JSON value
     Raises NotifyError for NaN, infinity, and a value that is nested too deeply.
     """
     try:
-        return json_value(value, lambda text: gojson.quote(text).encode()) + b"\n"
+        return json_value(value, _quoted) + b"\n"
     except (ValueError, RecursionError) as error:
         raise NotifyError(str(error), retry=False) from None
 
 
+def _quoted(text: str) -> bytes:
+    return gojson.quote(text).encode()
+
+
 def in_order(value: Any) -> Any:  # noqa: ANN401 - any JSON value
     """Return the value with the fields of all objects sorted by name, as Go writes maps."""
-    if isinstance(value, str):
+    if isinstance(value, (str, int)):
         return value
-    if isinstance(value, dict | Mapping):  # The test for dict comes first, because it is faster.
+    if isinstance(value, (list, tuple)):
+        return [in_order(child) for child in value]
+    if isinstance(value, (dict, Mapping)):  # The test for dict comes first, because it is faster.
         is_ascii = "".join(value).isascii()
         names = sorted(value) if is_ascii else sorted(value, key=bytes_of)
         # Most values are strings, which are spared the call.
         return {name: child if type(child := value[name]) is str else in_order(child) for name in names}
     if isinstance(value, float) and value.is_integer() and abs(value) < _WITH_EXPONENT:
         return int(value)
-    if isinstance(value, list | tuple):
-        return [in_order(child) for child in value]
     return value
 
 

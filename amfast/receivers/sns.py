@@ -145,7 +145,7 @@ def form(message: SnsMessage) -> bytes:
             f"{entry}.Value.DataType": "String",
             f"{entry}.Value.StringValue": value,
         }
-    return form_of({name: value.encode("utf-8", "replace") for name, value in fields.items()}).encode()
+    return form_of(fields, lambda text: text.encode("utf-8", "replace")).encode()
 
 
 def check(answer: Answer) -> None:

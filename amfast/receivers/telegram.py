@@ -118,7 +118,7 @@ def message(config: TelegramConfig, fallback: FallbackTexts, *, count_markup: bo
 
 def is_delivered(answer: Answer) -> bool:
     """Return whether Telegram confirms the delivery. Its answer repeats the message, and so may be truncated."""
-    return json_object(answer).get("ok") is True or _BEGINS_OK.match(answer.body) is not None
+    return _BEGINS_OK.match(answer.body) is not None or json_object(answer).get("ok") is True
 
 
 def accepted(config: TelegramConfig, refused: Mapping[str, Any]) -> TelegramConfig:

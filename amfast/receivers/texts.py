@@ -60,6 +60,7 @@ class Texts:
         self.templates = templates
         self.fixed = templates.fixed
         self._group_hash = ""
+        self._lists_all = len(data.alerts) >= len(notification.group_alerts)
 
     @property
     def is_firing(self) -> bool:
@@ -127,11 +128,10 @@ class Texts:
 
         A headline such as ``[FIRING:3]`` must give the size of the outage, also if only some alerts are listed.
         """
-        render = self.templates.html if html else self.templates.text
-        text = render(template, self.data)
-        group = self.notification.group_alerts
-        if len(self.data.alerts) >= len(group):
+        text = self.templates.html(template, self.data) if html else self.templates.text(template, self.data)
+        if self._lists_all:
             return text
+        group = self.notification.group_alerts
         listed = len(template_data.firing_of(self.data.alerts))
         return text.replace(f"FIRING:{listed}]", f"FIRING:{len(group.firing)}]")
 

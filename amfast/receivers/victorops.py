@@ -51,7 +51,8 @@ class Victorops(Pager[VictoropsConfig]):
         again.
         """
         answer = await super().ask(request)
-        if answer.status == 200 and json_object(answer).get("result") == "failure":  # noqa: PLR2004 - other codes speak for themselves
+        may_have_failed = answer.status == 200 and b"failure" in answer.body  # noqa: PLR2004 - other codes are clear
+        if may_have_failed and json_object(answer).get("result") == "failure":
             reason = shown(body_text(with_error_messages_only(answer)))
             raise NotifyError(f"not taken: {reason}", retry=True, reason="serverError", suspect="routing")
         return answer

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Collection, Mapping
 from typing import Any, Final
 
+from amfast.client.answers import Answer
 from amfast.config.receivers.common import default
 from amfast.config.receivers.wechat import WechatConfig
 from amfast.model.notification import FailureReason, NotifyError
@@ -30,6 +32,9 @@ _RECIPIENTS: Final = {
 }
 """For each key, the field of the message, and the fields in which a successful reply lists who gets nothing."""
 _INVALID: Final = [name for _, lists in _RECIPIENTS.values() for name in lists]
+_MAY_REFUSE: Final = re.compile(rb'errcode"(?!: ?0[,}])|invalid|unlicensed')
+"""Only an answer that has this is worth parsing."""
+_OF_A_PROXY: Final = range(300, 500)
 
 _TOO_OFTEN: Final = 45009
 _TOO_OFTEN_S: Final = 60.0
@@ -77,7 +82,12 @@ class Wechat(Pager[WechatConfig]):
             await self._renew_token(fallback.texts)
         notification.secrets.add(self._token)
         body = message(config, fallback)
-        reply = await self._call(Request(self._url, json_body(body)))
+        request = Request(self._url, json_body(body))
+        answer = await self.ask(request)
+        _check_origin(answer, request)
+        if not _MAY_REFUSE.search(answer.body):
+            return
+        reply = json_object(answer)
         if reply.get("errcode") in _BAD_TOKEN:
             self._token_ends_ns = 0
         if reply.get("errcode"):
@@ -92,22 +102,24 @@ class Wechat(Pager[WechatConfig]):
         url = below(
             config.api_url, "gettoken", corpid=texts.needed(config.corp_id, "corp_id"), corpsecret=secret
         )
+        request = Request(url, method="GET", headers={"User-Agent": USER_AGENT})
         try:
-            reply = await self._call(Request(url, method="GET", headers={"User-Agent": USER_AGENT}))
+            answer = await self.ask(request)
+            _check_origin(answer, request)
         except NotifyError as error:
             error.is_unanswered = error.may_have_arrived = False  # No message has left the node.
             raise
+        reply = json_object(answer)
         if not reply.get("access_token"):
             raise refusal(reply)
         return str(reply["access_token"])
 
-    async def _call(self, request: Request) -> Mapping[str, Any]:
-        """Make a request and return WeChat's reply. Raises NotifyError if the answer does not come from WeChat."""
-        answer = await self.ask(request)
-        check_status(answer, range(300, 500), secret_url=request.url)
-        if not answer.body.lstrip().startswith(b"{"):
-            raise NotifyError("the answer is not WeChat's", retry=True, suspect="other_service")
-        return json_object(answer)
+
+def _check_origin(answer: Answer, request: Request) -> None:
+    """Raise NotifyError if the answer does not come from WeChat, which always has the status 200 and JSON."""
+    check_status(answer, _OF_A_PROXY, secret_url=request.url)
+    if not answer.body.lstrip().startswith(b"{"):
+        raise NotifyError("the answer is not WeChat's", retry=True, suspect="other_service")
 
 
 def message(config: WechatConfig, fallback: FallbackTexts) -> dict[str, Any]:
