@@ -14,7 +14,7 @@ from amfast.notify.health.attempts import UNANSWERED_US, Attempt, Attempts, Doub
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import note_overdue, outage_of, was_sent
 from amfast.notify.health.failure_log import NOTHING_WRITTEN, LoggedOutage, end_outage, logged_outage
-from amfast.notify.log.log_keys import log_key
+from amfast.notify.health.metrics import IntegrationCounts
 from amfast.notify.queue.destination_queue import PAUSE_MAX_S
 from amfast.notify.queue.outage import Outage
 
@@ -37,18 +37,17 @@ class AttemptReport:
         integration: Integration,
         attempts: Attempts,
         failed_addresses: FailedAddresses | None,
+        counts: IntegrationCounts,
         context: DeliveryContext,
         flush: Flush,
     ) -> None:
         self._integration = integration
         self._attempts = attempts
         self._failed_addresses = failed_addresses
-        self._notification: Notification | None = None
-        """The notification of the last attempt."""
+        self._counts = counts
         self._context = context
         self._flush = flush
-        self._counts = context.counts.of(integration.kind, flush.receiver)
-        self._key = log_key(flush.group_key, flush.receiver, integration.kind, integration.index)
+        self._key = flush.group_key.encode(), flush.receiver, integration.kind, integration.index
         """Names the group, and the integration's outage. That of a fallback has the fallback's own name."""
         self.attempt = Attempt()
         self._logged_error = ""
@@ -68,28 +67,38 @@ class AttemptReport:
         """Report that an attempt begins."""
         self._counts.requests += 1
         self.is_unanswered = True
-        self._notification = notification
         entry = self._context.nflog.peek(self._key)
         self.attempt.entry_ns = 0 if entry is None else entry.timestamp_ns
         now_us = self._context.clock.monotonic_us()
         self._attempts.begin(self._flush.group_key, self.attempt, now_us, notification.alerts)
 
-    def end(self, error: NotifyError | None, outage: Outage | None, *, is_delivered: bool) -> None:
-        """Report that an attempt has ended, in whatever way. ``outage`` is one that may have caused a failure."""
+    def succeeded(self) -> None:
+        """Report that an attempt has ended with a success."""
+        attempt = self.attempt
+        attempt.took_us = took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
+        self._counts.latency.observe(took_us / 1e6)
+        self.is_unanswered = False
+        if attempt.may_have_arrived:
+            self._attempts.unanswered_ns = self._context.clock.now_ns()
+
+    def ended_in_vain(
+        self, notification: Notification, error: NotifyError | None, outage: Outage | None
+    ) -> None:
+        """Report that an attempt has failed, or was cut off without an error. ``outage`` may have caused that."""
         attempt = self.attempt
         has_outlasted = attempt.is_outdated and attempt.outage is not outage
         is_own_error = attempt.error and (attempt.outage is None or has_outlasted)
         attempt.outage = None if is_own_error else outage
         attempt.is_misdirected = error is not None and error.is_misdirected
         attempt.is_unreached = error is None or error.is_unreached
-        if error is not None and self._failed_addresses is not None and self._notification is not None:
+        if error is not None and self._failed_addresses is not None:
             attempt.on_abandoned = self._failed_addresses.note_failure(
-                self._notification, error, is_refusal=outage is None
+                notification, error, is_refusal=outage is None
             )
         attempt.took_us = self._context.clock.monotonic_us() - (attempt.began_us or 0)
         self._counts.latency.observe(attempt.took_us / 1e6)
-        self._counts.failed_requests += not is_delivered
-        self.is_unanswered = error is None and not is_delivered
+        self._counts.failed_requests += 1
+        self.is_unanswered = error is None
         attempt.may_have_arrived |= self.is_unanswered or (error is not None and error.may_have_arrived)
         if attempt.may_have_arrived:
             self._attempts.unanswered_ns = self._context.clock.now_ns()
@@ -97,11 +106,14 @@ class AttemptReport:
     def delivered(self, notification: Notification, waited_us: int) -> None:
         """Report a success, and how long the notification has waited for its destination."""
         outage = logged_outage(self._context.nflog, self._key)
-        self._weigh(notification, outage)
-        if notification.wrote_nothing and outage is not None:
-            notification.trouble = NOTHING_WRITTEN
-        elif outage is not None:
-            end_outage(self._context.nflog, self._key)
+        self._attempts.outages_begun = 0
+        if outage is not None or self._attempts.doubt is not None:
+            self._weigh(notification, outage)
+        if outage is not None:
+            if notification.wrote_nothing:
+                notification.trouble = NOTHING_WRITTEN
+            else:
+                end_outage(self._context.nflog, self._key)
         self.attempt.error = ""
         self._attempts.flaw = notification.trouble
         if self._failed_addresses is not None and not notification.wrote_nothing:
@@ -127,7 +139,6 @@ class AttemptReport:
         A resolution may not show that, because the request that closes an incident lacks the fields that open one.
         """
         attempts = self._attempts
-        attempts.outages_begun = 0
         if notification.alerts.firing or self._integration.kind not in WITH_ONE_INCIDENT:
             attempts.doubt = None
         elif outage is not None and not outage.down_ns:
@@ -171,8 +182,9 @@ class AttemptReport:
         now_ns, now_us = clock.now_ns(), clock.monotonic_us()
         began_ns = now_ns - (now_us - (self.attempt.began_us or now_us)) * 1000
         entry = nflog.peek(due.key)
-        if entry is None or entry is due.entry or not was_sent(entry, self._attempts):
-            starts_fallback_clock = is_down and entry is due.entry
+        is_overtaken = nflog.has_peer_delivered(due.key, due.entry)
+        if entry is None or not is_overtaken or not was_sent(entry, self._attempts):
+            starts_fallback_clock = is_down and not is_overtaken
             down_ns = began_ns if starts_fallback_clock else 0
             outage = outage_of(self._attempts, due.key, self.attempt)
             outage = outage._replace(since_ns=began_ns, down_ns=down_ns, error=why)
@@ -188,7 +200,7 @@ class AttemptReport:
         """Report that an attempt is overdue. The history does not wait for its end, which may be minutes away."""
         self.note_overdue(due, _NO_ANSWER, is_down=is_down)
         waited_us = self._context.clock.monotonic_us() - (self.attempt.began_us or 0)
-        is_overtaken = self._context.nflog.peek(due.key) is not due.entry
+        is_overtaken = self._context.nflog.has_peer_delivered(due.key, due.entry)
         is_reported = is_down or self.attempt.error or self._logged_error
         if waited_us >= _SLOW_US and not (is_overtaken or is_reported):
             self._logged_error = _NO_ANSWER

@@ -92,7 +92,8 @@ class LoggedOutage(NamedTuple):
 def logged_outage(nflog: NotificationLog, key: Key) -> LoggedOutage | None:
     """The outage of an integration; None if it has none."""
     entry = nflog.peek(key_of_outage(key))
-    if entry is None or not entry.receiver_data:
+    # Every notification asks, and the entry of an outage that is over stays for weeks. It has neither of the times.
+    if entry is None or not (b"failing" in entry.receiver_data or b"since" in entry.receiver_data):
         return None
     texts = texts_in(entry.receiver_data)
     down_ns = _since_ns(texts) or 0

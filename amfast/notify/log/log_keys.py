@@ -2,7 +2,7 @@
 
 A notification is logged under its group and its integration. Whatever else has to survive a restart and reach the
 peers is an entry too, under a name that no receiver has, such as ``pager (outage)``. These names are on disk and are
-read by other releases, so none may change. ``formats.py`` has those of a record, and ``rate_log.py`` one more.
+read by other releases, so none may change. ``formats.py`` has those of a record.
 """
 
 from __future__ import annotations
@@ -17,6 +17,8 @@ IntegrationName = tuple[str, str, int]
 ALL_GROUPS: Final = b"(all groups)"
 FAILING: Final = " (failing)"
 OUTAGE: Final = " (outage)"
+RATE: Final = "(rate)"
+"""The entries of ``rate_log.py`` have this as their receiver, a destination as group, and a process as index."""
 
 
 class LogKey(NamedTuple):

@@ -18,7 +18,7 @@ from amfast.dispatch.flush import Flush
 from amfast.model.metric import Family, Histogram, single
 from amfast.notify.log import formats
 from amfast.notify.log.formats import hidden, revealed
-from amfast.notify.log.log_keys import Key
+from amfast.notify.log.log_keys import RATE, Key
 from amfast.notify.log.receiver_data import texts_in
 from amfast.notify.log.record import NO_HASHES, NO_RECORD, NO_TIMES, RESOLVED_KEPT_NS, Record
 from amfast.notify.log.writer import is_later, signature, writer_of
@@ -34,6 +34,8 @@ COLLISION_NS: Final = 2_000_000_000
 """Two nodes whose entries are this close have collided: neither could know of the other's notification in time."""
 ABANDONED_US: Final = 86_400 * 1_000_000
 """If a group's flush is overdue by this much, the group is gone, and nothing is owed or pending for it."""
+_WITHOUT_NOTES: Final = (*formats.SIDE_SUFFIXES, RATE)
+"""The entries with these ends of their receivers stand for no message, so nothing is noted of what they drop."""
 
 
 class NotificationLog:
@@ -56,6 +58,8 @@ class NotificationLog:
         self._logged: LargeDict[Key, LogRecord] = LargeDict()
         self._noted: LargeDict[Key, Record] = LargeDict()
         """The records that have notes."""
+        self.notes: Callable[[Key], Record | None] = self._noted.get
+        """Gives the record of a key, if it has notes. No method wraps it, because every flush asks."""
         self._next_flush_us: LargeDict[Key, int] = LargeDict()
         """For those with owed or pending alerts, when their group is flushed next."""
         self.owing: dict[Key, None] = {}
@@ -113,6 +117,14 @@ class NotificationLog:
         logged = self._logged.get(key)
         return None if logged is None else logged.entry
 
+    def has_peer_delivered(self, key: Key, entry: EntryFields | None) -> bool:
+        """Whether the entry that a notification was to replace is gone, which means that a peer has delivered.
+
+        The group of a twin route counts as a peer here. Times cannot tell, as the clocks of the nodes differ.
+        """
+        logged = self._logged.get(key)
+        return (None if logged is None else logged.entry) is not entry
+
     def changes_of(self, receiver: str) -> int:
         """A number that grows with each entry of a receiver, whichever node writes it."""
         return self._changes.setdefault(receiver, 0)
@@ -162,10 +174,10 @@ class NotificationLog:
         logged = self._store(key, entry, old, shared)
         if is_on_time:
             logged.notified_ns = stamp_ns
-        if logged.record:
-            self.persistence.add(logged.record)
+        if record := logged.record:
+            self.persistence.add(record)
             if self.on_change is not None:
-                self.on_change(logged.record)
+                self.on_change(record)
         return now_ns
 
     def _store(self, key: Key, entry: EntryFields, old: LogRecord | None, shared: EntryFields) -> LogRecord:
@@ -192,10 +204,6 @@ class NotificationLog:
             return record
         logged = self._logged.get(key)
         return NO_RECORD if logged is None else Record(logged.entry)
-
-    def notes(self, key: Key) -> Record | None:
-        """The record of a key, if it has notes."""
-        return self._noted.get(key)
 
     def records_with_notes(self) -> Iterator[tuple[Key, Record]]:
         """Yield them with their keys. The log may change meanwhile."""
@@ -234,7 +242,7 @@ class NotificationLog:
         says_all = old is None or (
             not old.entry.resolved and old.entry.firing in ((), new.firing, new.resolved)
         )
-        if self._noted.get(key) is None and (says_all or key[1].endswith(formats.SIDE_SUFFIXES)):
+        if self._noted.get(key) is None and (says_all or key[1].endswith(_WITHOUT_NOTES)):
             return
         is_of_go_member = key in self.owing and self.is_of_go_member(new)
         self._note(key, self.record_of(key).merge(new, self._clock.now_ns(), is_of_go_member=is_of_go_member))
@@ -364,7 +372,7 @@ class NotificationLog:
                 for watch in self.peer_watchers:
                     watch(entry)
                 changed += 1
-            if logged is not None and self._has_collided(entry, logged.notified_ns):
+            if logged is not None and logged.notified_ns and self._has_collided(entry, logged.notified_ns):
                 self.note_collision(entry, self._clock.monotonic_us() - (now_ns - logged.notified_ns) // 1000)
                 logged.notified_ns = 0
                 if old is not None and abs(entry.timestamp_ns - old.timestamp_ns) < COLLISION_NS:

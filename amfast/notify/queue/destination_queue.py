@@ -81,13 +81,23 @@ class Traffic:
     """The time of the last attempt that was promised to a dead destination."""
 
 
+@dataclass(slots=True)
+class _Queued:
+    """A ticket's stay in the queue."""
+
+    answer: asyncio.Future[bool]
+    """True gives the turn. False asks the notification to look at its alerts, and to come again."""
+    back_off: Timer | None = None
+    """Puts the ticket in line. This is None once it stands there."""
+
+
 class DestinationQueue:
     """The attempts to one destination. Times are monotonic, and 0 means never."""
 
     def __init__(self, traffic: Traffic) -> None:
         self._traffic = traffic
         self._clock = traffic.clock
-        self.tickets: dict[Ticket, None] = {}
+        self.tickets: dict[Ticket, _Queued] = {}
         self.in_line = 0
         """How many of the tickets wait for nothing but their turn."""
         self._line = Line(self.tickets)
@@ -195,7 +205,7 @@ class DestinationQueue:
     def begin_at_once(self, ticket: Ticket) -> bool:
         """Give a ticket its turn if that needs neither a wait nor its rank."""
         now_us = self._clock.monotonic_us()
-        self._forget_refusal_if_idle()
+        self._forget_refusal_if_idle(now_us)
         if self.in_line or self._ready_us(ticket, now_us, ticket.reserves) > now_us:
             return False
         self._begin(ticket, now_us)
@@ -203,22 +213,25 @@ class DestinationQueue:
 
     async def turn(self, ticket: Ticket, not_before_us: int) -> bool:
         """Wait for a turn, which has to be followed by :meth:`end`. False if :meth:`wake` has come first."""
-        answer: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-        ticket.answer = answer
-        self._forget_refusal_if_idle()
-        self.tickets[ticket] = None
-        back_off_us = not_before_us - self._clock.monotonic_us()
-        if back_off_us > 0:
-            ticket.back_off = self._clock.call_later(back_off_us / 1e6, lambda: self._line_up(ticket))
+        now_us = self._clock.monotonic_us()
+        self._forget_refusal_if_idle(now_us)
+        queued = self.tickets[ticket] = _Queued(asyncio.get_running_loop().create_future())
+        if (back_off_us := not_before_us - now_us) > 0:
+            queued.back_off = self._clock.call_later(back_off_us / 1e6, lambda: self._line_up(ticket))
         else:
             self._line_up(ticket)
         try:
-            return await answer
+            return await queued.answer
         except asyncio.CancelledError:
             if ticket.began_us:
                 self.end(ticket, is_counted=False)
             self.wake(ticket)
             raise
+
+    def is_in_line(self, ticket: Ticket) -> bool:
+        """Whether a ticket waits for nothing but its turn."""
+        queued = self.tickets.get(ticket)
+        return queued is not None and queued.back_off is None
 
     def wake(self, ticket: Ticket) -> None:
         """End the wait of a ticket without a turn."""
@@ -240,16 +253,18 @@ class DestinationQueue:
         else:
             self._timer = None
 
-    def _forget_refusal_if_idle(self) -> None:
-        is_empty = not (self.tickets or self.under_way_us)
-        if self.worked_us and is_empty and self._clock.monotonic_us() - self._left_us > _IDLE_US:
+    def _forget_refusal_if_idle(self, now_us: int) -> None:
+        if self.worked_us and now_us - self._left_us > _IDLE_US and not (self.tickets or self.under_way_us):
             self._tolerated = 0.0
             self._extra_spacing_s = PAUSE_MIN_S
 
     def _line_up(self, ticket: Ticket) -> None:
-        ticket.back_off = None
+        queued = self.tickets[ticket]
+        if queued.back_off is not None:
+            queued.back_off.cancel()
+            queued.back_off = None
         self.in_line += 1
-        line = self._extras if ticket.is_extra else self._line
+        line = self._extras if ticket.claim.is_extra else self._line
         if line.add(ticket, self.in_line) or self._timer is None:
             self.reconsider()
 
@@ -260,23 +275,21 @@ class DestinationQueue:
 
     def _probe(self) -> None:
         """End the back-off of the most urgent ticket, as nothing has tried the failing destination for a while."""
-        backing_off = [ticket for ticket in self.tickets if ticket.may_probe and ticket.back_off is not None]
-        ticket = min(backing_off, key=attrgetter("reserves", "order_us"), default=None)
-        if self.outage.failures and ticket is not None and ticket.back_off is not None:
-            ticket.back_off.cancel()
+        probes = [ticket for ticket in self.tickets if ticket.claim.may_probe and not self.is_in_line(ticket)]
+        ticket = min(probes, key=attrgetter("reserves", "claim.order_us"), default=None)
+        if self.outage.failures and ticket is not None:
             self._line_up(ticket)
             self._probe_later()
 
     def _take_out(self, ticket: Ticket, *, has_turn: bool) -> None:
-        del self.tickets[ticket]
+        queued = self.tickets.pop(ticket)
         self._left_us = self._clock.monotonic_us()
-        if ticket.back_off is None:
+        if queued.back_off is None:
             self.in_line -= 1
         else:
-            ticket.back_off.cancel()
-        if ticket.answer is not None and not ticket.answer.done():
-            ticket.answer.set_result(has_turn)
-        ticket.answer = ticket.back_off = None
+            queued.back_off.cancel()
+        if not queued.answer.done():
+            queued.answer.set_result(has_turn)
 
     def _give_turns(self) -> None:
         now_us = self._clock.monotonic_us()
@@ -303,7 +316,9 @@ class DestinationQueue:
                 left_us = min(left_us, self._ready_us(retry, now_us, retry.reserves) - now_us)
             if left_us > 0:
                 return left_us
-            if ticket.setbacks and (self.outage.failures or (self.outage.refusals and not ticket.is_extra)):
+            if ticket.setbacks and (
+                self.outage.failures or (self.outage.refusals and not ticket.claim.is_extra)
+            ):
                 substitute = line.in_place_of(ticket)
                 if self._ready_us(substitute, now_us, substitute.reserves) <= now_us:
                     ticket = substitute
@@ -317,7 +332,7 @@ class DestinationQueue:
         if self.under_way_us and now_us < self.under_way_us[-1] + _CAUTION_US:
             return
         for ticket in self.tickets:
-            if ticket.is_urgent and not ticket.refusals and ticket.back_off is None:
+            if ticket.is_urgent and not ticket.claim.refusals and self.is_in_line(ticket):
                 if self._ready_us(ticket, now_us, 0, is_trial=True) <= now_us:
                     self._trial = ticket
                     self._begin(ticket, now_us)
@@ -334,19 +349,18 @@ class DestinationQueue:
     def _free_us(self, ticket: Ticket, now_us: int, reserves: float) -> int:
         """The time from which the rates that are kept in advance have room for a ticket."""
         pace = ticket.pace
-        if not ((rates := self.rates(pace)) or self.shared):
-            return 0
-        limits = [(self.window, rate) for rate in rates]
-        limits += [(queue.window, rate) for queue in self.shared for rate in pace.of_service]
+        limits = [(self.window, rate) for rate in self.rates(pace)]
+        if self.shared:
+            limits += [(queue.window, rate) for queue in self.shared for rate in pace.of_service]
         latest_us = 0
         for window, rate in limits:
             free_us = window.free_us(rate, reserves)
-            if self._has_spent_turn(ticket, now_us):
+            if ticket.spent_us and self._has_spent_turn(ticket, now_us):
                 free_us = window.free_for_retry_us(rate)
             elif pace.lends_reserve and reserves != RESERVES_OF_OLD_NEWS and self.in_line:
                 # What Alertmanager would deliver must not wait for a critical alert that may never come. That is a
                 # message which found room when it was due, and a line that fits as a whole.
-                shown_us = max(ticket.since_us, ticket.news_us) + _STORM_SHOWS_US
+                shown_us = max(ticket.claim.queued_us, ticket.claim.news_us) + _STORM_SHOWS_US
                 if window.free_us(rate) <= shown_us:
                     free_us = min(free_us, shown_us)
                 elif self.in_line <= rate.messages:
@@ -355,49 +369,56 @@ class DestinationQueue:
         return latest_us
 
     def _ready_us(self, ticket: Ticket, now_us: int, reserves: float, *, is_trial: bool = False) -> int:
-        """The time from which an attempt may begin."""
+        """The time from which an attempt may begin. A limit that the destination lacks costs one comparison."""
         pace = ticket.pace
-        peer_us = self.peer_busy_us if reserves else self.peer_urgent_us
-        ready_us = peer_us if is_trial else max(self.paused_until_us, peer_us)
-        ready_us = max(ready_us, self._free_us(ticket, now_us, reserves))
-        if ticket.is_extra:
+        ready_us = peer_us = self.peer_busy_us if reserves else self.peer_urgent_us
+        if self.paused_until_us > ready_us and not is_trial:
+            ready_us = self.paused_until_us
+        if pace.rates or self.announced or self.shared:
+            ready_us = max(ready_us, self._free_us(ticket, now_us, reserves))
+        if ticket.claim.is_extra:
             ready_us = max(ready_us, self._next_extra_us)
         if pace.after_refusal is not None:
             # The call also has the window keep enough arrivals, which it must do before the first refusal.
             free_us = self.window.free_us(pace.after_refusal)
             limited_until_us = free_us if self._tolerated else 0
             ready_us = max(ready_us, limited_until_us)
-        # All nodes are held back until the same moment. So that they do not then send together, a node does its peer
-        # wait again from there, unless it is the one that works on the destination.
-        began_us, delivered_us = self._own_success_us
-        is_own_run = peer_us < began_us and ready_us < delivered_us + _OWN_RUN_US
-        # News that has passed the backlog of a peer does not show that the peer has stopped working on it.
-        has_only_passed = 0 < self._own_reserves < reserves and ready_us < peer_us + self.window.period_us
-        if ready_us and (has_only_passed or not is_own_run):
+        if ready_us and not self._is_own_run(ready_us, peer_us, reserves):
+            # All nodes are held back until the same moment. So that they do not then send together, each does its
+            # peer wait again from there.
             ready_us += int(self._traffic.peer_wait_s() * 1e6)
-        return max(ready_us, self._room_us(pace, now_us))
+        if self._dead_turn_us > ready_us and self._takes_nothing:
+            ready_us = self._dead_turn_us
+        room_us = self._room_us(pace, now_us) if self.under_way_us else 0
+        return max(ready_us, room_us, self._refilled_us)
+
+    def _is_own_run(self, ready_us: int, peer_us: int, reserves: float) -> bool:
+        """Whether this node is the one that works on the destination, since it has delivered after any peer.
+
+        Say a peer works off a backlog of warnings, and this node sends one critical alert past them. The warnings are
+        still the peer's then, because the last success here was of a more urgent kind.
+        """
+        began_us, delivered_us = self._own_success_us
+        has_only_passed = 0 < self._own_reserves < reserves and ready_us < peer_us + self.window.period_us
+        return peer_us < began_us and ready_us < delivered_us + _OWN_RUN_US and not has_only_passed
 
     def _room_us(self, pace: Pace, now_us: int) -> int:
-        """The time from which there is room for a further attempt, unless one ends before."""
+        """The time from which the attempts under way leave room for a further one, unless one ends before."""
         under_way_us = self.under_way_us
-        if len(under_way_us) >= UNDER_WAY_MIN and self._traffic.under_way >= UNDER_WAY_MAX:
+        under_way = len(under_way_us)
+        if under_way >= UNDER_WAY_MIN and self._traffic.under_way >= UNDER_WAY_MAX:
             return now_us + HUNG_US
-        dead_turn_us = self._dead_turn_us if self._takes_nothing else 0
-        room_us = max(self._refilled_us, dead_turn_us)
-        awaits_rate = pace.is_announced and not self.worked_us
-        until_announced = _UNTIL_ANNOUNCED if awaits_rate else 0
-        # All nodes try during an outage. If each filled the rate, they would exceed it together at its end.
-        is_down_with_rate = self.outage.failures and self.rates(pace)
-        while_down = 1 if is_down_with_rate else 0
-        for at_once_max, patience_us in (
-            (pace.at_once, HUNG_US),
-            (int(self._tolerated), HUNG_US),
-            (until_announced, _CAUTION_US),
-            (while_down, _CAUTION_US),
-        ):
-            if 0 < at_once_max <= len(under_way_us):
-                room_us = max(room_us, under_way_us[-at_once_max] + patience_us)
-        if self.hanging_peers and under_way_us:
+        room_us = 0
+        if 0 < pace.at_once <= under_way:
+            room_us = under_way_us[-pace.at_once] + HUNG_US
+        if 1 <= self._tolerated < under_way + 1:
+            room_us = max(room_us, under_way_us[-int(self._tolerated)] + HUNG_US)
+        if pace.is_announced and not self.worked_us and under_way >= _UNTIL_ANNOUNCED:
+            room_us = max(room_us, under_way_us[-_UNTIL_ANNOUNCED] + _CAUTION_US)
+        if self.outage.failures and self.rates(pace):
+            # All nodes try during an outage. If each filled the rate, they would exceed it together at its end.
+            room_us = max(room_us, under_way_us[-1] + _CAUTION_US)
+        if self.hanging_peers:
             room_us = max(room_us, under_way_us[-1] + _PEER_HANGS_US)
         return room_us
 
@@ -410,14 +431,15 @@ class DestinationQueue:
         traffic.under_way += 1
         self.under_way_us.append(now_us)
         self._line.on_attempt(ticket)
-        if ticket.is_extra:
+        if ticket.claim.is_extra:
             self._next_extra_us = now_us + _CAUTION_US
         if ticket.spent_us:
             self.take_back(ticket.spent_us)
             if not self._has_spent_turn(ticket, now_us):
                 ticket.spent_us = 0
-        self._count(ticket, now_us + _ARRIVAL_US)
-        if self._takes_nothing:
+        if self.window.period_us or self.shared or ticket.pace.is_announced:
+            self._count(ticket, now_us + _ARRIVAL_US)
+        if (self.outage.failures or self.outage.refusals) and self._takes_nothing:
             traffic.next_dead_turn_us = max(traffic.next_dead_turn_us, now_us) + SPACING_US
             self._dead_turn_us = traffic.next_dead_turn_us
 
@@ -431,7 +453,8 @@ class DestinationQueue:
         """Have an arrival no longer count against the rates, by default that of a spent turn."""
         for queue in (self, *self.shared):
             queue.window.remove(arrival_us, is_unanswered=is_unanswered)
-            queue.reconsider()
+            if queue.in_line:
+                queue.reconsider()
 
     def end(self, ticket: Ticket, *, is_counted: bool, is_unanswered: bool = False) -> None:
         """End a turn. ``is_counted`` says whether the service may have counted a message against its rate."""
@@ -444,6 +467,11 @@ class DestinationQueue:
         else:
             self._unanswered_us = self._left_us if self.under_way_us else 0
             self._drops = 0
+        if not (self.window.period_us or self.shared or ticket.pace.is_announced):
+            # No window has counted the turn, so only the room for an attempt has changed.
+            if self.in_line:
+                self.reconsider()
+            return
         assumed_us = ticket.began_us + _ARRIVAL_US
         self.take_back(assumed_us, is_unanswered=False)
         if ticket.spent_us or is_counted:
@@ -472,10 +500,11 @@ class DestinationQueue:
         if ticket is self._trial:
             self.paused_until_us = min(self.paused_until_us, now_us)
             self._trial = None
-        if now_us - ticket.began_us < HUNG_US:
+        if self.hanging_peers and now_us - ticket.began_us < HUNG_US:
             self.hanging_peers.clear()
-        self.confirm(ticket)
-        if ticket.is_extra:
+        if ticket.spent_us:
+            self.confirm(ticket)
+        if ticket.claim.is_extra:
             self._next_extra_us = 0
             self._extra_spacing_s = max(self._extra_spacing_s * _SPACING_KEPT, PAUSE_MIN_S)
         if self._tolerated:
@@ -495,7 +524,7 @@ class DestinationQueue:
         if self.outage.failures:
             for ticket in list(self.tickets):
                 ticket.has_outlasted_outage = self.is_down_for(ticket)
-                is_held = ticket.back_off is not None and self.outage.spans(ticket)
+                is_held = not self.is_in_line(ticket) and self.outage.spans(ticket)
                 if ticket.has_outlasted_outage or is_held:
                     self._take_out(ticket, has_turn=False)
                     if self.window.period_us:
@@ -504,7 +533,7 @@ class DestinationQueue:
             self.reconsider()
         self.worked_us = self._clock.monotonic_us()
         self.outage.is_over = True
-        self.outage = Outage(taken_us=self.worked_us)
+        self.outage = Outage(self.worked_us)
 
     def on_peer_backlog(self, busy_us: int, urgent_us: int) -> None:
         """Take a peer's times for :attr:`peer_busy_us` and :attr:`peer_urgent_us`.
@@ -527,7 +556,7 @@ class DestinationQueue:
             self._probe_later()
             return False
         now_us = self.worked_us = self._clock.monotonic_us()
-        if ticket is not None and ticket.is_extra:
+        if ticket is not None and ticket.claim.is_extra:
             self._extra_spacing_s = min(2 * self._extra_spacing_s, _EXTRA_SPACING_MAX_S)
             spacing_s = min(error.after_s or self._extra_spacing_s, _EXTRA_SPACING_MAX_S)
             self._next_extra_us = now_us + int(max(spacing_s, PAUSE_MIN_S) * 1e6)

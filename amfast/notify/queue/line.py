@@ -2,19 +2,41 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Container
 from dataclasses import dataclass
 from heapq import heapify, heappop, heappush
 from itertools import count
-from typing import Final
+from typing import Final, NamedTuple
 
 from amfast.model.pace import Pace
-from amfast.runtime.clock import Timer
 
 URGENT_RUN_MAX: Final = 10
 """After so many new critical alerts in a row, one turn goes to another notification that has waited long."""
 _JUST_COME_US: Final = 1_000_000
+
+
+class Claim(NamedTuple):
+    """What a message that has to wait brings to the line. Times are monotonic."""
+
+    order_us: int = 0
+    """The earliest goes first."""
+    rank: int = 0
+    """The rank that it has without its waiting; see ``urgency.py``."""
+    queued_us: int = 0
+    """When the message first came to the queue of its destination, which is after the peer wait."""
+    news_us: int = 0
+    """When it last got a new firing alert."""
+    refusals: int = 0
+    """How often it was refused as too many since then."""
+    failures: int = 0
+    """How many of its attempts have failed otherwise, or have got no answer."""
+    is_extra: bool = False
+    """Whether it retries a refusal that pauses nothing, and that Alertmanager would leave to the next flush."""
+    may_probe: bool = False
+    """Whether it may cut its back-off short, to learn whether the destination works again."""
+
+
+NO_CLAIM: Final = Claim()
 
 
 @dataclass(slots=True, eq=False)
@@ -22,35 +44,19 @@ class Ticket:
     """Asks for one attempt. Times are monotonic."""
 
     pace: Pace
-    order_us: int = 0
-    """The earliest goes first."""
     reserves: float = 1
     """How many reserves of a rate it has to leave; 0 for a new critical alert."""
-    since_us: int = 0
-    """When the notification first came to this queue."""
-    news_us: int = 0
-    """When it last got a new firing alert."""
-    rank: int = 0
-    """The rank that it has without its waiting; see ``urgency.py``."""
-    refusals: int = 0
-    """How often its notification was refused as too many."""
-    failures: int = 0
-    """How many attempts of its notification have failed otherwise, or have got no answer."""
+    claim: Claim = NO_CLAIM
     spent_us: int = 0
     """The arrival that the rates count for an earlier attempt without an answer. This attempt takes its place."""
-    is_extra: bool = False
-    """Whether it retries a refusal that pauses nothing, and that Alertmanager would leave to the next flush."""
-    may_probe: bool = False
-    """Whether it may cut its back-off short, to learn whether the destination works again."""
+
+    # The queue notes these.
+    began_us: int = 0
+    """When it got its turn; 0 if it has got none."""
+    has_outlasted_outage: bool = False
+    """Whether its wait has ended without a turn, because the destination works for the first time since it came."""
     was_first_after_pause: bool = False
     """Whether its attempt was refused as too many, although none had succeeded since the end of a pause."""
-    has_outlasted_outage: bool = False
-    """Whether its wait has ended because the destination works again, for the first time since ``since_us``."""
-    answer: asyncio.Future[bool] | None = None
-    """True gives the turn. False asks the notification to look at its alerts, and to come again."""
-    back_off: Timer | None = None
-    """Puts the ticket in line, if it may not stand there yet."""
-    began_us: int = 0
 
     @property
     def is_urgent(self) -> bool:
@@ -59,7 +65,7 @@ class Ticket:
     @property
     def setbacks(self) -> int:
         """How many of its attempts were in vain for a reason that may be its own."""
-        return self.failures + (0 if self.pace.has_pauses else self.refusals)
+        return self.claim.failures + (0 if self.pace.has_pauses else self.claim.refusals)
 
 
 _Heap = list[tuple[int, int, int, Ticket]]
@@ -100,7 +106,7 @@ class Line:
         """Put a ticket into a line of this length. True if it may be the next to get a turn."""
         heaps = [(self._urgent, 0)]
         if not ticket.is_urgent:
-            heaps = [(self._by_order, 0), (self._by_rank, ticket.rank)]
+            heaps = [(self._by_order, 0), (self._by_rank, ticket.claim.rank)]
         if ticket.spent_us:
             heaps.append((self._by_spent, -ticket.spent_us))
         failure_rank = 2 * ticket.setbacks + (not ticket.is_urgent)
@@ -108,7 +114,7 @@ class Line:
             if len(heap) > 2 * length:
                 heap[:] = [element for element in heap if element[-1] in self._waiting]
                 heapify(heap)
-            heappush(heap, (rank, ticket.order_us, next(self._numbers), ticket))
+            heappush(heap, (rank, ticket.claim.order_us, next(self._numbers), ticket))
         return any(self._head(heap) is ticket for heap, _ in heaps)
 
     def first(self, now_us: int) -> tuple[Ticket | None, float]:
@@ -123,11 +129,11 @@ class Line:
         ordinary = best if self._is_turn_of_rank else self._head(self._by_order)
         if ordinary is None or best is None:
             return urgent, 0
-        if self._urgent_run >= URGENT_RUN_MAX and ordinary.order_us < now_us:
+        if self._urgent_run >= URGENT_RUN_MAX and ordinary.claim.order_us < now_us:
             return ordinary, 0
         if urgent is not None:
             return urgent, 0
-        has_just_come = now_us - max(best.since_us, best.news_us) < _JUST_COME_US
+        has_just_come = now_us - max(best.claim.queued_us, best.claim.news_us) < _JUST_COME_US
         if has_just_come and best.reserves < ordinary.reserves and self._passing_run < URGENT_RUN_MAX:
             return best, best.reserves
         return ordinary, min(ordinary.reserves, best.reserves)
@@ -155,7 +161,7 @@ class Line:
 
     def on_attempt(self, ticket: Ticket) -> None:
         """Take into account that an attempt begins, whether or not its ticket stood in line."""
-        self._urgent_run = self._urgent_run + 1 if ticket.is_urgent else 0
+        self._urgent_run = 0 if ticket.reserves else self._urgent_run + 1
 
     def on_failed(self, ticket: Ticket) -> None:
         """Take an attempt back, or the retries of one critical alert would open the reserve to the others."""

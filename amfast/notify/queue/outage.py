@@ -46,7 +46,7 @@ class Outage:
             self.refusing_since_us = self.refusing_since_us or now_us
             return
         began_us = 0 if ticket is None else ticket.began_us
-        own_failures = 0 if ticket is None else ticket.failures
+        own_failures = 0 if ticket is None else ticket.claim.failures
         self.first_began_us = min(self.first_began_us, began_us) if self.failures else began_us
         self.first_ended_us = self.first_ended_us or now_us
         self.last_began_us = max(self.last_began_us, began_us)
@@ -58,8 +58,8 @@ class Outage:
 
     def spans(self, ticket: Ticket) -> bool:
         """Whether attempts have failed from about the time when a ticket came, and none has succeeded since."""
-        is_in_time = self.first_began_us <= ticket.since_us + NOTICED_US
-        return self.failures > 0 and is_in_time and self.taken_us < ticket.since_us
+        is_in_time = self.first_began_us <= ticket.claim.queued_us + NOTICED_US
+        return self.failures > 0 and is_in_time and self.taken_us < ticket.claim.queued_us
 
     def has_held_up(self, ticket: Ticket, now_us: int, *, has_rate: bool) -> bool:
         """Whether a ticket has had no chance since it came, because the service is down."""
@@ -71,5 +71,5 @@ class Outage:
         if has_rate and (not is_confirmed or now_us - self.last_ended_us > _FAILURE_VALID_US):
             return False
         # The failures of a single other message do not count, as the service may dislike only that one.
-        have_others_failed = self.is_of_several and self.last_began_us >= ticket.since_us - NOTICED_US
-        return (ticket.failures > 0 or have_others_failed) and self.spans(ticket)
+        have_others_failed = self.is_of_several and self.last_began_us >= ticket.claim.queued_us - NOTICED_US
+        return (ticket.claim.failures > 0 or have_others_failed) and self.spans(ticket)

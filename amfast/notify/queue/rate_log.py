@@ -13,13 +13,11 @@ from typing import Final, NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.model.pace import Destination, Rate
-from amfast.notify.log.log_keys import log_key
+from amfast.notify.log.log_keys import RATE, log_key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import texts_in, with_texts
 from amfast.runtime.clock import Clock
 
-RECEIVER: Final = "(rate)"
-"""The entries have this in place of a receiver, the destination in place of a group, and the process as their index."""
 _KEPT_MIN_NS: Final = 60 * 10**9
 _EXACT_ARRIVALS: Final = 50
 """So many arrivals are listed one by one. Older ones are listed in as many batches, which keeps an entry small."""
@@ -60,7 +58,7 @@ def record_use(
     if use.announced is not None:
         texts |= {"messages": str(use.announced.messages), "seconds": str(round(use.announced.per_s))}
     listed = _listed(use.arrivals_us, shift_us)
-    key = log_key(destination.digest.hex(), RECEIVER, destination.kind, process)
+    key = log_key(destination.digest.hex(), RATE, destination.kind, process)
     data = with_texts(b"", texts) if texts else b""
     nflog.record(key, (), listed, max(period_us * 1000, _KEPT_MIN_NS), data)
 

@@ -11,7 +11,7 @@ from functools import partial
 from typing import NamedTuple
 
 from amfast.dispatch.flush import Flush
-from amfast.events import Delivered, Notified, wait_details, warning_details
+from amfast.events import Delivered, GroupInfo, Notified, wait_details, warning_details
 from amfast.model.flush_alerts import Alerts
 from amfast.model.notification import Integration, Notification
 from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE
@@ -21,7 +21,8 @@ from amfast.notify.decision.due import Due
 from amfast.notify.decision.plain import predict
 from amfast.notify.decision.rules import Fate, after_flush, after_wait, decide, settle
 from amfast.notify.delivery_context import DeliveryContext
-from amfast.notify.health.attempts import Attempts
+from amfast.notify.health.attempt_report import AttemptReport
+from amfast.notify.health.attempts import Attempt, Attempts
 from amfast.notify.health.failed_addresses import FailedAddresses
 from amfast.notify.health.failing import note_abandoned
 from amfast.notify.health.failure_log import has_failed
@@ -34,7 +35,7 @@ from amfast.notify.log.receiver_data import (
 )
 from amfast.notify.log.record import NO_HASHES, Hashes, Record
 from amfast.notify.sending.message import build_notification, carried_receiver_data, texts_to_log
-from amfast.notify.sending.outgoing import IntegrationState, Outgoing, Refresh
+from amfast.notify.sending.outgoing import Outgoing, Refresh
 
 Renew = Callable[[Flush, Alerts], Awaitable[tuple[Flush, Alerts]]]
 """Gives a flush, and those of its alerts that pass the stages, as they are now."""
@@ -78,7 +79,6 @@ class Delivery:
         self.attempts = target.attempts or Attempts()
         self.destination = target.destination or Destination(integration.kind, b"%d" % id(self))
         self.failed_addresses = target.failed_addresses
-        self._state = IntegrationState(integration, self.destination, self.attempts, self.failed_addresses)
         self.stand_ins: Sequence[Delivery] = ()
         self.firsts: Sequence[Delivery] = ()
         """See :class:`amfast.notify.decision.case.Case` for these two."""
@@ -96,11 +96,11 @@ class Delivery:
     def record(self, flush: Flush) -> Record:
         return self.context.nflog.record_of(self.key(flush))
 
-    def case(self, flush: Flush, alerts: Alerts) -> Case:
-        """Gather what the rules look at."""
+    def case(self, flush: Flush, alerts: Alerts, key: Key | None = None) -> Case:
+        """Gather what the rules look at. ``key`` is that of the flush, if the caller has it at hand."""
         context = self.context
         nflog = context.nflog
-        key = self.key(flush)
+        key = key or self.key(flush)
         record = nflog.record_of(key)
         age_ns = 0 if record.entry is None else nflog.age_ns(key, record.entry, flush.now_ns)
         delay = self._delay(key) if record.owed else None
@@ -144,12 +144,12 @@ class Delivery:
         key = self.key(flush)
         if flush.unusual.only_for and self._is_passed_over(flush, key):
             return self._to_keep(key).union(alerts.resolved, flush.muted_resolved)
-        if flush.group in self.context.outbox.sending.get(key, ()):
+        sending = self.context.outbox.sending
+        if sending and flush.group in sending.get(key, ()):
             return partial(self._go_on, flush, alerts)
         if (due := self._deduplicate(key, flush, alerts)) is not None:
             return partial(self._send, alerts, due)
-        self._mark_done(key, flush, alerts)
-        return self._to_keep(key)
+        return self._mark_done(key, flush, alerts)
 
     async def _go_on(
         self, flush: Flush, alerts: Alerts, renew: Renew, stagger_s: float, watch: Watch | None
@@ -167,28 +167,28 @@ class Delivery:
         due: Due | None = first_due
         if stagger_s:
             flush, due = await self._stagger(flush, first_due, renew, stagger_s)
-        elif context.nflog.peek(key) is not first_due.entry:
-            due = self._deduplicate(key, flush, alerts)  # A peer's entry has come while the task waited.
+        elif context.nflog.has_peer_delivered(key, first_due.case.record.entry):
+            due = self._deduplicate(key, flush, alerts)
         if due is not None:
-            due = await self._notify(flush, due, renew, watch)
-        self._mark_done(key, flush, alerts)
+            due = await self._notify(due, renew, watch)
+        pending = self._mark_done(key, flush, alerts)
         if due is None:
-            return self._to_keep(key)
-        if not due.missed.isdisjoint(alerts.resolved):
+            return pending
+        missed = due.case.missed
+        if missed and not missed.isdisjoint(alerts.resolved):
             # This flush has found them over, so their resolution is due as well.
             return await self.deliver(*await renew(flush, alerts), renew, 0.0, watch)
-        # The group is about to forget the resolved alerts, and a crash must not lose the entry too.
         if due.resolved:
+            # The group is about to forget the resolved alerts, and a crash must not lose the entry too.
             await context.nflog.wait_written()
-        return self._to_keep(key) | due.missed
+            pending = self._to_keep(key)
+        return pending | missed if missed else pending
 
     def pass_over(self, flush: Flush, alerts: Alerts) -> Hashes:
         """Take in a flush that is plainly no news, and give the pending resolutions."""
         case = self.case(flush, alerts)
         self._decide(case)
-        if not alerts:
-            self._mark_done(case.key, flush, alerts)
-        return self._to_keep(case.key)
+        return self._to_keep(case.key) if alerts else self._mark_done(case.key, flush, alerts)
 
     def note_wait(self, flush: Flush, before: Alerts, after: Alerts) -> None:
         """Take in that the alerts have changed while a flush waited outside the queue."""
@@ -226,24 +226,26 @@ class Delivery:
         """End what an earlier flush of the group still does to deliver here. False if there is nothing."""
         return await self.context.outbox.take_over(self.key(flush), flush)
 
-    def _mark_done(self, key: Key, flush: Flush, alerts: Alerts) -> None:
-        """Note that the group has nothing left to send, unless the group of a twin route has."""
+    def _mark_done(self, key: Key, flush: Flush, alerts: Alerts) -> Hashes:
+        """Note that the group has nothing left to send, unless that of a twin route has. Gives :meth:`_to_keep`."""
         context = self.context
-        if key in context.outbox.sending:
-            return
-        self._close_attempt(flush, key)
-        if context.outbox.waiting:
-            context.outbox.waiting.pop(key, None)
-        if (record := context.nflog.notes(key)) and (record.owed or record.maybe_fired or record.partial):
-            context.nflog.keep(key, after_flush(self.case(flush, alerts)), flush)
-
-    def _close_attempt(self, flush: Flush, key: Key) -> None:
-        context = self.context
-        if key in context.outbox.sending:
-            return
+        outbox = context.outbox
+        if outbox.sending and key in outbox.sending:
+            return self._to_keep(key)
         if (failed := self.attempts.mark_done(flush.group_key)) is not None:
-            name = flush.receiver, self.integration.kind, self.integration.index
-            note_abandoned(context.nflog, name, self.attempts, self.destination, key, failed, context.clock)
+            self._abandon(key, flush, failed)
+        if outbox.waiting:
+            outbox.waiting.pop(key, None)
+        if (record := context.nflog.notes(key)) is None:
+            return NO_HASHES
+        if record.owed or record.maybe_fired or record.partial:
+            context.nflog.keep(key, after_flush(self.case(flush, alerts, key)), flush)
+        return self._to_keep(key)
+
+    def _abandon(self, key: Key, flush: Flush, failed: Attempt) -> None:
+        context = self.context
+        name = flush.receiver, self.integration.kind, self.integration.index
+        note_abandoned(context.nflog, name, self.attempts, self.destination, key, failed, context.clock)
 
     def _to_keep(self, key: Key) -> Hashes:
         """The alerts that the group has to keep when they are resolved, as the integration has yet to hear of that."""
@@ -258,7 +260,7 @@ class Delivery:
     def _deduplicate(self, key: Key, flush: Flush, alerts: Alerts, *, are_stale: bool = False) -> Due | None:
         """The notification that is due. With ``are_stale`` the alerts are older than the entry."""
         self.context.nflog.query(key)  # Alertmanager's metrics count and time this look-up.
-        case = self.case(flush, alerts)
+        case = self.case(flush, alerts, key)
         return self._decide(case._replace(is_outdated=True) if are_stale else case)
 
     def _decide(self, before: Case) -> Due | None:
@@ -279,42 +281,44 @@ class Delivery:
             case.flush.group.flush_by(context.clock.monotonic_us() + case.look_again_us)
         return due
 
-    async def _notify(self, flush: Flush, due: Due, renew: Renew, watch: Watch | None) -> Due | None:
+    async def _notify(self, due: Due, renew: Renew, watch: Watch | None) -> Due | None:
         """Notify and write the log. Gives what was due in the end, or None if a wait has left nothing."""
-        context = self.context
-        due_us = sent_us = context.clock.monotonic_us()
-        context.counts.of(self.integration.kind, flush.receiver).notifications += 1
+        context, integration = self.context, self.integration
+        key, flush = due.case.key, due.case.flush
+        due_us = context.clock.monotonic_us()
+        counts = context.counts.of(integration.kind, flush.receiver)
+        counts.notifications += 1
         notification = build_notification(due, context.external_url)
-        waited_us = 0
-        if notification.alerts:
-            outgoing = Outgoing(self._state, context, flush, due, notification)
-            if watch is not None:
-                watch(outgoing)
-            if not await self._attempt(outgoing, partial(self._refresh, renew)):
-                return None
-            flush, due, notification = outgoing.flush, outgoing.due, outgoing.notification
-            sent_us = outgoing.attempt_began_us or context.clock.monotonic_us()
-            waited_us = outgoing.waited_us
-        else:
+        if not notification.alerts:
             # The entry that is about to be replaced shows whether a peer has delivered what failed here.
-            self._close_attempt(flush, due.key)
+            if key not in context.outbox.sending and (failed := self.attempts.mark_done(flush.group_key)):
+                self._abandon(key, flush, failed)
+            self._write_log(due, notification, due_us, due_us)
+            return due
+        destination = self.destination
+        if not isinstance(destination, Destination):
+            destination = destination(notification)
+        report = AttemptReport(integration, self.attempts, self.failed_addresses, counts, context, flush)
+        outgoing = Outgoing(integration, destination, context, report, due, notification)
+        if watch is not None:
+            watch(outgoing)
+        if not await self._attempt(outgoing, partial(self._refresh, renew)):
+            return None
+        due, notification = outgoing.due, outgoing.notification
+        sent_us = outgoing.ticket.began_us or context.clock.monotonic_us()
         at_ns = self._write_log(due, notification, due_us, sent_us)
-        if notification.alerts:
-            self._report(flush, due, notification, at_ns, waited_us)
+        if notification.alerts and (group := due.case.flush.group_info) is not None:
+            self._report(outgoing, group, at_ns)
         return due
 
-    async def _refresh(
-        self, renew: Renew, flush: Flush, before: Due
-    ) -> tuple[Flush, Due, Notification] | None:
+    async def _refresh(self, renew: Renew, before: Due) -> tuple[Due, Notification] | None:
         """See :data:`amfast.notify.sending.outgoing.Refresh`."""
-        is_superseded = self.context.nflog.peek(before.key) is not before.entry
-        if is_superseded and self._deduplicate(before.key, flush, before.alerts, are_stale=True) is None:
-            return None  # A peer has delivered it. What has changed since is left to the next flush.
-        flush, alerts = await renew(flush, before.alerts)
-        due = self._deduplicate(before.key, flush, alerts)
-        if due is None:
-            return None
-        return flush, due, build_notification(due, self.context.external_url)
+        key, flush = before.key, before.case.flush
+        has_peer_delivered = self.context.nflog.has_peer_delivered(key, before.entry)
+        if has_peer_delivered and self._deduplicate(key, flush, before.alerts, are_stale=True) is None:
+            return None  # What has changed since the peer's message is left to the next flush.
+        due = self._deduplicate(key, *await renew(flush, before.alerts))
+        return None if due is None else (due, build_notification(due, self.context.external_url))
 
     def _attempt(self, outgoing: Outgoing, refresh: Refresh) -> Awaitable[bool]:
         return outgoing.run(refresh)
@@ -322,15 +326,17 @@ class Delivery:
     def _write_log(self, due: Due, notification: Notification, due_us: int, sent_us: int) -> int:
         """Write the entry of a notification and the notes beside it. Returns the time that all nodes show for it."""
         is_on_time = (sent_us - due_us) * 1000 < COLLISION_NS
-        nflog = self.context.nflog
-        key = due.key
+        nflog, case = self.context.nflog, due.case
+        key = case.key
         before = nflog.record_of(key)
-        if is_on_time and before.entry is not None and before.entry is not due.entry:
-            # A peer has delivered while this node waited for its answer.
+        if before == case.record:
+            before = case.record  # The rules then need no copy of the case.
+        elif is_on_time and before.entry is not None and nflog.has_peer_delivered(key, due.entry):
+            # The peer's entry has come while this node waited for its answer.
             nflog.note_collision(before.entry, sent_us)
         record, interval_ns, hides_firing = settle(before, due, Fate.ARRIVED)
         if record is not before:
-            nflog.keep(key, record, due.case.flush)
+            nflog.keep(key, record, case.flush)
         data, texts = carried_receiver_data(due), texts_to_log(due, before, notification)
         if data or texts:
             data = with_texts(data, texts)
@@ -338,13 +344,12 @@ class Delivery:
             key, due.firing, due.resolved, interval_ns, data, is_on_time=is_on_time, hides_firing=hides_firing
         )
 
-    def _report(self, flush: Flush, due: Due, notification: Notification, at_ns: int, waited_us: int) -> None:
+    def _report(self, outgoing: Outgoing, group: GroupInfo, at_ns: int) -> None:
         """Report a delivered notification to the event recorder and the history."""
-        group = flush.group_info
+        due, notification = outgoing.due, outgoing.notification
+        flush = due.case.flush
         recording = self.context.recording
         integration = self.integration
-        if group is None:
-            return
         if recording.to_recorder is not None:
             recording.to_recorder(
                 Notified(
@@ -365,13 +370,15 @@ class Delivery:
             reason = due.reason_for_people
             if self.logged_as:
                 reason += AS_FALLBACK + flush.unusual.fallback_for
-            elif due.missed:
+            elif due.case.missed:
                 reason += ENDED_IN_LINE
             if notification.is_cut:
                 reason += CUT
             attempt = self.attempts.of(flush.group_key)
             attempts = 1 if attempt is None else attempt.number
-            details = recording.annotations_sent(notification.alerts) + wait_details(waited_us)
+            details = recording.annotations_sent(notification.alerts)
+            if waited_us := outgoing.waited_us:
+                details += wait_details(waited_us)
             if notification.trouble:
                 details += warning_details(notification.trouble[:WARNING_CHARS_MAX])
             delivered = Delivered(

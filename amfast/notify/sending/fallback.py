@@ -30,6 +30,7 @@ from amfast.notify.log.record import NO_HASHES, NO_RECORD, Hashes
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Renew, Rest
 from amfast.notify.sending.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
 from amfast.notify.sending.fallback_debts import FallbackDebts
+from amfast.notify.sending.progress import State
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""
@@ -194,7 +195,8 @@ class Fallback:
         if self._is_unused(flush):
             # It has nothing to resolve, so it needs no task unless a first integration fails.
             reason = await self._watch(flush, tasks)
-            if all(map(_has_succeeded, [*tasks, reason])) and not reason.result() and self._is_unused(flush):
+            is_all_well = all(map(_has_succeeded, tasks)) and _has_succeeded(reason) and not reason.result()
+            if is_all_well and self._is_unused(flush):
                 return [pending, *[task.result() for task in tasks]]
             runs = [
                 self._stand_in(delivery, flush, alerts, renew, stagger_s, reason, NO_HASHES)
@@ -284,7 +286,7 @@ class Fallback:
         watched = Watched(delivery, flush, alerts, self._context)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
         pending = await delivery.deliver(*await renew_all(flush, alerts), renew_all, stagger_s, watched.watch)
-        if watched.outgoing is not None and watched.outgoing.is_delivered:
+        if watched.outgoing is not None and watched.outgoing.state is State.DELIVERED:
             attrs = {"receiver": self.settings.owner, "fallback": self.settings.receiver, "err": reason}
             attrs["aggrGroup"] = flush.group_key
             self._context.log.warning("Notified the fallback", extra={"attrs": attrs})

@@ -57,7 +57,7 @@ class Watched:
         self.alerts = alerts
         self.began_us = context.clock.monotonic_us()
         self.entry = context.nflog.peek(delivery.key(flush))
-        """A later entry in the log shows that a peer has delivered."""
+        """The entry that the delivery is to replace."""
         self.outgoing: Outgoing | None = None
 
     def watch(self, outgoing: Outgoing) -> None:
@@ -128,7 +128,7 @@ class FallbackClock:
         case = delivery.case(flush, watched.alerts)
         known = frozenset(case.record.firing) - begun_anew(case)
         newly_firing = frozenset(watched.alerts.firing).difference(known, flush.unusual.maybe_inhibited)
-        if case.record.entry is not watched.entry or not (undelivered := newly_firing | relapses(case)):
+        if nflog.has_peer_delivered(key, watched.entry) or not (undelivered := newly_firing | relapses(case)):
             return None
         nflog.keep(key, case.record.owing(newly_firing), flush)
         return _Undelivered(DeliveryFailure(watched.began_us, "no answer", "no answer"), tuple(undelivered))

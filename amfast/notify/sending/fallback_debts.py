@@ -21,7 +21,7 @@ from amfast.notify.log.log_keys import Key
 from amfast.notify.log.record import Record
 from amfast.notify.sending.delivery import Delivery
 from amfast.notify.sending.fallback_clock import FallbackClock
-from amfast.notify.sending.outbox import TurnWithoutOutage, Waiting
+from amfast.notify.sending.progress import Hold, Waiting
 
 
 class FallbackDebts:
@@ -60,10 +60,8 @@ class FallbackDebts:
             now_us + (self._clock.first_turn_ns(since_ns, wait_ns) - now_ns) // 1000
             for wait_ns in (left_ns, after_ns)
         )
-        waiting = Waiting(context.nflog.peek(key), now_us, turn_us)
-        if turn_us < own_turn_us:
-            waiting.without_outage = TurnWithoutOutage(first_key, own_turn_us)
-        context.outbox.waiting.setdefault(key, waiting)
+        hold = Hold(turn_us, first_key, own_turn_us) if turn_us < own_turn_us else Hold(turn_us)
+        context.outbox.waiting.setdefault(key, Waiting(context.nflog.peek(key), now_us, hold))
 
     def resume(self, stand_in: Delivery, flush: Flush) -> None:
         """Hold the debts of an earlier process or configuration again. Only their alerts were saved."""

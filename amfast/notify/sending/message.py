@@ -34,7 +34,8 @@ MISSED_LABEL: Final = "amfast_ended_unnotified"
 
 def build_notification(due: Due, external_url: str) -> Notification:
     """The notification as the integration and its templates get it."""
-    flush, record = due.case.flush, due.case.record
+    case = due.case
+    flush, record = case.flush, case.record
     kept_texts = {}
     if receiver_data := carried_receiver_data(due):
         kept_texts = {name: text for name, text in texts_in(receiver_data).items() if name not in NOTES}
@@ -42,32 +43,33 @@ def build_notification(due: Due, external_url: str) -> Notification:
     if due.resolved:
         known_resolved += tuple(old_resolutions(record, due.sent_alerts))
     route_labels = flush.route_labels
-    if due.missed:
-        route_labels = dict(sorted({**route_labels, MISSED_LABEL: str(len(due.missed))}.items()))
+    if case.missed:
+        route_labels = dict(sorted({**route_labels, MISSED_LABEL: str(len(case.missed))}.items()))
     known_firing = due.known_firing()
     if due.reminders:
         known_firing = tuple(frozenset(known_firing) - due.reminders)
+    # The arguments go by position, because with their names the call takes twice as long.
     return Notification(
-        receiver=flush.receiver,
-        group_key=flush.group_key + _key_suffix_of(due),
-        group_labels=flush.group_labels,
-        route_labels=route_labels,
-        alerts=due.sent_alerts,
-        reason=due.reason,
-        external_url=external_url,
-        now_ns=flush.now_ns,
-        kept=kept_texts,
-        known_firing=known_firing,
-        known_resolved=known_resolved,
-        is_repeat_due=due.is_repeat_due,
-        must_be_noticed=_must_be_noticed(flush, due),
-        needs=_needs(due.case, due),
+        flush.receiver,
+        flush.group_key + _key_suffix_of(due),
+        flush.group_labels,
+        route_labels,
+        due.sent_alerts,
+        due.reason,
+        external_url,
+        flush.now_ns,
+        kept_texts,
+        known_firing,
+        known_resolved,
+        due.is_repeat_due,
+        _must_be_noticed(flush, due),
+        _needs(case, due),
     )
 
 
 def _needs(case: Case, due: Due) -> dict[int, Need]:
     """See :attr:`amfast.model.notification.Notification.needs`."""
-    needs = dict.fromkeys(case.missed, Need.MISSED)
+    needs = dict.fromkeys(case.missed, Need.MISSED) if case.missed else {}
     if due.reminders and (newly_firing := due.newly_firing()):
         needs |= dict.fromkeys(due.reminders.intersection(due.firing) - newly_firing, Need.REMINDED)
     if case.firsts:
@@ -91,7 +93,7 @@ def _still_known(first: Case) -> dict[int, Need]:
 
 def _key_suffix_of(due: Due) -> str:
     """What follows the group key in a message. An open incident keeps the suffix with which it was opened."""
-    if (entry := due.entry) is not None and entry.firing and due.reason != FIRST:
+    if (entry := due.case.record.entry) is not None and entry.firing and due.reason != FIRST:
         if not entry.receiver_data:
             return ""
         return texts_in(entry.receiver_data).get(KEY_SUFFIX, "")
@@ -100,22 +102,22 @@ def _key_suffix_of(due: Due) -> str:
 
 def texts_to_log(due: Due, record: Record, notification: Notification) -> Mapping[str, str]:
     """What the integration keeps, and the notes of ``receiver_data.py``."""
-    flush, send_resolved = due.case.flush, due.case.role.send_resolved
+    case = due.case
+    flush, send_resolved = case.flush, case.role.send_resolved
+    acknowledged = flush.unusual.acknowledged
     texts = notification.kept
     if notification.listed is not None and due.entry is not None:
         texts = {**texts, ALL_LISTED_AT: str(all_listed_ns(due.entry)), **listed_text(notification.listed)}
-    if flush.unusual.acknowledged is not None and not flush.unusual.acknowledged.firing.isdisjoint(
-        due.firing
-    ):
+    if acknowledged is not None and not acknowledged.firing.isdisjoint(due.firing):
         texts = {**texts, ACKNOWLEDGED_AT: str(flush.now_ns)}
     if key_suffix := _key_suffix_of(due):
         texts = {**texts, KEY_SUFFIX: key_suffix}
-    if send_resolved and len(due.sent_alerts) < len(due.alerts):
+    if send_resolved and len(due.sent_alerts) < len(case.alerts):
         texts = {**texts, **listed_text(set(due.resolved).difference(due.sent_alerts.resolved), LEFT_OUT)}
     if due.resolved and not send_resolved:
         texts = {**texts, NO_RESOLUTIONS: "1"}
-    if due.missed:
-        texts = {**texts, ENDED: "", **listed_text(due.missed, ENDED)}
+    if case.missed:
+        texts = {**texts, ENDED: "", **listed_text(case.missed, ENDED)}
     if due.resolved and (unheard := frozenset(due.resolved) - record.told_or_owed):
         texts = {**texts, UNHEARD: "", **listed_text(unheard, UNHEARD)}
     if notification.is_cut:
@@ -137,6 +139,5 @@ def _must_be_noticed(flush: Flush, due: Due) -> bool:
 
 def carried_receiver_data(due: Due) -> bytes:
     """What the integration has stored with the group's last notification, unless this is a new incident."""
-    if due.entry is None or due.reason == FIRST:
-        return b""
-    return due.entry.receiver_data
+    entry = due.case.record.entry
+    return b"" if entry is None or due.reason == FIRST else entry.receiver_data

@@ -8,8 +8,8 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import partial
-from typing import Final, NamedTuple, Protocol
+from functools import cached_property, partial
+from typing import Final, Protocol
 
 from amfast._ext.codec.pb import EntryFields
 from amfast.dispatch.flush import STAGGER, Flush, FlushedGroup
@@ -18,15 +18,15 @@ from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.rules import Fate, settle
-from amfast.notify.health.attempts import Attempt
 from amfast.notify.health.failure_log import outage_since_ns
 from amfast.notify.health.metrics import INTEGRATIONS
 from amfast.notify.log.inheritance import Inheritance
-from amfast.notify.log.log_keys import IntegrationName, Key
+from amfast.notify.log.log_keys import RATE, IntegrationName, Key
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.writer import writer_of
 from amfast.notify.queue import rate_log
 from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
+from amfast.notify.sending.progress import Hold, Waiting
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.rounds import Signal
 
@@ -42,55 +42,6 @@ _DISK_WAIT_S: Final = 0.2
 """An attempt waits at most this long for the disk, so that a disk that hangs holds up no page."""
 
 
-class Retrying(NamedTuple):
-    """The attempts of a flush that another has replaced within seconds, and which that one goes on with."""
-
-    began_us: int
-    attempt: Attempt
-    error: NotifyError
-    not_before_us: int
-
-
-class TurnWithoutOutage(NamedTuple):
-    """The later turn that a fallback gets if a success ends the outage of the integration with this key."""
-
-    key: Key
-    turn_us: int
-
-
-@dataclass(slots=True, eq=False)
-class Waiting:
-    """What is remembered from flush to flush of a notification that could not be delivered at once."""
-
-    entry: EntryFields | None
-    """The entry of the log that it is to replace."""
-    since_us: int
-    first_turn_us: int = 0
-    """The first node sends at this time, and the others do their peer waits from there.
-
-    Neither a later flush nor its position in line brings it forward, but a new firing alert or a reload does.
-    """
-    without_outage: TurnWithoutOutage | None = None
-    """This is set if an older outage has brought ``first_turn_us`` forward."""
-    spent_us: int = 0
-    """See :attr:`amfast.notify.queue.line.Ticket.spent_us`. It counts in ``queue``."""
-    queued_us: int = 0
-    """When it first came to the queue of its destination, which is after the peer wait."""
-    news_us: int = 0
-    """When it last got a new firing alert."""
-    retrying: Retrying | None = None
-    queue: DestinationQueue | None = None
-    """Where it has last waited."""
-    down_error: NotifyError | None = None
-    """This is set while the notification has had no chance to arrive, because its destination is down."""
-    refusals: int = 0
-    """How often it was refused as too many since it last got a new firing alert."""
-    failures: int = 0
-    """How many of its attempts have failed otherwise, or have got no answer."""
-    was_owed_before: bool = False
-    """Whether its alerts had waited already when this began, as before a restart."""
-
-
 class DeferredError(NotifyError):
     """The notification is left to a later flush, which goes on where this one has stopped."""
 
@@ -101,7 +52,6 @@ class DeferredError(NotifyError):
 class Sending(Protocol):
     """What the outbox needs of :class:`amfast.notify.sending.outgoing.Outgoing`."""
 
-    flush: Flush
     due: Due
 
     @property
@@ -154,15 +104,20 @@ class Outbox:
         self.on_peer_page: Mapping[str, Callable[[str], None]] = {}
         """By receiver, what is called with the key of a group that a peer has notified as firing."""
         for entry in nflog.entries():
-            if entry.receiver == rate_log.RECEIVER:
+            if entry.receiver == RATE:
                 self._take_rate_use(entry)
         nflog.peer_watchers.append(self._on_peer_entry)
+
+    @cached_property
+    def loop(self) -> asyncio.AbstractEventLoop:
+        """The running event loop. Asking asyncio for it costs a system call each time."""
+        return asyncio.get_running_loop()
 
     def on_reload(self, integrations: Mapping[IntegrationName, tuple[Destination, bool]]) -> None:
         """Take the destination and ``send_resolved`` of the integrations in force. A reload may have mended them."""
         before, self._integrations = self._integrations, integrations
         for waiting in self.waiting.values():
-            waiting.first_turn_us = 0
+            waiting.hold = None
         added = {
             _address(destination): key for key, (destination, _) in integrations.items() if key not in before
         }
@@ -224,21 +179,17 @@ class Outbox:
             waiting = self.waiting[due.key] = Waiting(due.entry, flush.began_us or self._clock.monotonic_us())
             waiting.was_owed_before = due.key in self._nflog.owing
         if self.settle(due, Fate.WAITS):
-            waiting.first_turn_us = 0
-            waiting.retrying = None
-            waiting.news_us = self._clock.monotonic_us()
-            waiting.refusals = 0
+            waiting.on_new_alert(self._clock.monotonic_us())
         return waiting
 
     def held_until_us(self, key: Key) -> int:
-        """When this node's turn after :attr:`Waiting.first_turn_us` comes, by its present position among the peers."""
+        """When this node's turn after a :class:`Hold` comes, by its present position among the peers; 0 without one."""
         waiting = self.waiting.get(key)
-        if waiting is None or not waiting.first_turn_us:
+        if waiting is None or (hold := waiting.hold) is None:
             return 0
-        if (later := waiting.without_outage) is not None and outage_since_ns(self._nflog, later.key) is None:
-            waiting.first_turn_us = later.turn_us
-            waiting.without_outage = None
-        return waiting.first_turn_us + int((1 + STAGGER) * self.traffic.peer_wait_s() * 1e6)
+        if hold.outage_key is not None and outage_since_ns(self._nflog, hold.outage_key) is None:
+            hold = waiting.hold = Hold(hold.later_turn_us)
+        return hold.first_turn_us + int((1 + STAGGER) * self.traffic.peer_wait_s() * 1e6)
 
     async def take_over(self, key: Key, flush: Flush) -> bool:
         """End what an earlier flush of the group still does for a key. False if there is nothing.
@@ -247,23 +198,24 @@ class Outbox:
         """
         has_waited = False
         while (sending := self.sending.get(key, {}).get(flush.group)) is not None:
-            if sending.flush.number > flush.number:
+            if sending.due.case.flush.number > flush.number:
                 raise DeferredError
             flush.group.begin_delivering(flush.number)
             await sending.give_way()
             has_waited = True
         return has_waited
 
-    def add(self, key: Key, sending: Sending) -> None:
-        """Note that a notification is on its way."""
+    def add(self, key: Key, group: FlushedGroup, sending: Sending) -> None:
+        """Note that a notification of a group is on its way."""
         if not self.sending:
             self.began.send()
-        self.sending.setdefault(key, {})[sending.flush.group] = sending
+        self.sending.setdefault(key, {})[group] = sending
 
-    def remove(self, key: Key, sending: Sending) -> None:
+    def remove(self, key: Key, group: FlushedGroup) -> None:
         """Take back what :meth:`add` has noted."""
-        del self.sending[key][sending.flush.group]
-        if not self.sending[key]:
+        by_group = self.sending[key]
+        del by_group[group]
+        if not by_group:
             del self.sending[key]
 
     def _sweep(self) -> None:
@@ -361,7 +313,7 @@ class Outbox:
         return left_us <= 0
 
     def _on_peer_entry(self, entry: EntryFields) -> None:
-        if entry.receiver == rate_log.RECEIVER:
+        if entry.receiver == RATE:
             self._take_rate_use(entry)
             return
         waiting = self.waiting.pop(entry[:4], None) if self.waiting else None

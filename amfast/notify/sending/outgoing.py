@@ -1,4 +1,7 @@
-"""One notification on its way: it waits for its turn, looks at its alerts again, and makes an attempt."""
+"""One notification on its way: it waits for its turn, looks at its alerts again, and makes an attempt.
+
+``progress.py`` has its states, and says what holds in each.
+"""
 
 from __future__ import annotations
 
@@ -8,41 +11,28 @@ from typing import Final, Literal, NamedTuple
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
 from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
-from amfast.model.pace import Destination, DestinationOf
+from amfast.model.pace import Destination
 from amfast.notify.decision.due import Due
 from amfast.notify.decision.rules import Fate
 from amfast.notify.decision.terms import covers
 from amfast.notify.delivery_context import DeliveryContext
 from amfast.notify.health.attempt_report import BACKLOG_US, AttemptReport
-from amfast.notify.health.attempts import Attempts
-from amfast.notify.health.failed_addresses import FailedAddresses
-from amfast.notify.queue.destination_queue import PAUSE_MAX_S, PAUSE_MIN_S, DestinationQueue
+from amfast.notify.log.record import Partial
+from amfast.notify.queue.destination_queue import DestinationQueue
 from amfast.notify.queue.line import Ticket
+from amfast.notify.queue.outage import Outage
 from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, order_in_line, ranking
-from amfast.notify.sending.outbox import DeferredError, Retrying, Waiting
-from amfast.runtime.clock import Timer
+from amfast.notify.sending.back_off import back_off, follows_pause
+from amfast.notify.sending.outbox import DeferredError
+from amfast.notify.sending.progress import FlushWait, Retrying, State, Takeover, Waiting
 from amfast.runtime.slices import in_steps
 
-FIRST_BACKOFF_S: Final = 0.5
-BACKOFF_GROWTH: Final = 1.5
-BACKOFF_JITTER: Final = 0.5
-BACKOFF_MAX_S: Final = 60.0
-_GROWTHS_MAX: Final = 20
-"""After this many attempts the back-off has reached its maximum, and the power need not grow further."""
-_URGENT_GROWTHS_MAX: Final = 3
-"""A critical alert that is refused as too many gives way only briefly, as the service may just be full."""
-_THROTTLED_GROWTHS_MAX: Final = 7
-"""Where all refused notifications retry side by side, a critical alert gets ahead only by trying more often."""
-_RETRIED_ON_429: Final = frozenset({"pagerduty", "opsgenie", "jira", "incidentio", "sns", "email"})
-"""Alertmanager retries these kinds whatever time they name. It leaves the others to the next flush."""
 ANSWER_MIN_S: Final = 10.0
 """Every server gets this long to answer, unless the configuration sets a timeout."""
 _SLOW_ANSWER_S: Final = 60.0
 """A server gets this long if the next flush leaves the time. A slow one that is cut off would get endless copies."""
 _AUTH_FAILURES: Final = 3
 """After this many attempts, wrong credentials are not those of a file that is being replaced."""
-_GATEWAY_PATIENCE_US: Final = 2_000_000
-"""A gateway that answers 504 sooner has not waited for the service, so the message has not arrived there."""
 _LINED_UP_US: Final = 400_000
 _HEAD_START_US: Final = 5_000_000
 """Groups with new keys are all notified again. This puts those first whose alerts had not been notified yet."""
@@ -50,16 +40,7 @@ _IN_STEP_US: Final = 1_000_000
 """A mail belongs to a flush also if it is this much older: the clocks differ, and a peer may have begun earlier."""
 _FRESH_US: Final = 100_000
 """After a shorter wait the alerts are not taken anew, so that a crowd at a fast server costs no second snapshot."""
-
-
-class IntegrationState(NamedTuple):
-    """An integration with the state that all its notifications share."""
-
-    integration: Integration
-    destination: DestinationOf
-    attempts: Attempts
-    failed_addresses: FailedAddresses | None = None
-    """None if the integration has only one address."""
+_NOBODY: Final[frozenset[str]] = frozenset()
 
 
 class DeliveryFailure(NamedTuple):
@@ -73,59 +54,508 @@ class DeliveryFailure(NamedTuple):
     """Whether a retry cannot help."""
 
 
-Refresh = Callable[[Flush, Due], Awaitable[tuple[Flush, Due, Notification] | None]]
+Refresh = Callable[[Due], Awaitable[tuple[Due, Notification] | None]]
 """Gives the notification that is due now, or None if there is none."""
 
 
 class Outgoing:
-    """What one flush does to deliver to one integration. ``flush``, ``due`` and ``notification`` change with a wait."""
+    """What one flush does to deliver to one integration."""
+
+    __slots__ = (
+        "_began_us",
+        "_context",
+        "_destination",
+        "_integration",
+        "_report",
+        "_served",
+        "_takeover",
+        "_task",
+        "_wait",
+        "due",
+        "notification",
+        "state",
+        "ticket",
+    )
 
     def __init__(
         self,
-        state: IntegrationState,
+        integration: Integration,
+        destination: Destination,
         context: DeliveryContext,
-        flush: Flush,
+        report: AttemptReport,
         due: Due,
         notification: Notification,
     ) -> None:
-        self._integration, destination, attempts, failed_addresses = state
-        if isinstance(destination, Destination):
-            self._destination = destination
-        else:
-            self._destination = destination(notification)
-        self._context = context
-        self.flush = flush
-        self._key = due.case.key
+        self.state = State.NEW
         self.due = due
         self.notification = notification
-        self._report = AttemptReport(self._integration, attempts, failed_addresses, context, flush)
-        self._error: NotifyError | None = None
-        """The error of the last attempt that has ended."""
-        self._ticket = Ticket(self._destination.pace, reserves=RESERVES_OF_OLD_NEWS)
+        self.ticket = Ticket(destination.pace, RESERVES_OF_OLD_NEWS)
         """The first one has no rank, and begins at once only if a repeat could."""
-        self._began_us = self._looked_us = context.clock.monotonic_us()
-        self._not_before_us = self._failed_us = 0
-        self._suspicions = 0
-        """How often this message was refused as too many, counted from a refusal when there should have been room."""
-        self._attempts_in_outage = 0
-        """So many attempts were made before the destination worked again. The back-off begins anew after them."""
-        self._is_extra = False
-        """See :attr:`amfast.notify.queue.line.Ticket.is_extra`."""
-        self._may_probe = False
-        """See :attr:`amfast.notify.queue.line.Ticket.may_probe`."""
-        self._served: frozenset[str] | None = frozenset() if self._integration.kind == "email" else None
+        self._integration = integration
+        self._destination = destination
+        self._context = context
+        self._report = report
+        self._began_us = context.clock.monotonic_us()
+        self._served: frozenset[str] | None = _NOBODY if integration.kind == "email" else None
         """The recipients who have had this flush's mail, and get no retry while another is refused.
 
         This is None if nobody has to wait for the next flush.
         """
         self._task: asyncio.Task[object] | None = None
         """The task of :meth:`run`. A timeout around every notification would cost a twentieth of it."""
-        self._limit: Timer | None = None
-        self._ended: asyncio.Event | None = None
-        """This is made when a later flush waits to take over."""
-        self.is_delivered = False
-        self.waited_us = 0
-        """How long the delivered notification has stood in line, unless a failure of the service has held it up."""
+        self._wait: FlushWait | None = None
+        self._takeover: Takeover | None = None
+
+    # The way of a message that is delivered at once
+
+    async def run(self, refresh: Refresh) -> bool:
+        """Deliver the notification. True if the log has to get an entry, and False if nothing is due any more.
+
+        Raises NotifyError for an error that a retry cannot mend, and DeferredError if a later flush has to go on.
+        """
+        outbox = self._context.outbox
+        key, flush = self.due.case.key, self.due.case.flush
+        flush.group.begin_delivering(flush.number)
+        if key in outbox.sending and await outbox.take_over(key, flush):
+            self._begin_wait()
+        outbox.add(key, flush.group, self)
+        self._task = asyncio.current_task(outbox.loop)
+        try:
+            while self.state is not State.DELIVERED:
+                if (queue := self._begin_at_once() or await self._get_turn(refresh)) is None:
+                    # Without send_resolved, the end of a group is only logged.
+                    return not self.notification.alerts
+                await self._attempt(queue)
+        except BaseException as error:
+            self._end_with(error)
+            raise
+        finally:
+            outbox.remove(key, flush.group)
+            if self.state is not State.DELIVERED:
+                self.state = State.ENDED
+            self._task = None  # The task's error would refer to this object.
+            if self._takeover is not None:
+                self._let_successor_go(self._takeover)
+        return True
+
+    def _begin_at_once(self) -> DestinationQueue | None:
+        """Take a turn if that needs neither a wait nor a rank, and give its queue."""
+        outbox, case = self._context.outbox, self.due.case
+        if case.missed or case.key in outbox.waiting:
+            return None
+        if (wait := self._wait) is not None and (wait.error is not None or self._is_stale(wait)):
+            return None
+        queue = outbox.queue(self._destination)
+        return queue if queue.begin_at_once(self.ticket) else None
+
+    async def _attempt(self, queue: DestinationQueue) -> None:
+        """Use the turn for one attempt, and end it. Raises NotifyError if no retry can help."""
+        self.state = State.ATTEMPTING
+        context, case = self._context, self.due.case
+        notification, destination = self.notification, self._destination
+        # An answer may take half of a long time that is left, so that another attempt is possible.
+        left_s = round((case.flush.deadline_us - context.clock.monotonic_us()) / 1e6)
+        ANSWER_S.set(max(left_s // 2, min(left_s, _SLOW_ANSWER_S), ANSWER_MIN_S))
+        self._report.begin(notification)
+        if (record := context.nflog.notes(case.key)) is not None and (earlier := record.partial) is not None:
+            self._recall_partial(earlier)
+        if left_out := self._left_out() if self._served else _NOBODY:
+            notification.done |= left_out
+        done_before = len(notification.done)
+        outage = queue.outage
+        try:
+            if destination.shared or queue.rates(destination.pace):
+                await context.outbox.report_attempt(destination)
+            await self._integration.notify(notification)
+        except NotifyError as error:
+            # The traceback and the causes may refer to the error, and only the cycle collector would free them.
+            error.__cause__ = error.__context__ = None
+            failure = error.with_traceback(None)
+        except BaseException:
+            self._end_in_vain(queue, None, outage, left_out, done_before)
+            raise
+        else:
+            self._succeed(queue, left_out)
+            return
+        self._end_in_vain(queue, failure, outage, left_out, done_before)
+        self._fail(queue, failure)
+
+    def _succeed(self, queue: DestinationQueue, left_out: frozenset[str]) -> None:
+        """Take in that the service has taken the message."""
+        notification, ticket, destination = self.notification, self.ticket, self._destination
+        if notification.announced_rate or queue.announced:
+            queue.on_announced(notification.announced_rate)
+        if left_out:
+            self._note_reached(left_out)
+        queue.end(ticket, is_counted=True)
+        self._report.succeeded()
+        queue.on_delivered(ticket)
+        if queue.in_line or destination.shared or queue.rates(destination.pace):
+            self._context.outbox.report_use(destination, is_delivered=True)
+        if (wait := self._wait) is not None:
+            wait.error = None
+        if self._served and self._left_out():
+            # Nobody is refused any more, so those with an older mail get this one too.
+            self._served = None
+            self._prepare()
+            return
+        self.state = State.DELIVERED
+        queued_us = ticket.claim.queued_us
+        waited_us = ticket.began_us - queued_us if queued_us else 0
+        self._report.delivered(notification, waited_us)
+        if wait is not None and waited_us and self._has_only_stood_in_line():
+            wait.in_line_us = waited_us
+
+    # Waiting
+
+    def _begin_wait(self) -> FlushWait:
+        if self._wait is None:
+            self._wait = FlushWait(looked_us=self._began_us)
+        return self._wait
+
+    def _prepare(self) -> FlushWait:
+        self.state = State.PREPARING
+        return self._begin_wait()
+
+    def _note_waiting(self) -> Waiting:
+        return self._context.outbox.note(self.flush, self.due)
+
+    async def _get_turn(self, refresh: Refresh) -> DestinationQueue | None:
+        """Wait for a turn, with the notification that is due then, and give its queue.
+
+        None means that no turn is needed any more: nothing is due, or what is due has no alerts to send.
+        """
+        context = self._context
+        wait = self._prepare()
+        rank = await in_steps(ranking(self.due), context.clock.pause)
+        while True:
+            self._defer_if_replaced()
+            has_turn = await self._line_up(wait, rank)
+            keeps_turn = False
+            rank_before = rank
+            try:
+                self._defer_if_replaced()
+                if self._is_stale(wait):
+                    if not (await self._take_anew(wait, refresh) and self.notification.alerts):
+                        return None
+                    rank = await in_steps(ranking(self.due), context.clock.pause)
+                # If its news has become less urgent meanwhile, the turn belongs to another notification.
+                keeps_turn = has_turn and rank <= rank_before and not self._is_held()
+                if keeps_turn:
+                    return self.queue
+            finally:
+                if has_turn and not keeps_turn:
+                    self.queue.end(self.ticket, is_counted=False)
+                    context.outbox.report_use(self._destination)
+
+    async def _line_up(self, wait: FlushWait, rank: int) -> bool:
+        """Stand in the destination's queue. False if the wait has ended without a turn."""
+        context = self._context
+        queue = self.queue
+        if not self._has_peer_delivered():
+            waiting = self._note_waiting()
+            if waiting.queue is not queue:
+                waiting.queue, waiting.spent_us = queue, 0
+            has_worked_since = 0 < self.ticket.began_us < queue.worked_us
+            if waiting.down_error is not None and has_worked_since and _never_left(wait.error):
+                # The outage has ended while its attempt hung, so it looks at its alerts as those in the queue did.
+                self.ticket = Ticket(self._destination.pace)
+                wait.not_before_us = 0
+                return False
+            if waiting.retrying is not None:
+                self._began_us, attempt, wait.error, wait.not_before_us = waiting.retrying
+                self._report.go_on(attempt)
+                waiting.retrying = None
+            ticket = self.ticket = self._next_ticket(wait, waiting, rank)
+            waiting.down_error = self._down_error(is_down=queue.is_down_for(ticket))
+            has_turn = await self._turn(queue, waiting, wait.not_before_us)
+            is_down = ticket.has_outlasted_outage or queue.is_down_for(ticket)
+            waiting.down_error = self._down_error(is_down=is_down)
+            if has_turn or self._takeover is not None:
+                return has_turn
+            if ticket.has_outlasted_outage:
+                wait.attempts_in_outage = self._report.attempt.number
+        # A peer has delivered, or an outage is over. All nodes learn that together, so they take turns again.
+        peer_wait_s = (1 + STAGGER) * context.cluster_wait_s()
+        wait.not_before_us = context.clock.monotonic_us() + int(peer_wait_s * 1e6)
+        return False
+
+    def _next_ticket(self, wait: FlushWait, waiting: Waiting, rank: int) -> Ticket:
+        if not waiting.claim.queued_us:
+            waiting.claim = waiting.claim._replace(queued_us=self._began_us)
+        order_us, reserves = order_in_line(rank, waiting.since_us, is_reminder=self.due.is_only_reminder)
+        if waiting.was_owed_before:
+            order_us -= _HEAD_START_US
+        claim = waiting.claim._replace(
+            order_us=order_us, rank=rank, is_extra=wait.is_extra, may_probe=wait.may_probe
+        )
+        wait.may_probe = False
+        return Ticket(self._destination.pace, reserves, claim, waiting.spent_us)
+
+    async def _turn(self, queue: DestinationQueue, waiting: Waiting, not_before_us: int) -> bool:
+        """Wait for a turn of the present ticket. False if the wait has ended without one."""
+        clock = self._context.clock
+        held_until_us = self._context.outbox.held_until_us(self.due.key)
+        first_turn = None
+        first_turn_us = 0 if waiting.hold is None else waiting.hold.first_turn_us
+        left_us = first_turn_us - clock.monotonic_us()
+        if held_until_us != first_turn_us and left_us > TIMER_RESOLUTION_US:
+            # In a rollout each node is the last for a while, and all would keep that same peer wait.
+            first_turn = clock.call_later(left_us / 1e6, self.look_again)
+        self.state = State.QUEUED
+        try:
+            return await queue.turn(self.ticket, max(not_before_us, held_until_us))
+        finally:
+            self.state = State.PREPARING
+            if first_turn is not None:
+                first_turn.cancel()
+
+    def _down_error(self, *, is_down: bool) -> NotifyError | None:
+        """See :attr:`amfast.notify.sending.progress.Waiting.down_error`."""
+        error = self._error
+        if not (is_down or (error is not None and error.is_partial)):
+            return None
+        return error or NotifyError(self.queue.outage.error or "the service was down", retry=True)
+
+    def _is_held(self) -> bool:
+        """Whether it waits for a fallback's time, or for a peer's word on alerts that ended in the peer wait."""
+        now_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US
+        return self._context.outbox.held_until_us(self.due.key) > now_us
+
+    def _has_peer_delivered(self) -> bool:
+        return self._context.nflog.has_peer_delivered(self.due.key, self.due.entry)
+
+    def _is_stale(self, wait: FlushWait) -> bool:
+        is_old = self._context.clock.monotonic_us() - wait.looked_us >= _FRESH_US
+        return is_old or self._has_peer_delivered()
+
+    async def _take_anew(self, wait: FlushWait, refresh: Refresh) -> bool:
+        await self._context.clock.pause()  # Thousands may have been woken together.
+        self._settle(Fate.LEFT_WITH_SOME)
+        fresh = await refresh(self.due)
+        wait.looked_us = self._context.clock.monotonic_us()
+        if fresh is None:
+            return False
+        before = self.due
+        sent = self.notification
+        self.due, self.notification = fresh
+        if self.due.entry is before.entry:
+            self.notification.kept = sent.kept
+            if (self.due.firing, self.due.resolved) == (before.firing, before.resolved):
+                # It is the same message, so those who have it get no copy, and a mail keeps its Message-ID.
+                self.notification.done, self.notification.now_ns = sent.done, sent.now_ns
+        return True
+
+    def look_again(self) -> None:
+        """End the present wait, as when a peer has delivered a notification of the same group."""
+        if self.state is State.QUEUED:
+            self.queue.wake(self.ticket)
+
+    def _has_only_stood_in_line(self) -> bool:
+        report = self._report
+        has_failed = self.ticket.claim.failures or report.is_failing or report.attempt.may_have_arrived
+        # The ticket of a fallback may count from before fallback_after was over.
+        is_other_wait = has_failed or self.flush.unusual.fallback_for
+        was_left_to_peers = self._context.outbox.held_until_us(self.due.key) > 0
+        return not (is_other_wait or was_left_to_peers)
+
+    # Failures
+
+    def _end_in_vain(
+        self,
+        queue: DestinationQueue,
+        failure: NotifyError | None,
+        outage: Outage,
+        left_out: frozenset[str],
+        done_before: int,
+    ) -> None:
+        """End an attempt that has failed, or without a ``failure`` was cut off. The rest is as when it began."""
+        notification = self.notification
+        if notification.announced_rate:
+            queue.on_announced(notification.announced_rate)
+        is_taken_by_some = failure is not None and failure.is_partial and len(notification.done) > done_before
+        self._note_reached(left_out)
+        self._end_failed_turn(queue, failure, is_taken_by_some=is_taken_by_some)
+        is_own_error = failure is not None and (failure.is_partial or self._is_final(failure))
+        # An outage that has ended while this attempt was under way may still be the cause of its error.
+        outage = outage if outage.failures else queue.outage
+        self._report.ended_in_vain(notification, failure, None if is_own_error else outage)
+
+    def _end_failed_turn(
+        self, queue: DestinationQueue, failure: NotifyError | None, *, is_taken_by_some: bool
+    ) -> None:
+        """End the turn of an attempt that has failed or was cut off. If it got no answer, the next one inherits it."""
+        ticket = self.ticket
+        if failure is None:
+            # An attempt that is cut off early, as by a stop, does not show that the node gets no answers.
+            is_unanswered = self._context.clock.monotonic_us() >= queue.hangs_from_us()
+        else:
+            is_unanswered = failure.is_unanswered
+        is_counted = failure is None or (is_unanswered and queue.counts_unanswered(ticket))
+        queue.end(ticket, is_counted=is_counted, is_unanswered=is_unanswered)
+        if is_taken_by_some:
+            queue.confirm(ticket)
+        if self._has_peer_delivered():
+            queue.take_back(ticket.spent_us)  # The message now counts as the peer's.
+        elif self._has_rate(queue):
+            waiting = self._note_waiting()
+            waiting.queue, waiting.spent_us = queue, ticket.spent_us
+
+    def _has_rate(self, queue: DestinationQueue) -> bool:
+        """Whether an attempt counts against a rate, which the node shares with its peers."""
+        return bool(self._destination.shared or queue.rates(self._destination.pace))
+
+    def _fail(self, queue: DestinationQueue, error: NotifyError) -> None:
+        """Take in the error of an attempt, and set the back-off. Raises NotifyError if no retry can help."""
+        ticket, report = self.ticket, self._report
+        if error.is_partial:
+            queue.on_working()
+        elif queue.on_failed(error, ticket):
+            report.paused(error)
+        if queue.in_line or self._has_rate(queue):
+            self._context.outbox.report_use(self._destination)
+        wait = self._prepare()
+        wait.error, wait.failed_us = error, ticket.began_us
+        if not error.is_too_many:
+            self._note_waiting().count_failure()
+        if error.may_have_arrived:
+            self._settle(Fate.UNANSWERED)
+        elif error.is_ambiguous and self._integration.kind != "email":
+            self._settle(Fate.AMBIGUOUS)  # A mail server's refusal leaves no doubt.
+        if not error.retry:
+            self._note_waiting().down_error = error
+            self._settle(Fate.LEFT_WITH_SOME)
+            if error.is_too_large:
+                self._settle(Fate.TOO_LARGE)
+            raise report.refused(self.due, error)
+        if error.is_too_many:
+            self._note_waiting().count_refusal()
+        back_off(wait, error, report.attempt.number, self.due, ticket, queue, self._context)
+        report.failed(
+            self.due,
+            error,
+            max(wait.not_before_us, queue.paused_until_us),
+            is_final=self._is_final(error),
+            follows_pause=follows_pause(error, ticket, queue),
+            paused_until_us=queue.paused_until_us,
+        )
+
+    @property
+    def _error(self) -> NotifyError | None:
+        return None if self._wait is None else self._wait.error
+
+    def _is_final(self, error: NotifyError) -> bool:
+        """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""
+        if not error.retry or (error.after_s > 0 and error.reason not in ("rateLimited", "serverError")):
+            return True
+        return error.reason == "authError" and self._report.attempt.number >= _AUTH_FAILURES
+
+    def _settle(self, fate: Fate) -> None:
+        self._context.outbox.settle(self.due, fate)
+
+    # Mail that only some recipients have got
+
+    def _recall_partial(self, earlier: Partial) -> None:
+        """Leave out the recipients who have got all that the notification has to say, and note who has had a mail."""
+        clock = self._context.clock
+        if covers(earlier, self.flush, self.notification.alerts):
+            self.notification.done.update(earlier.recipients)
+        elif self._served is not None:
+            # The same alerts can become news between two retries of a mail, as at the end of an acknowledgement.
+            self.notification.done.difference_update(earlier.recipients)
+        flushed_ago_us = clock.monotonic_us() - self.flush.began_us
+        sent_ago_us = (clock.now_ns() - earlier.at_ns) // 1000
+        if self._served is not None and sent_ago_us <= flushed_ago_us + _IN_STEP_US:
+            self._served |= earlier.recipients
+
+    def _left_out(self) -> frozenset[str]:
+        """The recipients whose mail of this flush had other alerts than the notification has now."""
+        return self._served - self.notification.done if self._served else _NOBODY
+
+    def _note_reached(self, left_out: frozenset[str]) -> None:
+        """After an attempt that has not gone to all: note who has got the message."""
+        done = self.notification.done
+        done -= left_out
+        if done:
+            self._context.outbox.settle(self.due._replace(reached=frozenset(done)), Fate.REACHED_SOME)
+
+    # Giving way to a later flush
+
+    async def give_way(self) -> None:
+        """End, so that a later flush can take over. An attempt that is under way may take until its flush's limit."""
+        if (takeover := self._takeover) is None:
+            now_us = self._context.clock.monotonic_us()
+            began_us = self.ticket.began_us if self.state is State.ATTEMPTING else now_us
+            left_s = max(self.flush.deadline_us, began_us + ANSWER_MIN_S * 1e6) / 1e6 - now_us / 1e6
+            takeover = Takeover(self._context.clock.call_later(max(left_s, 0), self._cut_off))
+            self._takeover = takeover
+            self.look_again()
+        await takeover.ended.wait()
+
+    def _cut_off(self) -> None:
+        if self._takeover is not None and self._task is not None:
+            self._takeover.is_cut_off = True
+            self._task.cancel()
+
+    def _defer_if_replaced(self) -> None:
+        if self._takeover is not None or self.flush.group.is_halted:
+            raise DeferredError
+
+    def _let_successor_go(self, takeover: Takeover) -> None:
+        self._takeover = None  # Its timer refers to this object.
+        takeover.limit.cancel()
+        takeover.ended.set()
+
+    def _end_with(self, error: BaseException) -> None:
+        """Take in the exception that ends :meth:`run`. Raises DeferredError in its place if a later flush goes on."""
+        if isinstance(error, DeferredError | TimeoutError):
+            self._leave()
+            raise DeferredError from None
+        if isinstance(error, asyncio.CancelledError):
+            self._leave()
+            if self._takeover is not None and self._takeover.is_cut_off and not _is_cancelled_twice():
+                raise DeferredError from None
+        elif isinstance(error, Exception) and not isinstance(error, NotifyError):
+            why = f"a defect of amfast ({type(error).__name__}), see the log"  # The group logs it.
+            self._report.given_up(self.due, NotifyError(why, retry=False))
+
+    def _leave(self) -> None:
+        """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""
+        report = self._report
+        if self._has_peer_delivered():
+            self.note_if_hanging()
+            report.overtaken(self.due)
+            return
+        waiting = self._note_waiting()
+        self._settle(Fate.LEFT_WITH_SOME)
+        if report.is_unanswered:
+            waiting.count_failure()
+            self._settle(Fate.UNANSWERED)
+            if self.failed_attempt_us and self._has_had_no_chance():
+                waiting.down_error = NotifyError("no answer", retry=True, is_unanswered=True)
+        # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
+        now_us = self._context.clock.monotonic_us()
+        is_young = now_us + TIMER_RESOLUTION_US < self._began_us + ANSWER_MIN_S * 1e6
+        wait = self._begin_wait()
+        if is_young and self._takeover is not None and wait.error is not None and report.is_failing:
+            is_throttled = wait.error.is_too_many and not self._destination.pace.has_pauses
+            not_before_us = 0 if is_throttled else wait.not_before_us
+            waiting.retrying = Retrying(self._began_us, report.attempt, wait.error, not_before_us)
+        else:
+            report.cut_off(self.due, wait.error, is_dead=self.queue.is_dead)
+
+    def _has_had_no_chance(self) -> bool:
+        """Whether the latest attempt was made at once or in an outage, and the destination has not worked since."""
+        waiting = self._note_waiting()
+        was_in_outage = waiting.down_error is not None or waiting.claim.failures > 1
+        was_at_once = not waiting.claim.queued_us
+        return (was_at_once or was_in_outage) and self.queue.worked_us < self.ticket.began_us
+
+    # What the fallback, the health and explain ask
+
+    @property
+    def flush(self) -> Flush:
+        return self.due.case.flush
 
     @property
     def queue(self) -> DestinationQueue:
@@ -134,17 +564,18 @@ class Outgoing:
     @property
     def is_in_line(self) -> bool:
         """Whether it waits for nothing but its turn."""
-        return self._ticket.answer is not None and self._ticket.back_off is None
+        return self.state is State.QUEUED and self.queue.is_in_line(self.ticket)
 
     @property
     def is_backlog(self) -> bool:
         """Whether it has waited long with a new firing alert for a service that works."""
-        if not self.is_in_line or self.queue.outage.failures or not is_firing_news(self._ticket.rank):
+        claim = self.ticket.claim
+        if not self.is_in_line or self.queue.outage.failures or not is_firing_news(claim.rank):
             return False
-        waiting = self._context.outbox.waiting.get(self._key)
+        waiting = self._context.outbox.waiting.get(self.due.key)
         was_owed_before = waiting is not None and waiting.was_owed_before
         patience_us = _LINED_UP_US if was_owed_before else BACKLOG_US
-        return self._context.clock.monotonic_us() - self._ticket.since_us > patience_us
+        return self._context.clock.monotonic_us() - claim.queued_us > patience_us
 
     @property
     def is_unanswered(self) -> bool:
@@ -152,19 +583,21 @@ class Outgoing:
         return self._report.is_unanswered
 
     @property
-    def attempt_began_us(self) -> int:
-        """When the latest attempt began; 0 if the last wait has ended without one."""
-        return self._ticket.began_us
+    def waited_us(self) -> int:
+        """See :attr:`amfast.notify.sending.progress.FlushWait.in_line_us`."""
+        return 0 if self._wait is None else self._wait.in_line_us
 
     @property
     def failed_attempt_us(self) -> int:
         """When the latest attempt began that has hung or failed, other than by a refusal for good; 0 if none has."""
-        began_us = self._report.attempt.began_us or 0
+        report, wait = self._report, self._wait
+        began_us = report.attempt.began_us or 0
         waited_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US - began_us
-        if self._report.is_unanswered and waited_us >= ANSWER_MIN_S * 1e6:
+        if report.is_unanswered and waited_us >= ANSWER_MIN_S * 1e6:
             return began_us
-        is_retried = self._error is not None and self._report.is_failing and not self._is_final(self._error)
-        return self._failed_us if is_retried else 0
+        if wait is None or wait.error is None or not report.is_failing or self._is_final(wait.error):
+            return 0
+        return wait.failed_us
 
     def note_if_hanging(self, *, is_down: bool = True) -> None:
         """Begin the integration's outage now if the attempt hangs. That is otherwise done when it is given up.
@@ -181,13 +614,13 @@ class Outgoing:
         """
         context = self._context
         error = self._error
-        if self.is_delivered or context.nflog.peek(self._key) is not self.due.entry:
+        if self.state is State.DELIVERED or self._has_peer_delivered():
             return None
         is_only_late = not self.queue.outage.failures and not self._report.is_unanswered
         has_news = self.due.newly_firing() or self.due.reminders
         if is_only_late and (error is None or error.is_too_many) and (not has_news or self._is_held()):
             return None  # The service works, and has heard of all alerts or is about to.
-        waiting = context.outbox.waiting.get(self._key)
+        waiting = context.outbox.waiting.get(self.due.key)
         since_us = self._began_us if waiting is None else waiting.since_us
         if error is not None and self._report.is_failing:
             return DeliveryFailure(since_us, str(error), "error", self._is_final(error))
@@ -209,443 +642,13 @@ class Outgoing:
         awaited = "the rate limit of the service" if is_paced else "its turn"
         return DeliveryFailure(since_us, f"it waits for {awaited}", "pace")
 
-    def _is_held(self) -> bool:
-        """Whether it waits for a fallback's time, or for a peer's word on alerts that ended in the peer wait."""
-        now_us = self._context.clock.monotonic_us() + TIMER_RESOLUTION_US
-        return self._context.outbox.held_until_us(self._key) > now_us
 
-    def _is_final(self, error: NotifyError) -> bool:
-        """Whether an error is a refusal for good. Mail and Telegram retry those too, as the cause may be mended."""
-        if not error.retry or (error.after_s > 0 and error.reason not in ("rateLimited", "serverError")):
-            return True
-        return error.reason == "authError" and self._report.attempt.number >= _AUTH_FAILURES
-
-    def look_again(self) -> None:
-        """End the present wait, because a peer has delivered a notification of the same group."""
-        self.queue.wake(self._ticket)
-
-    async def give_way(self) -> None:
-        """End, so that a later flush can take over. An attempt that is under way may take until its flush's limit."""
-        ended = self._ended or asyncio.Event()
-        if self._ended is None and self._task is not None:
-            self._ended = ended
-            now_us = self._context.clock.monotonic_us()
-            began_us = self._ticket.began_us if self._report.is_unanswered else now_us
-            left_s = max(self.flush.deadline_us, began_us + ANSWER_MIN_S * 1e6) / 1e6 - now_us / 1e6
-            self._limit = self._context.clock.call_later(max(left_s, 0), self._cut_off)
-            self.look_again()
-        await ended.wait()
-
-    def _cut_off(self) -> None:
-        task, self._task = self._task, None
-        if task is not None:
-            task.cancel()
-
-    async def run(self, refresh: Refresh) -> bool:
-        """Deliver the notification. True if the log has to get an entry, and False if nothing is due any more.
-
-        Raises NotifyError for an error that a retry cannot mend, and DeferredError if a later flush has to go on.
-        """
-        context = self._context
-        key = self._key
-        self.flush.group.begin_delivering(self.flush.number)
-        if key in context.outbox.sending:
-            await context.outbox.take_over(key, self.flush)
-        context.outbox.add(key, self)
-        self._task = asyncio.current_task()
-        try:
-            return await self._attempt_until_done(refresh)
-        except (DeferredError, TimeoutError):
-            self._leave()
-            raise DeferredError from None
-        except asyncio.CancelledError:
-            self._leave()
-            if self._task is None and not _is_cancelled_twice():
-                raise DeferredError from None
-            raise
-        except NotifyError:
-            raise
-        except Exception as defect:  # The group logs it.
-            why = f"a defect of amfast ({type(defect).__name__}), see the log"
-            self._report.given_up(self.due, NotifyError(why, retry=False))
-            raise
-        finally:
-            context.outbox.remove(key, self)
-            if self._limit is not None:
-                self._limit.cancel()
-            self._task = self._limit = None  # The task's error would refer to this object.
-            if self._ended is not None:
-                self._ended.set()
-
-    async def _attempt_until_done(self, refresh: Refresh) -> bool:
-        while await self._get_turn(refresh):
-            if not self.notification.alerts:
-                return True  # Without send_resolved, the end of a group is only logged.
-            error = self._error = await self._attempt()
-            if error is None and self._left_out():
-                # Nobody is refused any more, so those with an older mail get this one too.
-                self._served = None
-                continue
-            if error is None:
-                self.is_delivered = True
-                since_us = self._ticket.since_us
-                waited_us = self._ticket.began_us - since_us if since_us else 0
-                self._report.delivered(self.notification, waited_us)
-                has_stood_in_line = waited_us and self._has_only_stood_in_line()
-                self.waited_us = waited_us if has_stood_in_line else 0
-                return True
-            self._failed_us = self._ticket.began_us
-            if not error.is_too_many:
-                self._context.outbox.note(self.flush, self.due).failures += 1
-            if error.may_have_arrived:
-                self._settle(Fate.UNANSWERED)
-            elif error.is_ambiguous and self._integration.kind != "email":
-                self._settle(Fate.AMBIGUOUS)  # A mail server's refusal leaves no doubt.
-            if not error.retry:
-                self._context.outbox.note(self.flush, self.due).down_error = error
-                self._settle(Fate.LEFT_WITH_SOME)
-                if error.is_too_large:
-                    self._settle(Fate.TOO_LARGE)
-                raise self._report.refused(self.due, error)
-            self._back_off(error)
-        return False
-
-    def _has_only_stood_in_line(self) -> bool:
-        has_failed = self._ticket.failures or self._report.is_failing or self._report.attempt.may_have_arrived
-        # The ticket of a fallback may count from before fallback_after was over.
-        is_other_wait = has_failed or self._ticket.has_outlasted_outage or self.flush.unusual.fallback_for
-        was_left_to_peers = self._context.outbox.held_until_us(self._key) > 0
-        return not (is_other_wait or was_left_to_peers)
-
-    def _has_had_no_chance(self) -> bool:
-        """Whether the latest attempt was made at once or in an outage, and the destination has not worked since."""
-        waiting = self._context.outbox.note(self.flush, self.due)
-        was_at_once_or_in_outage = (
-            not waiting.queued_us or waiting.down_error is not None or waiting.failures > 1
-        )
-        return was_at_once_or_in_outage and self.queue.worked_us < self._ticket.began_us
-
-    async def _get_turn(self, refresh: Refresh) -> bool:
-        """Wait until an attempt may begin, with the notification that is due then. False if there is none.
-
-        If it has no alerts to send, it has taken no turn.
-        """
-        context = self._context
-        is_first_try = self._error is None and self._key not in context.outbox.waiting
-        may_skip_line = is_first_try and not (self.due.missed or self._is_stale())
-        if may_skip_line and self.queue.begin_at_once(self._ticket):
-            return True
-        rank = await in_steps(ranking(self.due), context.clock.pause)
-        while True:
-            self._defer_if_replaced()
-            has_turn = await self._wait(rank)
-            keeps_turn = False
-            rank_before = rank
-            try:
-                self._defer_if_replaced()
-                if self._is_stale():
-                    if not await self._take_anew(refresh):
-                        return False
-                    if not self.notification.alerts:
-                        return True
-                    rank = await in_steps(ranking(self.due), context.clock.pause)
-                # If its news has become less urgent meanwhile, the turn belongs to another notification.
-                keeps_turn = has_turn and rank <= rank_before and not self._is_held()
-                if keeps_turn:
-                    return True
-            finally:
-                if has_turn and not keeps_turn:
-                    self.queue.end(self._ticket, is_counted=False)
-                    context.outbox.report_use(self._destination)
-
-    async def _wait(self, rank: int) -> bool:
-        """Stand in the destination's queue. False if the wait has ended without a turn."""
-        context = self._context
-        queue = self.queue
-        if context.nflog.peek(self._key) is self.due.entry:
-            waiting = context.outbox.note(self.flush, self.due)
-            if waiting.queue is not queue:
-                waiting.queue, waiting.spent_us = queue, 0
-            if (
-                waiting.down_error is not None
-                and 0 < self._ticket.began_us < queue.worked_us
-                and self._never_left()
-            ):
-                # The outage has ended while its attempt hung, so it looks at its alerts as those in the queue did.
-                self._ticket = Ticket(self._destination.pace)
-                self._not_before_us = 0
-                return False
-            if waiting.retrying is not None:
-                self._began_us, attempt, self._error, self._not_before_us = waiting.retrying
-                self._report.go_on(attempt)
-                waiting.retrying = None
-            since_us = waiting.queued_us = waiting.queued_us or self._began_us
-            order_us, reserves = order_in_line(rank, waiting.since_us, is_reminder=self.due.is_only_reminder)
-            if waiting.was_owed_before:
-                order_us -= _HEAD_START_US
-            ticket = self._ticket = Ticket(self._destination.pace, order_us, reserves, since_us)
-            ticket.rank = rank
-            ticket.refusals = waiting.refusals
-            ticket.news_us = waiting.news_us
-            ticket.failures = waiting.failures
-            ticket.spent_us = waiting.spent_us
-            ticket.is_extra = self._is_extra
-            ticket.may_probe, self._may_probe = self._may_probe, False
-            waiting.down_error = self._down_error(is_down=queue.is_down_for(ticket))
-            has_turn = await self._turn(queue, waiting)
-            waiting.down_error = self._down_error(
-                is_down=ticket.has_outlasted_outage or queue.is_down_for(ticket)
-            )
-            if has_turn or self._ended is not None:
-                return has_turn
-            if ticket.has_outlasted_outage:
-                self._attempts_in_outage = self._report.attempt.number
-        # A peer has delivered, or an outage is over. All nodes learn that together, so they take turns again.
-        peer_wait_s = (1 + STAGGER) * context.cluster_wait_s()
-        self._not_before_us = context.clock.monotonic_us() + int(peer_wait_s * 1e6)
-        return False
-
-    async def _turn(self, queue: DestinationQueue, waiting: Waiting) -> bool:
-        """Wait for a turn of the present ticket. False if the wait has ended without one."""
-        clock = self._context.clock
-        held_until_us = self._context.outbox.held_until_us(self._key)
-        not_before_us = max(self._not_before_us, held_until_us)
-        left_us = waiting.first_turn_us - clock.monotonic_us()
-        if held_until_us == waiting.first_turn_us or left_us <= TIMER_RESOLUTION_US:
-            return await queue.turn(self._ticket, not_before_us)
-        # In a rollout each node is the last for a while, and all would keep that same peer wait.
-        first_turn = clock.call_later(left_us / 1e6, self.look_again)
-        try:
-            return await queue.turn(self._ticket, not_before_us)
-        finally:
-            first_turn.cancel()
-
-    def _never_left(self) -> bool:
-        """Whether the latest attempt has failed without any answer to its message, and cannot have arrived."""
-        error = self._error
-        return error is not None and error.reason == "other" and not error.may_have_arrived
-
-    def _down_error(self, *, is_down: bool) -> NotifyError | None:
-        """See :attr:`amfast.notify.sending.outbox.Waiting.down_error`."""
-        if not (is_down or (self._error is not None and self._error.is_partial)):
-            return None
-        return self._error or NotifyError(self.queue.outage.error or "the service was down", retry=True)
-
-    def _defer_if_replaced(self) -> None:
-        if self._ended is not None or self.flush.group.is_halted:
-            raise DeferredError
-
-    def _is_stale(self) -> bool:
-        context = self._context
-        is_old = context.clock.monotonic_us() - self._looked_us >= _FRESH_US
-        return is_old or context.nflog.peek(self._key) is not self.due.entry
-
-    async def _take_anew(self, refresh: Refresh) -> bool:
-        await self._context.clock.pause()  # Thousands may have been woken together.
-        self._settle(Fate.LEFT_WITH_SOME)
-        fresh = await refresh(self.flush, self.due)
-        self._looked_us = self._context.clock.monotonic_us()
-        if fresh is None:
-            return False
-        before = self.due
-        sent = self.notification
-        self.flush, self.due, self.notification = fresh
-        if self.due.entry is before.entry:
-            self.notification.kept = sent.kept
-            if (self.due.firing, self.due.resolved) == (before.firing, before.resolved):
-                # It is the same message, so those who have it get no copy, and a mail keeps its Message-ID.
-                self.notification.done, self.notification.now_ns = sent.done, sent.now_ns
-        return True
-
-    async def _attempt(self) -> NotifyError | None:
-        """Use the turn for one attempt, and give its error."""
-        outbox = self._context.outbox
-        notification = self.notification
-        queue = self.queue
-        # An answer may take half of a long time that is left, so that another attempt is possible.
-        left_s = round((self.flush.deadline_us - self._context.clock.monotonic_us()) / 1e6)
-        ANSWER_S.set(max(left_s // 2, min(left_s, _SLOW_ANSWER_S), ANSWER_MIN_S))
-        self._report.begin(notification)
-        failure = None
-        is_delivered = False
-        done = notification.done
-        self._recall_partial()
-        left_out = self._left_out()
-        done |= left_out
-        done_before = len(done)
-        outage = queue.outage
-        try:
-            if self._has_rate(queue):
-                await outbox.report_attempt(self._destination)
-            await self._integration.notify(notification)
-            is_delivered = True
-        except NotifyError as error:
-            # The traceback and the causes may refer to the error, and only the cycle collector would free them.
-            error.__cause__ = error.__context__ = None
-            failure = error.with_traceback(None)
-        finally:
-            if is_delivered or notification.announced_rate:
-                queue.on_announced(notification.announced_rate)
-            is_taken_by_some = failure is not None and failure.is_partial and len(done) > done_before
-            done -= left_out
-            if done and (left_out or not is_delivered):
-                outbox.settle(self.due._replace(reached=frozenset(done)), Fate.REACHED_SOME)
-            if is_delivered:
-                queue.end(self._ticket, is_counted=True)
-            else:
-                self._end_failed_turn(queue, failure, is_taken_by_some=is_taken_by_some)
-            is_own_error = failure is not None and (failure.is_partial or self._is_final(failure))
-            # An outage that has ended while this attempt was under way may still be the cause of its error.
-            outage = outage if outage.failures else queue.outage
-            cause = None if is_own_error else outage
-            self._report.end(failure, cause, is_delivered=is_delivered)
-        if failure is None:
-            queue.on_delivered(self._ticket)
-        elif failure.is_partial:
-            queue.on_working()
-        elif queue.on_failed(failure, self._ticket):
-            self._report.paused(failure)
-        if queue.in_line or self._has_rate(queue):
-            outbox.report_use(self._destination, is_delivered=is_delivered)
-        return failure
-
-    def _end_failed_turn(
-        self, queue: DestinationQueue, failure: NotifyError | None, *, is_taken_by_some: bool
-    ) -> None:
-        """End the turn of an attempt that has failed or was cut off. If it got no answer, the next one inherits it."""
-        if failure is None:
-            # An attempt that is cut off early, as by a stop, does not show that the node gets no answers.
-            is_unanswered = self._context.clock.monotonic_us() >= queue.hangs_from_us()
-        else:
-            is_unanswered = failure.is_unanswered
-        is_counted = failure is None or (is_unanswered and queue.counts_unanswered(self._ticket))
-        queue.end(self._ticket, is_counted=is_counted, is_unanswered=is_unanswered)
-        if is_taken_by_some:
-            queue.confirm(self._ticket)
-        spent_us = self._ticket.spent_us
-        if self._context.nflog.peek(self._key) is not self.due.entry:
-            queue.take_back(spent_us)  # The message now counts as the peer's.
-        elif self._has_rate(queue):
-            waiting = self._context.outbox.note(self.flush, self.due)
-            waiting.queue, waiting.spent_us = queue, spent_us
-
-    def _has_rate(self, queue: DestinationQueue) -> bool:
-        """Whether an attempt counts against a rate, which the node shares with its peers."""
-        return bool(self._destination.shared or queue.rates(self._destination.pace))
-
-    def _back_off(self, error: NotifyError) -> None:
-        """Set the time before which the next attempt does not line up."""
-        context = self._context
-        number = self._report.attempt.number
-        now_us = context.clock.monotonic_us()
-        paused_until_us = self.queue.paused_until_us
-        jitter = 1 - BACKOFF_JITTER + 2 * BACKOFF_JITTER * context.random.random()
-        growths = number - self._attempts_in_outage - 1
-        follows_pause = self._ticket.was_first_after_pause
-        self._is_extra = False
-        if error.is_too_many:
-            context.outbox.note(self.flush, self.due).refusals += 1
-        if not error.is_too_many:
-            wait_s = max(_back_off_s(growths) * jitter, _asked_s(error))
-            self._may_probe = _shows_outage(error, took_us=now_us - self._ticket.began_us)
-        elif not (self._destination.pace.has_pauses or error.is_crowded):
-            self._is_extra = self._integration.kind not in _RETRIED_ON_429
-            follows_pause = self._ticket.refusals > 0 and self.queue.outage.taken_us < self._ticket.since_us
-            wait_s = self._throttled_s(error, growths, jitter)
-        elif self._suspicions or self._ticket.was_first_after_pause:
-            # The service may refuse only this message, so after the pause another one gets the first turn.
-            self._suspicions += 1
-            growths_max = _URGENT_GROWTHS_MAX if self._ticket.is_urgent else _GROWTHS_MAX
-            wait_s = _back_off_s(min(self._suspicions, growths_max)) * jitter
-            wait_s += max(paused_until_us - now_us, 0) / 1e6
-        else:
-            wait_s = PAUSE_MIN_S if number > 1 and paused_until_us <= now_us else 0
-        self._not_before_us = now_us + int(wait_s * 1e6)
-        retry_us = max(self._not_before_us, paused_until_us)
-        self._report.failed(
-            self.due,
-            error,
-            retry_us,
-            is_final=self._is_final(error),
-            follows_pause=follows_pause,
-            paused_until_us=paused_until_us,
-        )
-
-    def _throttled_s(self, error: NotifyError, growths: int, jitter: float) -> float:
-        """How long to wait after a refusal that pauses no other notification. The next flush ends that wait."""
-        if self._ticket.is_urgent:
-            growths = min(growths, _URGENT_GROWTHS_MAX if self._is_extra else _THROTTLED_GROWTHS_MAX)
-        wait_s = _back_off_s(growths) * jitter
-        if error.after_s and (self._is_extra or not self.due.newly_firing()):
-            # All nodes are asked to come back at the same moment, so they take turns again from there.
-            return max(wait_s, _asked_s(error) + self._context.cluster_wait_s())
-        return wait_s
-
-    def _leave(self) -> None:
-        """Leave the notification to the next flush. If it has only waited for its turn, nothing has failed."""
-        context = self._context
-        report = self._report
-        if context.nflog.peek(self._key) is not self.due.entry:
-            self.note_if_hanging()
-            report.overtaken(self.due)
-            return
-        waiting = context.outbox.note(self.flush, self.due)
-        self._settle(Fate.LEFT_WITH_SOME)
-        if report.is_unanswered:
-            waiting.failures += 1
-            self._settle(Fate.UNANSWERED)
-            if self.failed_attempt_us and self._has_had_no_chance():
-                waiting.down_error = NotifyError("no answer", retry=True, is_unanswered=True)
-        # As in Alertmanager, attempts go on for ten seconds before they count as a failure and begin anew.
-        is_young = context.clock.monotonic_us() + TIMER_RESOLUTION_US < self._began_us + ANSWER_MIN_S * 1e6
-        if is_young and self._ended is not None and self._error is not None and report.is_failing:
-            is_throttled = self._error.is_too_many and not self._destination.pace.has_pauses
-            not_before_us = 0 if is_throttled else self._not_before_us
-            waiting.retrying = Retrying(self._began_us, report.attempt, self._error, not_before_us)
-        else:
-            report.cut_off(self.due, self._error, is_dead=self.queue.is_dead)
-
-    def _settle(self, fate: Fate) -> None:
-        self._context.outbox.settle(self.due, fate)
-
-    def _recall_partial(self) -> None:
-        """Leave out the recipients who have got all that the notification has to say, and note who has had a mail."""
-        context = self._context
-        record = context.nflog.notes(self._key)
-        if record is None or (earlier := record.partial) is None:
-            return
-        if covers(earlier, self.flush, self.notification.alerts):
-            self.notification.done.update(earlier.recipients)
-        elif self._served is not None:
-            # The same alerts can become news between two retries of a mail, as at the end of an acknowledgement.
-            self.notification.done.difference_update(earlier.recipients)
-        flushed_ago_us = context.clock.monotonic_us() - self.flush.began_us
-        sent_ago_us = (context.clock.now_ns() - earlier.at_ns) // 1000
-        if self._served is not None and sent_ago_us <= flushed_ago_us + _IN_STEP_US:
-            self._served |= earlier.recipients
-
-    def _left_out(self) -> frozenset[str]:
-        """The recipients whose mail of this flush had other alerts than the notification has now."""
-        return self._served - self.notification.done if self._served else frozenset()
+def _never_left(error: NotifyError | None) -> bool:
+    """Whether an attempt has failed without any answer to its message, and cannot have arrived."""
+    return error is not None and error.reason == "other" and not error.may_have_arrived
 
 
 def _is_cancelled_twice() -> bool:
     """Take back one cancellation of the present task, and say whether a stop or a reload has cancelled it too."""
     task = asyncio.current_task()
     return task is not None and task.uncancel() > 0
-
-
-def _asked_s(error: NotifyError) -> float:
-    """The time that an error names. A maintenance page names its whole window, and is often gone long before."""
-    return 0 if error.reason == "serverError" else min(error.after_s, PAUSE_MAX_S)
-
-
-def _shows_outage(error: NotifyError, took_us: int) -> bool:
-    """Whether the service is down, so that a further attempt can neither make a copy nor lock an account."""
-    may_have_arrived = error.is_unanswered or (error.may_have_arrived and took_us >= _GATEWAY_PATIENCE_US)
-    is_unclear = _asked_s(error) or may_have_arrived or error.is_partial
-    return error.reason in ("serverError", "other") and not is_unclear
-
-
-def _back_off_s(growths: int) -> float:
-    return min(FIRST_BACKOFF_S * BACKOFF_GROWTH ** min(growths, _GROWTHS_MAX), BACKOFF_MAX_S)

@@ -10,7 +10,7 @@ from math import floor
 
 from amfast.dispatch.flush import FLUSH_TIME_MIN_S, STAGGER
 from amfast.notify.log.nflog import COLLISION_NS, LOGGED_INTERVALS
-from amfast.notify.sending.outgoing import BACKOFF_GROWTH, BACKOFF_JITTER, BACKOFF_MAX_S, FIRST_BACKOFF_S
+from amfast.notify.sending.back_off import BACKOFF_GROWTH, BACKOFF_JITTER, BACKOFF_MAX_S, FIRST_BACKOFF_S
 from amfast.sharing.link import CHECKS_BEFORE_SCAN, RETRY_S, WAIT_MAX_S
 from amfast.sharing.sharing import CHECK_S
 from amfast.sim.clock import MILLION

@@ -6,7 +6,9 @@ import pytest
 
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination, Pace
+from amfast.notify.log.log_keys import RATE
 from amfast.notify.queue import rate_log
+from amfast.notify.sending.progress import Hold
 from tests.support.alerts import alert, at
 from tests.support.cases import set_notes
 from tests.support.one_integration import (
@@ -118,7 +120,7 @@ def test_a_node_that_has_become_the_first_does_not_keep_its_old_peer_wait():
     with OneIntegration(peer_wait_s=30) as node:
         node.flush(A, until_s=1)
         # A fallback's debt is held like this.
-        node.context.outbox.waiting[node.key].first_turn_us = node.clock.monotonic_us() + 299_000_000
+        node.context.outbox.waiting[node.key].hold = Hold(node.clock.monotonic_us() + 299_000_000)
         node.until(100)
         node.peer_wait_s = 0
         node.until(400)
@@ -164,7 +166,7 @@ def test_an_alert_that_fires_again_is_sent_again_if_its_resolution_may_have_arri
 
 
 def told_to_peers(node: OneIntegration) -> list[rate_log.RateUse]:
-    entries = [entry for entry in node.nflog.entries() if entry.receiver == rate_log.RECEIVER]
+    entries = [entry for entry in node.nflog.entries() if entry.receiver == RATE]
     return [rate_log.read_use(entry, node.clock, is_news=False) for entry in entries]
 
 

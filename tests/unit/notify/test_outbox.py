@@ -12,7 +12,8 @@ from amfast.notify.health.failure_log import LoggedOutage, end_outage, write_out
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import with_texts
 from amfast.notify.queue import rate_log
-from amfast.notify.sending.outbox import Outbox, TurnWithoutOutage
+from amfast.notify.sending.outbox import Outbox
+from amfast.notify.sending.progress import Hold
 from tests.support.flushes import HOUR_NS, flush_at
 from tests.support.small_cluster import Cluster, Hook
 from tests.support.virtual import VirtualClock, run_virtual
@@ -255,8 +256,7 @@ def test_an_older_outage_brings_the_turn_of_a_fallback_forward_only_while_it_las
         member, pager = Member(clock, "first"), KEY._replace(receiver="pager")
         write_outage(member.log, pager, LoggedOutage(clock.now_ns(), clock.now_ns(), send_resolved=True))
         waiting = member.outbox.note(flush_at(clock.now_ns()), due_with("critical"))
-        waiting.first_turn_us = clock.us_at(10)
-        waiting.without_outage = TurnWithoutOutage(pager, clock.us_at(300))
+        waiting.hold = Hold(clock.us_at(10), pager, clock.us_at(300))
         assert member.outbox.held_until_us(KEY) == clock.us_at(10)
         end_outage(member.log, pager)
         assert member.outbox.held_until_us(KEY) == clock.us_at(300)

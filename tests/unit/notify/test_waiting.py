@@ -11,6 +11,7 @@ from amfast._ext.codec.pb import EntryFields
 from amfast.events import Delivered
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Destination
+from amfast.notify.log.log_keys import RATE
 from amfast.notify.log.nflog import NotificationLog
 from amfast.notify.log.receiver_data import with_texts
 from amfast.notify.queue import rate_log
@@ -476,9 +477,7 @@ def test_a_report_from_a_wrong_clock_or_with_odd_content_blocks_no_destination_f
     async def main(clock: VirtualClock) -> None:
         ahead_ns = clock.now_ns() + 10**17
         texts = with_texts(b"", {"busy": "9" * 15, "urgent": "soon", "messages": "0", "seconds": "9" * 99})
-        entry = EntryFields(
-            b"00", rate_log.RECEIVER, "slack", 1, ahead_ns, (), (2**64 - 1,) * 999, texts, b"", 0
-        )
+        entry = EntryFields(b"00", RATE, "slack", 1, ahead_ns, (), (2**64 - 1,) * 999, texts, b"", 0)
         use = rate_log.read_use(entry, clock, is_news=False)
         assert max(*use.arrivals_us, use.busy_us) <= clock.us_at(1.001)
         assert (use.urgent_us, use.announced) == (0, None)

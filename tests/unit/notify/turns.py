@@ -9,7 +9,7 @@ from amfast.model.pace import Pace, Rate
 from amfast.notify.decision.due import FIRST, Due
 from amfast.notify.log.log_keys import LogKey
 from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
-from amfast.notify.queue.line import Ticket
+from amfast.notify.queue.line import Claim, Ticket
 from tests.support.alerts import alert
 from tests.support.cases import case_of
 from tests.support.flush_alerts import flushed_alerts
@@ -39,10 +39,10 @@ class Sender:
         self.queue = DestinationQueue(Traffic(clock, lambda: self.peer_wait_s))
         self.turns: dict[Ticket, asyncio.Task[bool]] = {}
 
-    def ticket(self, **fields) -> Ticket:
-        """A ticket for an alert that has just begun to fire, unless the fields say otherwise."""
-        times = dict.fromkeys(("order_us", "since_us", "news_us"), self.clock.monotonic_us())
-        return Ticket(self.pace, **times | fields)
+    def ticket(self, reserves: float = WARNING, **fields) -> Ticket:
+        """A ticket for an alert that has just begun to fire, unless the fields of its claim say otherwise."""
+        times = dict.fromkeys(("order_us", "queued_us", "news_us"), self.clock.monotonic_us())
+        return Ticket(self.pace, reserves, Claim(**times | fields))
 
     def begin(self, **fields) -> Ticket:
         ticket = self.ticket(**fields)

@@ -1,0 +1,157 @@
+"""The states of a message on its way to one integration, and what holds in each. ``outgoing.py`` moves it along.
+
+Most messages go from ``NEW`` through ``ATTEMPTING`` to ``DELIVERED``, and need none of the objects in this file::
+
+            a turn is free                  the service takes it
+    NEW ─────────────────────▶ ATTEMPTING ─────────────────────▶ DELIVERED
+     │                          │      ▲
+     │ it has to wait    failed │      │ it has a turn
+     │                          ▼      │
+     └───────────────────────▶ PREPARING ◀──────▶ QUEUED
+
+``ENDED`` can follow each of the three states in the middle. :class:`State` says what holds in each state, and the
+following holds in all. ``tests/unit/notify/test_progress.py`` checks both.
+
+* A message is in ``Outbox.sending`` from when it leaves ``NEW`` until it is ``DELIVERED`` or ``ENDED``. A group has at
+  most one there for an integration, so a later flush has to take over before it sends.
+* It has one ticket at a time, and gets a new one for each wait. Each turn that a ticket gets is ended once.
+* Its ``due`` and its ``notification`` belong together, and change only in ``PREPARING``.
+
+Three objects are made when they are first needed:
+
+==================  ====================================  ==========================================================
+object              is made                               lasts
+==================  ====================================  ==========================================================
+:class:`FlushWait`  at the first wait or failure          until the message is ``DELIVERED`` or ``ENDED``
+:class:`Waiting`    when it first queues, fails or hangs  over flushes and reloads, until nothing is left to send
+:class:`Takeover`   when a later flush wants to send      until the message is ``DELIVERED`` or ``ENDED``
+==================  ====================================  ==========================================================
+
+For example, Slack answers 500 at 0 s. The message is ``QUEUED`` for its back-off of 0.5 s, takes its alerts anew in
+``PREPARING``, fails again, and so on. At 300 s the group's next flush takes over, and the message is ``ENDED``. That
+flush makes a new one, which finds the ``Waiting`` of the first, and with it the position in line.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from typing import NamedTuple
+
+from amfast._ext.codec.pb import EntryFields
+from amfast.model.notification import NotifyError
+from amfast.notify.health.attempts import Attempt
+from amfast.notify.log.log_keys import Key
+from amfast.notify.queue.destination_queue import DestinationQueue
+from amfast.notify.queue.line import NO_CLAIM, Claim
+from amfast.runtime.clock import Timer
+
+
+class State(Enum):
+    """Where a message is on its way."""
+
+    NEW = auto()
+    """It has asked for no turn. It stays so while an earlier flush gives way, and if a later one has come first."""
+    PREPARING = auto()
+    """It works out its rank, or takes its alerts anew. It has a ``FlushWait``, and its ticket is in no queue.
+
+    It may hold a turn, which it gives back unless it is as urgent as when it lined up.
+    """
+    QUEUED = auto()
+    """Its ticket backs off or stands in line, or has just got its answer. It has a ``FlushWait``.
+
+    The log has its new alerts as owed, so they stay due if they end. This is the only state from which it is woken.
+    """
+    ATTEMPTING = auto()
+    """It holds a turn, and its request may have left the node. So a later flush waits for the answer."""
+    DELIVERED = auto()
+    """The service has taken it. It holds no turn, and its entry is written before anything else runs."""
+    ENDED = auto()
+    """It holds no turn, and has not arrived: nothing is due any more, it was refused, or a later flush goes on."""
+
+
+@dataclass(slots=True, eq=False)
+class FlushWait:
+    """What a message needs within one flush, once it has had to wait or has failed. Times are monotonic."""
+
+    looked_us: int
+    """When it last took its alerts."""
+    error: NotifyError | None = None
+    """The error of the last attempt that has ended."""
+    failed_us: int = 0
+    """When the last attempt began that has failed."""
+    not_before_us: int = 0
+    """Until then its next ticket backs off."""
+    suspicions: int = 0
+    """How often this message was refused as too many, counted from a refusal when there should have been room."""
+    attempts_in_outage: int = 0
+    """So many attempts were made before the destination worked again. The back-off begins anew after them."""
+    is_extra: bool = False
+    may_probe: bool = False
+    """These two are for the :class:`amfast.notify.queue.line.Claim` of its next ticket."""
+    in_line_us: int = 0
+    """How long the delivered message has stood in line, unless a failure of the service has held it up."""
+
+
+class Retrying(NamedTuple):
+    """The attempts of a flush that another has replaced within seconds, and which that one goes on with."""
+
+    began_us: int
+    attempt: Attempt
+    error: NotifyError
+    not_before_us: int
+
+
+class Hold(NamedTuple):
+    """Keeps the debts of a fallback back until it is due. A new firing alert or a reload ends it."""
+
+    first_turn_us: int
+    """The first node sends at this time, and the others do their peer waits from there."""
+    outage_key: Key | None = None
+    """The key of the integration whose older outage has brought that time forward, if one has."""
+    later_turn_us: int = 0
+    """The time that holds instead if a success ends that outage."""
+
+
+@dataclass(slots=True, eq=False)
+class Waiting:
+    """What is remembered from flush to flush of a message that could not be delivered at once."""
+
+    entry: EntryFields | None
+    """The entry of the log that it is to replace. If the log has another one, the rest is outdated."""
+    since_us: int
+    """When the first flush began that had it to send."""
+    hold: Hold | None = None
+    claim: Claim = NO_CLAIM
+    """What each of its tickets begins with."""
+    queue: DestinationQueue | None = None
+    """Where it has last waited."""
+    spent_us: int = 0
+    """See :attr:`amfast.notify.queue.line.Ticket.spent_us`. It counts in ``queue``."""
+    retrying: Retrying | None = None
+    down_error: NotifyError | None = None
+    """This is set while the message has had no chance to arrive, because its destination is down."""
+    was_owed_before: bool = False
+    """Whether its alerts had waited already when this began, as before a restart."""
+
+    def count_failure(self) -> None:
+        self.claim = self.claim._replace(failures=self.claim.failures + 1)
+
+    def count_refusal(self) -> None:
+        self.claim = self.claim._replace(refusals=self.claim.refusals + 1)
+
+    def on_new_alert(self, now_us: int) -> None:
+        """A new firing alert must not wait for what the older ones have met."""
+        self.hold = self.retrying = None
+        self.claim = self.claim._replace(news_us=now_us, refusals=0)
+
+
+@dataclass(slots=True, eq=False)
+class Takeover:
+    """A later flush waits for the message to end, which then lines up no more."""
+
+    limit: Timer
+    """Cuts off an attempt that hangs."""
+    is_cut_off: bool = False
+    ended: asyncio.Event = field(default_factory=asyncio.Event)
