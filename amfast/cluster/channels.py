@@ -28,8 +28,11 @@ OVERSIZE_QUEUE_MAX = 200
 BACKLOG_MESSAGES = 100
 """With this many messages in its queue, gossip needs about a second to send each of them once."""
 
-BATCHED_BYTES_MAX = 4 << 20
-"""Updates of this total size may wait to be sent by TCP in batches."""
+BACKLOG_BYTES_MAX = 4 << 20
+"""Updates of this total size may wait to be sent by TCP, many in one Part."""
+
+BACKLOG_WAIT_S = 0.1
+"""A Part of a backlog that is not full waits this long for more records, as it takes a connection to every member."""
 
 STATE_BYTES_MAX = 20 << 20
 """No peer accepts a longer full state, or a longer Part by TCP."""
@@ -81,10 +84,13 @@ class Channel:
         self.key = key
         self.state = state
         self.merging = merging
+        head_bytes = len(encode_part(key, bytes(GOSSIP_BYTES_MAX))) - GOSSIP_BYTES_MAX
+        self.record_bytes_max = GOSSIP_BYTES_MAX - head_bytes
+        """Data of up to this length makes a Part that gossip carries."""
         self.oversize: deque[bytes] = deque()
-        self.batched: deque[bytes] = deque()
+        self.backlog: deque[bytes] = deque()
         """These records go by TCP, many in one Part, because the queue of gossip or ``oversize`` is too long."""
-        self.batched_bytes = 0
+        self.backlog_bytes = 0
         self.oversize_sent = self.oversize_failed = self.oversize_dropped = 0
         self.oversize_seconds = Histogram()
         self.propagated = 0
@@ -108,19 +114,19 @@ class Channel:
             self.on_gossiped()
             self._gossiped.append(data)
             while self._gossiped and self._channels.is_backlogged():
-                self._batch(self._gossiped.popleft())
+                self._add_to_backlog(self._gossiped.popleft())
         elif len(part) <= STATE_BYTES_MAX and len(self.oversize) < OVERSIZE_QUEUE_MAX:
             self.oversize.append(part)
             self._channels.on_oversize(self)
-        elif not self._batch(data):
+        elif not self._add_to_backlog(data):
             self.oversize_dropped += 1
 
-    def _batch(self, data: bytes) -> bool:
-        """Queue a record for a batch, and return whether there was room."""
-        if self.batched_bytes + len(data) > BATCHED_BYTES_MAX:
+    def _add_to_backlog(self, data: bytes) -> bool:
+        """Queue a record for TCP, and return whether there was room."""
+        if self.backlog_bytes + len(data) > BACKLOG_BYTES_MAX:
             return False
-        self.batched.append(data)
-        self.batched_bytes += len(data)
+        self.backlog.append(data)
+        self.backlog_bytes += len(data)
         self._channels.on_oversize(self)
         return True
 
@@ -128,12 +134,12 @@ class Channel:
         """Take the next Part that goes by TCP: large updates first, as gossip does not carry them. Empty if none."""
         if self.oversize:
             return self.oversize.popleft()
-        if not self.batched:
+        if not self.backlog:
             return b""
         data = bytearray()
-        while self.batched and len(data) < STEP_BYTES:
-            data += self.batched.popleft()
-        self.batched_bytes -= len(data)
+        while self.backlog and len(data) < STEP_BYTES:
+            data += self.backlog.popleft()
+        self.backlog_bytes -= len(data)
         return encode_part(self.key, bytes(data))
 
     def part_of(self, pieces: list[bytes], room: int) -> list[bytes]:
@@ -155,11 +161,13 @@ class Channel:
         every receiver send to everyone by TCP (docs/development/alertmanager/gossip.md, User messages).
         """
         changed = self.state.merge(data)
-        if changed:
-            part = encode_part(self.key, data)
-            if len(part) <= GOSSIP_BYTES_MAX:
-                self.propagated += changed
-                self._channels.gossip(part)
+        if changed and len(data) <= self.record_bytes_max:
+            self.propagated += changed
+            self.pass_on(data)
+
+    def pass_on(self, data: bytes) -> None:
+        """Gossip news of another member, of at most ``record_bytes_max`` bytes."""
+        self._channels.gossip(encode_part(self.key, data))
 
 
 class Channels:
@@ -246,7 +254,7 @@ class Channels:
         try:
             key, data = decode_part(part)
         except ValueError as error:
-            self._warn("decode broadcast", error)
+            self.warn("decode broadcast", error)
             return
         channel = self.by_key.get(key)
         if channel is None:
@@ -254,7 +262,7 @@ class Channels:
         try:
             channel.merge(data)
         except ValueError as error:
-            self._warn("merge broadcast", error, key)
+            self.warn("merge broadcast", error, key)
 
     def receive_full_state(self, state: bytes) -> None:
         """Merge the user state of a push/pull.
@@ -265,7 +273,7 @@ class Channels:
         try:
             parts = decode_full_state(state)
         except ValueError as error:
-            self._warn("merge remote state", error)
+            self.warn("merge remote state", error)
             return
         merging = self._merge_all(parts)
         if self._queue is not None and len(state) > STEP_BYTES:
@@ -278,7 +286,7 @@ class Channels:
         for key, data in parts:
             channel = self.by_key.get(key)
             if channel is None:
-                self._warn("unknown state key", ValueError(f"a state of {len(data)} bytes"), key[:64])
+                self.warn("unknown state key", ValueError(f"a state of {len(data)} bytes"), key[:64])
                 continue
             try:
                 if channel.merging is not None and len(data) > STEP_BYTES:
@@ -286,11 +294,12 @@ class Channels:
                 else:
                     channel.merge(bytes(data))
             except ValueError as error:
-                self._warn("merge remote state", error, channel.key)
+                self.warn("merge remote state", error, channel.key)
                 return
             yield
 
-    def _warn(self, message: str, error: ValueError, key: str = "") -> None:
+    def warn(self, message: str, error: ValueError, key: str = "") -> None:
+        """Log that a member has sent something unusable, unless that happens too often."""
         if self._may_warn():
             attrs = {"err": str(error)[:200]}
             if key:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 from amfast._ext.gossip.swim import Dial, Member, RemoteError
 from amfast._ext.gossip.wire import SizeError
-from amfast.cluster.channels import Channel
+from amfast.cluster.channels import BACKLOG_WAIT_S, Channel
 from amfast.cluster.errors import describe, warn_of_size
 from amfast.cluster.network import Network
 from amfast.cluster.node import GossipNode
@@ -17,8 +17,6 @@ from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_BYTES
 
 _US = 1_000_000
-_BATCH_S = 0.1
-"""A batch that is not full waits this long for more records, because each takes a connection to every member."""
 
 
 class Exchanges:
@@ -86,9 +84,9 @@ class Exchanges:
 
     async def send_oversize(self, channel: Channel) -> None:
         """Empty the queues of a channel. Each update goes to all members at the same time."""
-        while channel.oversize or channel.batched:
-            if not channel.oversize and channel.batched_bytes < STEP_BYTES:
-                await self._clock.sleep(_BATCH_S)
+        while channel.oversize or channel.backlog:
+            if not channel.oversize and channel.backlog_bytes < STEP_BYTES:
+                await self._clock.sleep(BACKLOG_WAIT_S)
             request = await self._node.user_request(channel.next_for_tcp())
             others = [member for member in self._node.members() if member.name != self._node.name]
             await asyncio.gather(*(self._deliver(channel, request, member) for member in others))

@@ -19,6 +19,7 @@ from amfast.cluster.address import (
     split_host_port,
 )
 from amfast.cluster.advertise import Interfaces, advertise_ip
+from amfast.cluster.batches import Batches
 from amfast.cluster.channels import BACKLOG_MESSAGES, Channel, Channels, Merging, ReplicatedState
 from amfast.cluster.conflicts import Conflicts
 from amfast.cluster.detours import Detours
@@ -71,7 +72,7 @@ _RETRY_S = 1.0
 class Peer:
     """This node's membership of the cluster.
 
-    Call ``start``, ``add_state`` for each state, and ``join``; at the end ``leave`` and, whatever happened, ``close``.
+    Call ``start``, ``add_log``, ``add_state`` and ``join``; at the end ``leave`` and, whatever happened, ``close``.
     Without ``network``, ``lookup`` and ``interfaces``, those of the machine are used. ``queue`` merges large states
     in steps, and ``run`` compresses large messages in a thread.
     """
@@ -109,6 +110,7 @@ class Peer:
         self._resolved: list[str] = []
         self._tasks = Tasks(clock)
         self._sending_oversize: set[str] = set()
+        self._batches: Batches | None = None
         self._timer: Timer | None = None
         self._armed_us: int | None = None
         self._settled = Gate()
@@ -172,8 +174,24 @@ class Peer:
             channel.on_gossiped = self.hurry
         return channel.broadcast
 
+    def add_log(
+        self, key: str, log: ReplicatedState, merging: Merging | None = None
+    ) -> Callable[[bytes], None]:
+        """Do as :meth:`add_state` does for the notification log, whose bursts go in confirmed batches."""
+        self._batches = Batches(
+            self._node.channels.add(key, log, merging),
+            self._node,
+            self.requests,
+            self._clock,
+            patience_s=self._options.gossip_interval_s,
+            timeout_s=self._options.tcp_timeout_s,
+        )
+        return self._batches.broadcast
+
     def hurry(self) -> None:
         """Send the queued updates without waiting for the next round of gossip."""
+        if self._batches is not None:
+            self._batches.hurry()
         self._core.hurry(self._clock.monotonic_us())
         self._arm()
 
@@ -199,13 +217,15 @@ class Peer:
         await self._settled.wait()
 
     async def leave(self, timeout_s: float = 10.0) -> None:
-        """Announce that this node leaves, which takes at most ``timeout_s``.
+        """Announce that this node leaves, which takes at most ``timeout_s`` and one gossip interval.
 
         A second call, or one without ``start``, returns at once.
         """
         if self._leaving or self._closed or not self.address:
             return
         self._leaving = True
+        if self._batches is not None:
+            await self._batches.finish()
         await self._tasks.cancel()
         self._log.debug("leaving cluster")
         self._core.leave(self._clock.monotonic_us())
@@ -224,6 +244,8 @@ class Peer:
         self._closed = True
         if self._timer is not None:
             self._timer.cancel()
+        if self._batches is not None:
+            await self._batches.close()
         await self._tasks.cancel()
         await self._network.close()
 

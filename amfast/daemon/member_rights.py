@@ -13,7 +13,10 @@ from amfast.sharing.policy import FIELD, Policy, configurations_in
 
 
 class MemberRights:
-    """Every request of a member passes :meth:`refusal`."""
+    """Every question of a member passes :meth:`refusal`.
+
+    A batch of log entries (``cluster/batches.py``) asks nothing and needs no right, as anybody can gossip the same.
+    """
 
     def __init__(
         self, options: Options, peer: Peer, policy: Policy, asks_credentials: Callable[[], bool]

@@ -6,7 +6,7 @@ import logging
 import pytest
 
 from amfast._ext.codec.pb import decode_full_state, decode_part, encode_full_state, encode_part
-from amfast.cluster.channels import BATCHED_BYTES_MAX, OVERSIZE_QUEUE_MAX, STATE_BYTES_MAX, Channels
+from amfast.cluster.channels import BACKLOG_BYTES_MAX, OVERSIZE_QUEUE_MAX, STATE_BYTES_MAX, Channels
 from amfast.cluster.log_rate_limit import LINES_A_SECOND, LogRateLimit
 from amfast.runtime.slices import STEP_BYTES
 from amfast.runtime.work_queue import WorkQueue
@@ -66,7 +66,7 @@ def test_a_larger_part_is_queued_for_tcp(wires, size):
 
 
 def test_a_full_oversize_queue_drops_and_counts(wires):
-    for _ in range(OVERSIZE_QUEUE_MAX + BATCHED_BYTES_MAX // 1000 + 3):
+    for _ in range(OVERSIZE_QUEUE_MAX + BACKLOG_BYTES_MAX // 1000 + 3):
         wires.sil_channel.broadcast(bytes(1000))
     assert len(wires.sil_channel.oversize) == OVERSIZE_QUEUE_MAX == 200
     assert wires.sil_channel.oversize_dropped == 3
@@ -79,7 +79,7 @@ def test_what_gossip_would_bring_too_late_also_goes_by_tcp_in_batches(wires):
         wires.nfl_channel.broadcast(record)
     batches = [decode_part(part)[1] for part in iter(wires.nfl_channel.next_for_tcp, b"")]
     assert (len(wires.gossiped), len(batches), b"".join(batches)) == (1000, 2, b"".join(records[10:]))
-    assert wires.nfl_channel.batched_bytes == 0
+    assert wires.nfl_channel.backlog_bytes == 0
 
 
 def test_news_is_passed_on_once_and_known_things_are_not(wires):

@@ -1,0 +1,297 @@
+"""Brings a burst of notification log entries to the members in batches, which each member confirms.
+
+Gossip sends every entry twelve times, because it never learns what has arrived. That is cheap for a few entries, which
+share their packets, and dear for the thousands of an outage. Say that node A of three writes 1,000 entries at once:
+
+* The first eight go by gossip, which needs no connection. The others gather in a batch.
+* The batch leaves with the next round of gossip or sooner, as one request to B and one to C.
+* B passes it on to C, and C to B, where it is no news and ends. So a cut link between A and C delays nothing.
+* If C has not confirmed after one gossip interval, A gossips the entries of the batch. Until C answers, further entries
+  go both ways: by gossip, and in batches to B.
+
+See docs/development/gossip.md, Confirmed batches.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import dataclass
+from functools import partial
+from typing import Final
+
+from amfast._ext.codec.pb import record_batches
+from amfast.cluster.channels import BACKLOG_WAIT_S, Channel
+from amfast.cluster.node import GossipNode
+from amfast.cluster.requests import RequestError, Requests
+from amfast.cluster.roster import LiveMember
+from amfast.runtime.clock import Clock, Timer
+from amfast.runtime.gate import Gate
+from amfast.runtime.slices import STEP_BYTES
+from amfast.runtime.tasks import Tasks
+
+ENTRIES: Final = "entries"
+"""This is the kind of the writer's request, and the field in which a member announces the version of its format."""
+PASSED_ON: Final = "entries.passed"
+"""This is the kind of a request that has only entries of other members."""
+GOSSIPED_MAX: Final = 8
+"""Gossip takes an entry while fewer messages than this are in its queue. That is about what one packet holds."""
+BATCH_BYTES_MAX: Final = STEP_BYTES
+"""A member merges a batch without a pause, so it takes no longer one."""
+PASSED_TO: Final = 2
+"""A batch is passed on to this many members. One is too few, as it may be the writer, or may hang."""
+AFTER_FAULT_S: Final = 30.0
+"""A member whose request has failed gets no batch for this long."""
+AFTER_GONE_S: Final = 30.0
+"""Gossip takes over for this long after a member has gone, because it goes to the dead for as long."""
+AFTER_CHANGE_S: Final = 3.0
+"""Gossip takes over for this long after a member has joined or changed, because the others may not know that yet."""
+
+_VERSION: Final = "1"
+_US: Final = 1_000_000
+
+
+@dataclass(slots=True, eq=False)
+class _Batch:
+    """Records on their way to some members."""
+
+    records: list[bytes]
+    is_own: bool
+    """This node has written the records. Otherwise it passes them on."""
+    unconfirmed: set[str]
+    """The members with these names have yet to confirm."""
+
+
+class Batches:
+    """Sends the records of one channel, and takes those that members send.
+
+    ``patience_s`` is the time in which a member has to confirm, and ``timeout_s`` that after which its request fails.
+    """
+
+    def __init__(
+        self,
+        channel: Channel,
+        node: GossipNode,
+        requests: Requests,
+        clock: Clock,
+        *,
+        patience_s: float,
+        timeout_s: float,
+    ) -> None:
+        self._channel = channel
+        self._node = node
+        self._requests = requests
+        self._clock = clock
+        self._patience_s = patience_s
+        self._timeout_s = timeout_s
+        self._tasks = Tasks(clock)
+        self._gathered: list[bytes] = []
+        self._gathered_bytes = 0
+        self._departure: Timer | None = None
+        """This timer sends the gathered records. It is set whenever there are any."""
+        self._is_hurried = False
+        self._under_way: dict[_Batch, Timer] = {}
+        """These batches are neither confirmed nor given to gossip. Each has the timer that gives it to gossip."""
+        self._none_under_way = Gate()
+        self._queues: dict[str, deque[tuple[_Batch, bytes]]] = {}
+        """A member has a queue for as long as a task sends to it, which makes one request at a time."""
+        self._late: set[str] = set()
+        """These members have not confirmed in time. They get no new batch until their task has ended."""
+        self._all_take_batches = False
+        self._gossips_until_us = 0
+        self._has_finished = False
+        requests.handle(ENTRIES, partial(self._take, is_of_writer=True))
+        requests.handle(PASSED_ON, partial(self._take, is_of_writer=False))
+        node.roster.announce(**{ENTRIES: _VERSION})
+        node.roster.watch(self._on_member)
+        self._read_roster()
+
+    def broadcast(self, record: bytes) -> None:
+        """Bring one delimited record of this node to every member."""
+        size = len(record)
+        if size > BATCH_BYTES_MAX or not self._is_usable():
+            self._channel.broadcast(record)
+            return
+        is_small = size <= self._channel.record_bytes_max
+        if self._late or (is_small and self._node.core.queued_user_messages() < GOSSIPED_MAX):
+            self._channel.broadcast(record)
+            # During a burst it joins the batch too, because an overdue batch would bury it in the queue of gossip.
+            if not (self._gathered or self._queues):
+                return
+        is_full = self._gathered_bytes + size > BATCH_BYTES_MAX
+        if is_full:
+            self._send_gathered()
+        self._gathered.append(record)
+        self._gathered_bytes += size
+        if is_full or not is_small:
+            self.hurry()  # This much data goes to Alertmanager by TCP at once, and must not take longer here.
+        elif self._departure is None:
+            # The next round of gossip is among the deadlines of the core, because its queue is not empty.
+            round_s = (self._node.core.next_deadline_us() - self._clock.monotonic_us()) / _US
+            self._departure = self._clock.call_later(min(round_s, BACKLOG_WAIT_S), self._send_gathered)
+
+    def hurry(self) -> None:
+        """Send the gathered records as soon as the work that is writing them pauses."""
+        if self._gathered and not self._is_hurried:
+            self._is_hurried = True
+            if self._departure is not None:
+                self._departure.cancel()
+            self._departure = self._clock.call_later(0, self._send_gathered)
+
+    async def finish(self) -> None:
+        """Send the gathered records, and return when all batches are confirmed or given to gossip.
+
+        Call this before the node announces that it leaves, as members take requests only from members.
+        """
+        self._send_gathered()
+        self._has_finished = True
+        if self._under_way:
+            await self._none_under_way.wait()
+
+    async def close(self) -> None:
+        """Stop sending. What has not left yet is lost."""
+        self._has_finished = True
+        if self._departure is not None:
+            self._departure.cancel()
+        self._gathered.clear()
+        for batch in tuple(self._under_way):
+            self._end(batch)
+        await self._tasks.cancel()
+
+    # Whether batches reach all whom gossip would
+
+    def _is_usable(self) -> bool:
+        is_calm = self._clock.monotonic_us() >= self._gossips_until_us
+        return is_calm and self._all_take_batches and not self._has_finished
+
+    def _on_member(self, name: str) -> None:
+        gossip_s = AFTER_GONE_S if self._node.roster.get(name) is None else AFTER_CHANGE_S
+        until_us = self._clock.monotonic_us() + round(gossip_s * _US)
+        self._gossips_until_us = max(self._gossips_until_us, until_us)
+        self._read_roster()
+
+    def _read_roster(self) -> None:
+        versions = {member.fields.get(ENTRIES) for member in self._node.roster.others()}
+        self._all_take_batches = versions == {_VERSION}
+
+    # Sending
+
+    def _send_gathered(self) -> None:
+        if self._departure is not None:
+            self._departure.cancel()
+        records = self._gathered
+        self._gathered, self._gathered_bytes = [], 0
+        self._departure, self._is_hurried = None, False
+        if records:
+            self._send(records, [member.name for member in self._node.roster.others()], is_own=True)
+
+    def _send(self, records: list[bytes], names: list[str], *, is_own: bool) -> None:
+        names = [name for name in names if name not in self._late]
+        batch = _Batch(records, is_own, set(names))
+        if not self._is_usable() or (self._late and not is_own):
+            self._gossip(batch)
+            return
+        if not names:
+            return
+        self._under_way[batch] = self._clock.call_later(
+            self._patience_s, partial(self._note_late, batch.unconfirmed)
+        )
+        self._none_under_way.clear()
+        data = b"".join(records)
+        for name in names:
+            if name not in self._queues:
+                self._queues[name] = deque()
+                self._tasks.begin(self._serve(name))
+            self._queues[name].append((batch, data))
+
+    async def _serve(self, name: str) -> None:
+        """Empty the queue of a member. Batches that have queued up behind a request share the next one."""
+        queue = self._queues[name]
+        try:
+            while queue:
+                batch, data = queue.popleft()
+                batches = [batch]
+                while queue and len(data) + len(queue[0][1]) <= BATCH_BYTES_MAX:
+                    batch, more = queue.popleft()
+                    batches.append(batch)
+                    data += more
+                kind = ENTRIES if any(batch.is_own for batch in batches) else PASSED_ON
+                if not await self._is_confirmed(name, kind, data):
+                    self._note_late({name})
+                    queue.clear()
+                    await self._clock.sleep(AFTER_FAULT_S)
+                    return
+                for batch in batches:
+                    batch.unconfirmed.remove(name)
+                    if not batch.unconfirmed:
+                        self._end(batch)
+        finally:
+            del self._queues[name]
+            self._late.discard(name)
+
+    async def _is_confirmed(self, name: str, kind: str, data: bytes) -> bool:
+        channel = self._channel
+        channel.oversize_sent += 1
+        self._node.channels.update.count_sent(len(data))
+        started_us = self._clock.monotonic_us()
+        try:
+            await self._requests.ask(name, kind, data, self._timeout_s)
+        except RequestError:
+            channel.oversize_failed += 1
+            return False
+        channel.oversize_seconds.observe((self._clock.monotonic_us() - started_us) / _US)
+        return True
+
+    def _note_late(self, names: set[str]) -> None:
+        """Give gossip all that these members have not confirmed, including what was gathered for them."""
+        self._send_gathered()
+        self._late |= names
+        for batch in tuple(self._under_way):
+            if batch.unconfirmed & self._late:
+                self._end(batch)
+                self._gossip(batch)
+
+    def _end(self, batch: _Batch) -> None:
+        if (timer := self._under_way.pop(batch, None)) is not None:
+            timer.cancel()
+        if not self._under_way:
+            self._none_under_way.set()
+
+    def _gossip(self, batch: _Batch) -> None:
+        """Send the records of a batch in the ways that Alertmanager knows."""
+        for record in batch.records:
+            if batch.is_own:
+                self._channel.broadcast(record)
+            elif not self._node.channels.is_backlogged():
+                self._channel.pass_on(record)
+
+    # Receiving
+
+    async def _take(self, sender: LiveMember, data: bytes, *, is_of_writer: bool) -> bytes:
+        """Merge a batch, and pass it on. As with gossip, large records are not passed on.
+
+        The writer's batch goes on even without news: the same entries may have come first in the writer's backlog,
+        which nobody passes on.
+        """
+        self._node.channels.update.count_received(len(data))
+        if len(data) > BATCH_BYTES_MAX:
+            raise RequestError("the batch is too long")
+        try:
+            changed = self._channel.state.merge(data)
+        except ValueError as error:
+            self._node.channels.warn("merge broadcast", error, self._channel.key)
+            raise RequestError("it cannot read the batch") from None
+        if changed or is_of_writer:
+            bytes_max = self._channel.record_bytes_max
+            small = [
+                record for record in record_batches(data, 1, of_entries=True) if len(record) <= bytes_max
+            ]
+            if small:
+                self._channel.propagated += min(changed, len(small))
+                self._send(small, self._successors(sender.name), is_own=False)
+        return b""
+
+    def _successors(self, sender: str) -> list[str]:
+        """Return the members that follow this node in the ring of names. So each member has some that precede it."""
+        names = [member.name for member in self._node.roster.others() if member.name != sender]
+        names.sort(key=lambda name: name < self._node.name)
+        return names[:PASSED_TO]
