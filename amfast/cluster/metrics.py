@@ -111,8 +111,8 @@ def _traffic(node: GossipNode) -> Iterator[Family]:
 def _oversize(node: GossipNode) -> Iterator[Family]:
     channels = tuple(node.channels.by_key.values())
     for name, attribute, help_text in (
-        ("sent", "oversize_sent", "Updates too large for gossip, one per member they were sent to."),
-        ("failure", "oversize_failed", "Updates too large for gossip that could not be sent to a member."),
+        ("sent", "oversize_sent", "Large updates and batches that went by TCP, one per member."),
+        ("failure", "oversize_failed", "Large updates and batches that could not be sent to a member."),
         ("dropped", "oversize_dropped", "Updates too large for gossip dropped because the queue was full."),
     ):
         samples = [((channel.key,), getattr(channel, attribute)) for channel in channels]
@@ -122,7 +122,7 @@ def _oversize(node: GossipNode) -> Iterator[Family]:
     yield Family(
         "alertmanager_oversize_gossip_message_duration_seconds",
         "histogram",
-        "How long sending an update too large for gossip took.",
+        "How long sending a large update or a batch took.",
         [((channel.key,), channel.oversize_seconds) for channel in channels],
         ("key",),
     )
