@@ -6,7 +6,7 @@ has neither sockets nor timers. ``Peer`` gives it packets and the time, and ``Pe
 * Members: ``node.py`` handles the core's events, ``roster.py`` has the live members, and ``peers.py`` those that are
   gone, which ``joining.py`` retries.
 * Silences and the notification log travel as bytes through ``channels.py``. Between amfast members, a burst of
-  the log's entries goes through ``batches.py`` instead.
+  updates goes through ``batches.py`` instead.
 * amfast members ask each other through ``questions.py``, on top of ``requests.py``.
 * ``exchanges.py`` dials TCP streams and ``streams.py`` answers them. Both use the interface of ``network.py``, which
   ``transport.py`` implements with plain sockets and ``tls/`` with TLS.

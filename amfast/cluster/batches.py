@@ -1,4 +1,4 @@
-"""Brings a burst of notification log entries to the members in batches, which each member confirms.
+"""Brings a burst of log entries or silences to the members in batches, which each member confirms.
 
 Gossip sends every entry twelve times, because it never learns what has arrived. That is cheap for a few entries, which
 share their packets, and dear for the thousands of an outage. Say that node A of three writes 1,000 entries at once:
@@ -29,12 +29,10 @@ from amfast.runtime.gate import Gate
 from amfast.runtime.slices import STEP_BYTES
 from amfast.runtime.tasks import Tasks
 
-ENTRIES: Final = "entries"
-"""This is the kind of the writer's request, and the field in which a member announces the version of its format."""
-PASSED_ON: Final = "entries.passed"
-"""This is the kind of a request that has only entries of other members."""
+BATCHES: Final = "batches"
+"""A member that takes batches announces the version of their format in this field."""
 GOSSIPED_MAX: Final = 8
-"""Gossip takes an entry while fewer messages than this are in its queue. That is about what one packet holds."""
+"""Gossip takes a record while fewer messages than this are in its queue. That is about what one packet holds."""
 BATCH_BYTES_MAX: Final = STEP_BYTES
 """A member merges a batch without a pause, so it takes no longer one."""
 PASSED_TO: Final = 2
@@ -48,6 +46,8 @@ AFTER_CHANGE_S: Final = 3.0
 
 _VERSION: Final = "1"
 _US: Final = 1_000_000
+_LONE_LARGE_US: Final = _US
+"""A record that is too large for gossip goes in a batch if it follows another within this time."""
 
 
 @dataclass(slots=True, eq=False)
@@ -89,6 +89,7 @@ class Batches:
         self._departure: Timer | None = None
         """This timer sends the gathered records. It is set whenever there are any."""
         self._is_hurried = False
+        self._large_is_lone_from_us = clock.monotonic_us()
         self._under_way: dict[_Batch, Timer] = {}
         """These batches are neither confirmed nor given to gossip. Each has the timer that gives it to gossip."""
         self._none_under_way = Gate()
@@ -99,9 +100,12 @@ class Batches:
         self._all_take_batches = False
         self._gossips_until_us = 0
         self._has_finished = False
-        requests.handle(ENTRIES, partial(self._take, is_of_writer=True))
-        requests.handle(PASSED_ON, partial(self._take, is_of_writer=False))
-        node.roster.announce(**{ENTRIES: _VERSION})
+        self._writers_kind = f"batch.{channel.key}"
+        self._passed_kind = f"passed.{channel.key}"
+        """A request of this kind has only records that other members have written."""
+        requests.handle(self._writers_kind, partial(self._take, is_of_writer=True))
+        requests.handle(self._passed_kind, partial(self._take, is_of_writer=False))
+        node.roster.announce(**{BATCHES: _VERSION})
         node.roster.watch(self._on_member)
         self._read_roster()
 
@@ -112,7 +116,13 @@ class Batches:
             self._channel.broadcast(record)
             return
         is_small = size <= self._channel.record_bytes_max
-        if self._late or (is_small and self._node.core.queued_user_messages() < GOSSIPED_MAX):
+        if is_small:
+            is_lone = self._node.core.queued_user_messages() < GOSSIPED_MAX
+        else:
+            now_us = self._clock.monotonic_us()
+            is_lone = now_us >= self._large_is_lone_from_us
+            self._large_is_lone_from_us = now_us + _LONE_LARGE_US
+        if is_lone or self._late:
             self._channel.broadcast(record)
             # During a burst it joins the batch too, because an overdue batch would bury it in the queue of gossip.
             if not (self._gathered or self._queues):
@@ -125,6 +135,7 @@ class Batches:
         if is_full or not is_small:
             self.hurry()  # This much data goes to Alertmanager by TCP at once, and must not take longer here.
         elif self._departure is None:
+            self._channel.on_queued()
             # The next round of gossip is among the deadlines of the core, because its queue is not empty.
             round_s = (self._node.core.next_deadline_us() - self._clock.monotonic_us()) / _US
             self._departure = self._clock.call_later(min(round_s, BACKLOG_WAIT_S), self._send_gathered)
@@ -170,7 +181,7 @@ class Batches:
         self._read_roster()
 
     def _read_roster(self) -> None:
-        versions = {member.fields.get(ENTRIES) for member in self._node.roster.others()}
+        versions = {member.fields.get(BATCHES) for member in self._node.roster.others()}
         self._all_take_batches = versions == {_VERSION}
 
     # Sending
@@ -214,7 +225,7 @@ class Batches:
                     batch, more = queue.popleft()
                     batches.append(batch)
                     data += more
-                kind = ENTRIES if any(batch.is_own for batch in batches) else PASSED_ON
+                kind = self._writers_kind if any(batch.is_own for batch in batches) else self._passed_kind
                 if not await self._is_confirmed(name, kind, data):
                     self._note_late({name})
                     queue.clear()
@@ -269,7 +280,7 @@ class Batches:
     async def _take(self, sender: LiveMember, data: bytes, *, is_of_writer: bool) -> bytes:
         """Merge a batch, and pass it on. As with gossip, large records are not passed on.
 
-        The writer's batch goes on even without news: the same entries may have come first in the writer's backlog,
+        The writer's batch goes on even without news: the same records may have come first in the writer's backlog,
         which nobody passes on.
         """
         self._node.channels.update.count_received(len(data))

@@ -94,8 +94,8 @@ class Channel:
         self.oversize_sent = self.oversize_failed = self.oversize_dropped = 0
         self.oversize_seconds = Histogram()
         self.propagated = 0
-        self.on_gossiped: Callable[[], object] = bool
-        """This is called after an update of this node was queued for gossip."""
+        self.on_queued: Callable[[], object] = bool
+        """This is called after an update of this node has begun to wait for the next round of gossip."""
         self._channels = channels
         self._gossiped: deque[bytes] = deque(maxlen=BACKLOG_MESSAGES + 1)
         """These latest records go by gossip alone. It sends the newest first, so in a backlog they would come last."""
@@ -111,7 +111,7 @@ class Channel:
         part = encode_part(self.key, data)
         if len(part) <= GOSSIP_BYTES_MAX:
             self._channels.gossip(part)
-            self.on_gossiped()
+            self.on_queued()
             self._gossiped.append(data)
             while self._gossiped and self._channels.is_backlogged():
                 self._add_to_backlog(self._gossiped.popleft())

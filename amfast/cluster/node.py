@@ -29,7 +29,7 @@ QUEUED_MAX = 4096
 PING_BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5)
 
 LARGE_BYTES = 256 << 10
-"""A longer message takes milliseconds to compress, so a thread does that."""
+"""Only a longer message is compressed, by a thread. LZW takes longer than sending the bytes of a shorter one."""
 
 _SAMPLES = 8
 _SAMPLE_BYTES = 4 << 10
@@ -103,10 +103,9 @@ class GossipNode:
 
     async def _wrapped(self, pieces: list[bytes], label: bytes) -> bytes:
         """Return a message in the form in which it is written to a stream."""
-        wrap = partial(_wrap, pieces, label)
         if sum(map(len, pieces)) > LARGE_BYTES:
-            return await self._run(wrap)
-        return wrap()
+            return await self._run(partial(_wrap, pieces, label))
+        return b"".join([_label_head(label), *pieces])
 
     def take_push_pull(self, message: StreamMessage) -> None:
         """Merge the other node's half. Raises RemoteError, and then merges nothing."""
@@ -229,7 +228,7 @@ class GossipNode:
 
 def _wrap(pieces: list[bytes], label: bytes) -> bytes:
     message = b"".join(pieces)
-    if len(message) > LARGE_BYTES and not _is_compressible(message):
+    if not _is_compressible(message):
         return b"".join([_label_head(label), message])  # Unlike +, this lets the event loop run meanwhile.
     return wrap_stream(message, label)
 

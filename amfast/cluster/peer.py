@@ -72,7 +72,7 @@ _RETRY_S = 1.0
 class Peer:
     """This node's membership of the cluster.
 
-    Call ``start``, ``add_log``, ``add_state`` and ``join``; at the end ``leave`` and, whatever happened, ``close``.
+    Call ``start``, ``add_state`` for each state, and ``join``; at the end ``leave`` and, whatever happened, ``close``.
     Without ``network``, ``lookup`` and ``interfaces``, those of the machine are used. ``queue`` merges large states
     in steps, and ``run`` compresses large messages in a thread.
     """
@@ -109,8 +109,8 @@ class Peer:
         self._run = run
         self._resolved: list[str] = []
         self._tasks = Tasks(clock)
-        self._sending_oversize: set[str] = set()
-        self._batches: Batches | None = None
+        self._sending_oversize: dict[str, asyncio.Task[None]] = {}
+        self._batches: list[Batches] = []
         self._timer: Timer | None = None
         self._armed_us: int | None = None
         self._settled = Gate()
@@ -171,27 +171,25 @@ class Peer:
         """
         channel = self._node.channels.add(key, state, merging)
         if is_urgent:
-            channel.on_gossiped = self.hurry
-        return channel.broadcast
-
-    def add_log(
-        self, key: str, log: ReplicatedState, merging: Merging | None = None
-    ) -> Callable[[bytes], None]:
-        """Do as :meth:`add_state` does for the notification log, whose bursts go in confirmed batches."""
-        self._batches = Batches(
-            self._node.channels.add(key, log, merging),
+            channel.on_queued = self._hurry_round
+        batches = Batches(
+            channel,
             self._node,
             self.requests,
             self._clock,
             patience_s=self._options.gossip_interval_s,
             timeout_s=self._options.tcp_timeout_s,
         )
-        return self._batches.broadcast
+        self._batches.append(batches)
+        return batches.broadcast
 
     def hurry(self) -> None:
         """Send the queued updates without waiting for the next round of gossip."""
-        if self._batches is not None:
-            self._batches.hurry()
+        for batches in self._batches:
+            batches.hurry()
+        self._hurry_round()
+
+    def _hurry_round(self) -> None:
         self._core.hurry(self._clock.monotonic_us())
         self._arm()
 
@@ -224,8 +222,7 @@ class Peer:
         if self._leaving or self._closed or not self.address:
             return
         self._leaving = True
-        if self._batches is not None:
-            await self._batches.finish()
+        await asyncio.gather(self._finish_oversize(), *(batches.finish() for batches in self._batches))
         await self._tasks.cancel()
         self._log.debug("leaving cluster")
         self._core.leave(self._clock.monotonic_us())
@@ -234,6 +231,11 @@ class Peer:
         timer = self._clock.call_later(timeout_s, farewell.cancel)
         await asyncio.wait([farewell])
         timer.cancel()
+
+    async def _finish_oversize(self) -> None:
+        """Give the updates that go by TCP as much time as a batch has, because a stop writes entries for the peers."""
+        if self._sending_oversize:
+            await asyncio.wait(self._sending_oversize.values(), timeout=self._options.gossip_interval_s)
 
     async def _take_leave(self) -> None:
         await self._detours.take_leave()
@@ -244,8 +246,8 @@ class Peer:
         self._closed = True
         if self._timer is not None:
             self._timer.cancel()
-        if self._batches is not None:
-            await self._batches.close()
+        for batches in self._batches:
+            await batches.close()
         await self._tasks.cancel()
         await self._network.close()
 
@@ -508,14 +510,13 @@ class Peer:
 
     def _start_sending_oversize(self, channel: Channel) -> None:
         if channel.key not in self._sending_oversize and not (self._leaving or self._closed):
-            self._sending_oversize.add(channel.key)
-            self._tasks.begin(self._send_oversize(channel))
+            self._sending_oversize[channel.key] = self._tasks.begin(self._send_oversize(channel))
 
     async def _send_oversize(self, channel: Channel) -> None:
         try:
             await self._exchanges.send_oversize(channel)
         finally:
-            self._sending_oversize.discard(channel.key)
+            del self._sending_oversize[channel.key]
 
 
 def _checked(text: str, flag: str) -> bytes:

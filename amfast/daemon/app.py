@@ -317,7 +317,7 @@ class App:
     def _replicate(self, peer: Peer) -> None:
         """Have the notification log and the silences gossiped."""
         nflog, silences = self._nflog, self._silences
-        nflog.on_change = peer.add_log("nfl", nflog, nflog.merging)
+        nflog.on_change = peer.add_state("nfl", nflog, nflog.merging)
         nflog.on_hurry = peer.hurry
         silences.on_change = peer.add_state("sil", silences, silences.merging, is_urgent=True)
 

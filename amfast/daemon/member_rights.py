@@ -15,7 +15,7 @@ from amfast.sharing.policy import FIELD, Policy, configurations_in
 class MemberRights:
     """Every question of a member passes :meth:`refusal`.
 
-    A batch of log entries (``cluster/batches.py``) asks nothing and needs no right, as anybody can gossip the same.
+    A batch of updates (``cluster/batches.py``) asks nothing and needs no right, as anybody can gossip the same.
     """
 
     def __init__(

@@ -1,4 +1,4 @@
-"""Entries of the notification log in confirmed batches, beside the same entries by gossip alone."""
+"""Log entries and silences in confirmed batches, beside the same ones by gossip alone."""
 
 import asyncio
 import logging
@@ -9,7 +9,7 @@ from statistics import mean
 import pytest
 
 from amfast.cluster.address import format_address
-from amfast.cluster.batches import AFTER_FAULT_S, BATCH_BYTES_MAX, ENTRIES, GOSSIPED_MAX, PASSED_ON
+from amfast.cluster.batches import AFTER_FAULT_S, BATCH_BYTES_MAX, BATCHES, GOSSIPED_MAX
 from amfast.cluster.options import ClusterOptions
 from amfast.cluster.peer import Peer
 from amfast.cluster.requests import RefusedError, RequestError
@@ -24,6 +24,7 @@ from tests.unit.cluster.virtual_cluster import Records, record, split
 ROUND_S = 0.2
 CONNECTING_S = 0.005
 """The simulator dials for each request. Two such requests in a row take this much longer than a datagram."""
+ENTRIES, PASSED_ON = "batch.nfl", "passed.nfl"
 NEVER_S = 1000.0
 SMALL, LARGE = 150, 1000
 CONFIG = "route: {receiver: page, group_by: [i]}\nreceivers: [{name: page, webhook_configs: [{url: 'http://page/'}]}]"
@@ -66,10 +67,15 @@ class Member:
             random=random.Random(f"{cluster.seed} {index}"),
             network=self.port,
         )
-        self.log, self.silences = TimedLog(cluster.loop), Records()
+        self.log, self.silences = TimedLog(cluster.loop), TimedLog(cluster.loop)
         cluster.run(self.peer.start())
-        self.broadcast = (self.peer.add_log if takes_batches else self.peer.add_state)("nfl", self.log)
-        self.peer.add_state("sil", self.silences)
+        self.broadcast = self.peer.add_state("nfl", self.log)
+        self.broadcast_silence = self.peer.add_state("sil", self.silences, is_urgent=True)
+        if not takes_batches:
+            self.peer.roster.announce(**{BATCHES: ""})
+            self.broadcast, self.broadcast_silence = (
+                channel.broadcast for channel in self.peer._node.channels.by_key.values()
+            )
         cluster.run(self.peer.join())
 
     def hang(self):
@@ -231,17 +237,19 @@ def test_a_member_gets_the_entries_of_a_burst_twice_and_the_metrics_count_the_ba
         assert writer.metric("cluster_messages_sent_size_total", "update") > 2 * 1000 * SMALL
 
 
-def test_a_lone_entry_takes_the_packets_of_gossip_and_no_connection():
+@pytest.mark.parametrize(("size", "connections", "copies"), [(SMALL, 0, 36), (LARGE, 2, 2)])
+def test_a_lone_entry_goes_as_by_gossip_alone(size, connections, copies):
     traffic = []
     for kinds in ("bbb", "ggg"):
         with Cluster(kinds) as cluster:
             streams = cluster.network.streams
-            cluster.write(1)
+            cluster.write(1, size)
             cluster.pass_s(5)
+            assert cluster.members[0].peer._node.channels.update.sent == 0
             traffic.append(
                 (cluster.network.streams - streams, sum(one.log.copies for one in cluster.members))
             )
-    assert traffic == [(0, 36)] * 2
+    assert traffic == [(connections, copies)] * 2
 
 
 @pytest.mark.parametrize("kinds", ["bbg", "bgb", "gbb"])
@@ -299,6 +307,21 @@ def test_a_member_that_was_taken_for_dead_gets_the_gossip_that_goes_to_the_dead(
         assert len(silent.log.seen) == 30
 
 
+@pytest.mark.parametrize("fault", [nothing, hang_second, cut_to_last])
+@pytest.mark.parametrize("apart_s", [0, 0.002, 0.03])
+def test_silences_arrive_no_later_than_by_gossip_alone(fault, apart_s):
+    delays_s = []
+    for kinds in ("bbb", "ggg"):
+        with Cluster(kinds) as cluster:
+            for member in cluster.members:
+                member.log, member.broadcast = member.silences, member.broadcast_silence
+            fault(cluster)
+            cluster.write(80, apart_s=apart_s)
+            cluster.pass_s(5)
+            delays_s.append(sorted(cluster.delays_s(2)))
+    assert max(ours - theirs for ours, theirs in zip(*delays_s, strict=True)) <= CONNECTING_S
+
+
 def test_hurry_sends_a_batch_that_would_have_waited():
     with Cluster("bbb") as cluster:
         cluster.write(GOSSIPED_MAX)
@@ -335,7 +358,7 @@ def test_an_entry_that_is_longer_than_a_batch_goes_as_by_gossip_alone():
         assert (len(follower.log.seen), writer.metric("cluster_messages_sent_total", "update")) == (1, 0)
 
 
-def test_a_batch_writes_only_into_the_log_and_only_its_small_news_is_passed_on():
+def test_a_batch_writes_only_into_its_state_and_only_its_small_news_is_passed_on():
     with Cluster("bbb") as cluster:
         _, second, third = cluster.members
         small, large = record("small", 690), record("large", 691)
@@ -376,3 +399,15 @@ def test_whole_nodes_notify_an_outage_once_and_a_follower_gets_few_messages_for_
         nodes.pass_s(70)
         assert len(nodes.notified) == 100
         assert max(node.app.peer._node.channels.update.received for node in nodes.nodes) < 200
+
+
+@pytest.mark.parametrize("kinds", ["bbb", "bbg"])
+@pytest.mark.parametrize(("count", "size"), [(1, LARGE), (500, SMALL)])
+def test_a_leave_waits_for_what_goes_by_tcp_without_a_batch(kinds, count, size):
+    async def stop():
+        await cluster.writing(count, size)
+        await cluster.members[0].peer.leave()
+
+    with Cluster(kinds) as cluster:
+        cluster.run(stop())
+        assert len(cluster.members[2].log.seen) == count

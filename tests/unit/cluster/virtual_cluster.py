@@ -94,6 +94,8 @@ class WireEnd:
             raise ConnectionError("closed without an answer")
         return message
 
+    ask = exchange
+
     async def deliver(self, ip, port, request, timeout_s):
         assert timeout_s > 0
         await self._dial((ip, port), request)
