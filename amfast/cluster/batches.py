@@ -41,8 +41,8 @@ AFTER_FAULT_S: Final = 30.0
 """A member whose request has failed gets no batch for this long."""
 AFTER_GONE_S: Final = 30.0
 """Gossip takes over for this long after a member has gone, because it goes to the dead for as long."""
-AFTER_CHANGE_S: Final = 3.0
-"""Gossip takes over for this long after a member has joined or changed, because the others may not know that yet."""
+AFTER_JOIN_S: Final = 3.0
+"""All batches are passed on to a member for this long after it has joined, because the writer may not know it yet."""
 
 _VERSION: Final = "1"
 _US: Final = 1_000_000
@@ -51,7 +51,7 @@ _LONE_LARGE_US: Final = _US
 
 
 @dataclass(slots=True, eq=False)
-class _Batch:
+class _SentBatch:
     """Records on their way to some members."""
 
     records: list[bytes]
@@ -90,15 +90,17 @@ class Batches:
         """This timer sends the gathered records. It is set whenever there are any."""
         self._is_hurried = False
         self._large_is_lone_from_us = clock.monotonic_us()
-        self._under_way: dict[_Batch, Timer] = {}
+        self._under_way: dict[_SentBatch, Timer] = {}
         """These batches are neither confirmed nor given to gossip. Each has the timer that gives it to gossip."""
         self._none_under_way = Gate()
-        self._queues: dict[str, deque[tuple[_Batch, bytes]]] = {}
+        self._queues: dict[str, deque[tuple[_SentBatch, bytes]]] = {}
         """A member has a queue for as long as a task sends to it, which makes one request at a time."""
         self._late: set[str] = set()
         """These members have not confirmed in time. They get no new batch until their task has ended."""
         self._all_take_batches = False
         self._gossips_until_us = 0
+        self._new_until_us: dict[str, int] = {}
+        """A member counts as new until this time. So does one whose fields have changed, as they do at a restart."""
         self._has_finished = False
         self._writers_kind = f"batch.{channel.key}"
         self._passed_kind = f"passed.{channel.key}"
@@ -175,9 +177,12 @@ class Batches:
         return is_calm and self._all_take_batches and not self._has_finished
 
     def _on_member(self, name: str) -> None:
-        gossip_s = AFTER_GONE_S if self._node.roster.get(name) is None else AFTER_CHANGE_S
-        until_us = self._clock.monotonic_us() + round(gossip_s * _US)
-        self._gossips_until_us = max(self._gossips_until_us, until_us)
+        now_us = self._clock.monotonic_us()
+        if self._node.roster.get(name) is None:
+            self._gossips_until_us = now_us + round(AFTER_GONE_S * _US)
+            self._new_until_us.pop(name, None)
+        else:
+            self._new_until_us[name] = now_us + round(AFTER_JOIN_S * _US)
         self._read_roster()
 
     def _read_roster(self) -> None:
@@ -197,7 +202,7 @@ class Batches:
 
     def _send(self, records: list[bytes], names: list[str], *, is_own: bool) -> None:
         names = [name for name in names if name not in self._late]
-        batch = _Batch(records, is_own, set(names))
+        batch = _SentBatch(records, is_own, set(names))
         if not self._is_usable() or (self._late and not is_own):
             self._gossip(batch)
             return
@@ -261,13 +266,13 @@ class Batches:
                 self._end(batch)
                 self._gossip(batch)
 
-    def _end(self, batch: _Batch) -> None:
+    def _end(self, batch: _SentBatch) -> None:
         if (timer := self._under_way.pop(batch, None)) is not None:
             timer.cancel()
         if not self._under_way:
             self._none_under_way.set()
 
-    def _gossip(self, batch: _Batch) -> None:
+    def _gossip(self, batch: _SentBatch) -> None:
         """Send the records of a batch in the ways that Alertmanager knows."""
         for record in batch.records:
             if batch.is_own:
@@ -302,7 +307,9 @@ class Batches:
         return b""
 
     def _successors(self, sender: str) -> list[str]:
-        """Return the members that follow this node in the ring of names. So each member has some that precede it."""
+        """Return the next members in the ring of names, so that each is the successor of some, and the new ones."""
         names = [member.name for member in self._node.roster.others() if member.name != sender]
         names.sort(key=lambda name: name < self._node.name)
-        return names[:PASSED_TO]
+        now_us = self._clock.monotonic_us()
+        new = [name for name in names[PASSED_TO:] if self._new_until_us.get(name, now_us) > now_us]
+        return names[:PASSED_TO] + new

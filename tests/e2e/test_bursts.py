@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from amfast.cluster.batches import AFTER_CHANGE_S
 from tests.support.waiting import stays_quiet
 
 from .api import alert
@@ -40,7 +39,6 @@ def test_a_burst_is_notified_once_and_goes_in_batches_only_if_all_members_take_t
         node.start([other.gossip_address for other in nodes if other is not node])
     for node in nodes:
         node.wait_ready(len(nodes))
-    stays_quiet(AFTER_CHANGE_S)
 
     cases = [f"burst {number}" for number in range(GROUPS)]
     for node in nodes:

@@ -256,16 +256,22 @@ def test_a_lone_entry_goes_as_by_gossip_alone(size, connections, copies):
 def test_with_a_member_that_takes_no_batches_all_goes_as_by_gossip_alone(kinds):
     mixed, gossiped = (delays_at_last(one, cut_to_last, count=60) for one in (kinds, "ggg"))
     assert max(mixed) <= max(gossiped) + ROUND_S < NEVER_S
+    with Cluster(kinds) as cluster:
+        cluster.write(60)
+        cluster.pass_s(5)
+        assert [member.peer._node.channels.update.sent for member in cluster.members] == [0] * 3
 
 
-def test_a_member_that_the_writer_does_not_know_yet_gets_the_burst_from_another():
-    with Cluster("bbb") as cluster:
-        cluster.members.append(Member(cluster, 3, takes_batches=False))
+@pytest.mark.parametrize("takes_batches", [True, False])
+def test_a_member_that_the_writer_does_not_know_yet_gets_the_burst_from_another(takes_batches):
+    with Cluster("bbbbbb") as cluster:
+        cluster.members.append(Member(cluster, 6, takes_batches))
         cluster.pass_s(1)
-        cluster.cut(0, 3)
-        cluster.ask(b"".join(record(str(number), SMALL) for number in range(20)))
-        cluster.pass_s(2)
-        assert len(cluster.members[3].log.seen) == 20
+        for index in (0, 2, 3, 4, 5):
+            cluster.cut(index, 6)
+        cluster.ask(b"".join(record(str(number), SMALL) for number in range(8)))
+        cluster.pass_s(CONNECTING_S if takes_batches else 2)
+        assert len(cluster.members[6].log.seen) == 8
 
 
 def test_where_only_udp_is_open_a_burst_goes_by_gossip_after_one_round_and_the_next_at_once():
