@@ -10,11 +10,12 @@ error that a retry can mend ends when its destination takes a message. If the gr
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast.config.types import IntegrationConfig
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
+from amfast.model.named_tuple import NamedTuple
 from amfast.notify.health.failure_log import LoggedOutage
 from amfast.notify.queue.outage import Outage
 

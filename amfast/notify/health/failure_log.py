@@ -13,9 +13,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import StrEnum
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.model.named_tuple import NamedTuple
 from amfast.notify.log.log_keys import (
     ALL_GROUPS,
     FAILING,

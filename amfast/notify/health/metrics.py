@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import get_args
 
+from amfast.model.dataclass import dataclass
 from amfast.model.metric import Family, Histogram
 from amfast.model.notification import FailureReason
 

@@ -9,10 +9,11 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
 
 from amfast.dispatch.flush import Flush
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.notify.log.formats import handed_over_in, key_of_hand_over
 from amfast.notify.log.log_keys import IntegrationName, Key

@@ -7,7 +7,9 @@ read by other releases, so none may change. ``formats.py`` has those of a record
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, TypeAlias
+
+from amfast.model.named_tuple import NamedTuple
 
 Key: TypeAlias = tuple[bytes, str, str, int]
 """The fields of :class:`LogKey` as a plain tuple, which is cheaper to make."""

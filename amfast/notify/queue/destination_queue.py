@@ -8,11 +8,11 @@ from __future__ import annotations
 import asyncio
 from bisect import bisect_right
 from collections.abc import Callable
-from dataclasses import dataclass
 from operator import attrgetter
 from typing import Final
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US
+from amfast.model.dataclass import dataclass
 from amfast.model.notification import NotifyError
 from amfast.model.pace import Pace, Rate
 from amfast.notify.queue.line import Line, Ticket

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Container
-from dataclasses import dataclass
 from heapq import heapify, heappop, heappush
 from itertools import count
-from typing import Final, NamedTuple
+from typing import Final
 
+from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.pace import Pace
 
 URGENT_RUN_MAX: Final = 10

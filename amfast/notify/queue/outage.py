@@ -6,9 +6,9 @@ while, the alert is not sent there. So in doubt the service is not down, and peo
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final
 
+from amfast.model.dataclass import dataclass
 from amfast.model.notification import NotifyError
 from amfast.notify.queue.line import Ticket
 

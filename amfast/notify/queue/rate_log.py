@@ -9,9 +9,10 @@ Alertmanager carries such entries along without looking at them.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple
+from typing import Final
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.pace import Destination, Rate
 from amfast.notify.log.log_keys import RATE, log_key
 from amfast.notify.log.nflog import NotificationLog

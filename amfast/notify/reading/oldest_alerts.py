@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Hashable, Mapping
-from dataclasses import dataclass
 from typing import Final
 
 from amfast.dispatch.flush import spacing_ns
 from amfast.dispatch.group import Group
+from amfast.model.dataclass import dataclass
 from amfast.model.flush_alerts import Alerts
 from amfast.mute.inhibition import Inhibitor
 from amfast.mute.silences import Silences

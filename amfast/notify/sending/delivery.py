@@ -8,11 +8,11 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
-from typing import NamedTuple
 
 from amfast.dispatch.flush import Flush
 from amfast.events import Delivered, GroupInfo, Notified, wait_details, warning_details
 from amfast.model.flush_alerts import Alerts
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import Integration, Notification
 from amfast.model.outcome_words import AS_FALLBACK, CUT, ENDED_IN_LINE
 from amfast.model.pace import Destination, DestinationOf

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Final, Literal, NamedTuple
+from typing import Final, Literal
 
 from amfast.dispatch.flush import STAGGER, TIMER_RESOLUTION_US, Flush
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import ANSWER_S, Integration, Notification, NotifyError
 from amfast.model.pace import Destination
 from amfast.notify.decision.due import Due

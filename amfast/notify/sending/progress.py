@@ -35,11 +35,12 @@ flush makes a new one, which finds the ``Waiting`` of the first, and with it the
 from __future__ import annotations
 
 import asyncio
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import Enum, auto
-from typing import NamedTuple
 
 from amfast._ext.codec.pb import EntryFields
+from amfast.model.dataclass import dataclass
+from amfast.model.named_tuple import NamedTuple
 from amfast.model.notification import NotifyError
 from amfast.notify.health.attempts import Attempt
 from amfast.notify.log.log_keys import Key
