@@ -16,6 +16,9 @@ a pause that the service has asked for, the back-off after a failure, too many c
 there. The queue hands out turns in order (``urgency.py``, ``line.py``). After every wait the notification takes its
 group's alerts anew and passes them through the stages again, so a new alert joins it and a muted one leaves.
 
+**There is one sender** (``outgoing.py``). A message that finds a free turn and is taken has an attempt and nothing
+else. What a wait or a failure needs is made when that begins. ``progress.py`` has its states and their invariants.
+
 **Waiting holds up nothing else.** The group flushes again on time, and that flush takes the notification over, with its
 position in line (``outbox.py``). Resolved alerts stay in the group until every integration has got them.
 

@@ -109,6 +109,8 @@ class DestinationQueue:
         self.under_way_us: list[int] = []
         """When the attempts began that have not ended, in order."""
         self.window = RateWindow()
+        self._counts_arrivals = False
+        """Whether a window has counted any attempt. Most destinations have no rate, and nothing to take back."""
         self.shared: list[DestinationQueue] = []
         """See :attr:`amfast.model.pace.Destination.shared`. Only their windows matter here."""
         self.announced: Rate | None = None
@@ -212,7 +214,7 @@ class DestinationQueue:
         return True
 
     async def turn(self, ticket: Ticket, not_before_us: int) -> bool:
-        """Wait for a turn, which has to be followed by :meth:`end`. False if :meth:`wake` has come first."""
+        """Wait for a turn, which :meth:`end` or :meth:`on_delivered` has to end. False if :meth:`wake` comes first."""
         now_us = self._clock.monotonic_us()
         self._forget_refusal_if_idle(now_us)
         queued = self.tickets[ticket] = _Queued(asyncio.get_running_loop().create_future())
@@ -438,6 +440,7 @@ class DestinationQueue:
             if not self._has_spent_turn(ticket, now_us):
                 ticket.spent_us = 0
         if self.window.period_us or self.shared or ticket.pace.is_announced:
+            self._counts_arrivals = True
             self._count(ticket, now_us + _ARRIVAL_US)
         if (self.outage.failures or self.outage.refusals) and self._takes_nothing:
             traffic.next_dead_turn_us = max(traffic.next_dead_turn_us, now_us) + SPACING_US
@@ -467,7 +470,7 @@ class DestinationQueue:
         else:
             self._unanswered_us = self._left_us if self.under_way_us else 0
             self._drops = 0
-        if not (self.window.period_us or self.shared or ticket.pace.is_announced):
+        if not self._counts_arrivals:
             # No window has counted the turn, so only the room for an attempt has changed.
             if self.in_line:
                 self.reconsider()
@@ -482,19 +485,23 @@ class DestinationQueue:
     def confirm(self, ticket: Ticket) -> None:
         """Count the turn of an attempt for good, after its :meth:`end`, because the service has taken a message."""
         now_us = self._clock.monotonic_us()
+        if ticket.spent_us:
+            self.take_back(ticket.spent_us)
+            ticket.spent_us = 0
         # One message too many can mean a ban, so a rate that is kept in advance allows for the latest possible arrival.
         is_kept = self.rates(ticket.pace) or self.shared
-        self.take_back(ticket.spent_us)
         self._count(ticket, now_us if is_kept else min(now_us, ticket.began_us + _ARRIVAL_US))
-        ticket.spent_us = 0
 
     def _is_overtaken(self, ticket: Ticket) -> bool:
         """Whether a later attempt has succeeded while this one hung, so that its end says nothing of the service."""
         return ticket.began_us < self._own_success_us[0]
 
     def on_delivered(self, ticket: Ticket) -> None:
-        """Take into account that the attempt of a ticket has succeeded."""
-        now_us = self._clock.monotonic_us()
+        """End the turn of an attempt that has succeeded."""
+        self.end(ticket, is_counted=False)
+        if self._counts_arrivals:
+            self.confirm(ticket)
+        now_us = self._left_us
         self._own_success_us = (ticket.began_us, now_us)
         self._own_reserves = ticket.reserves
         if ticket is self._trial:
@@ -502,8 +509,6 @@ class DestinationQueue:
             self._trial = None
         if self.hanging_peers and now_us - ticket.began_us < HUNG_US:
             self.hanging_peers.clear()
-        if ticket.spent_us:
-            self.confirm(ticket)
         if ticket.claim.is_extra:
             self._next_extra_us = 0
             self._extra_spacing_s = max(self._extra_spacing_s * _SPACING_KEPT, PAUSE_MIN_S)

@@ -132,11 +132,9 @@ class Fallback:
     def annotate(self, flush: Flush) -> Flush:
         """Say whether the fallback has yet to get a failure, which a quiet time must not put off."""
         has_hours = flush.active_time_intervals or flush.mute_time_intervals
-        return (
-            flush._replace(unusual=flush.unusual._replace(awaited=self._awaited(flush)))
-            if has_hours
-            else flush
-        )
+        if not has_hours or (awaited := self._awaited(flush)) is flush.unusual.awaited:
+            return flush
+        return flush._replace(unusual=flush.unusual._replace(awaited=awaited))
 
     def _awaited(self, flush: Flush) -> AwaitedFallback | None:
         nflog = self._context.nflog
@@ -334,10 +332,8 @@ class Fallback:
         retried = filter(None, (first.outgoing(first.key(flush)) for first in self._first_deliveries))
         if not all(outgoing.due.missed <= listed for outgoing in retried):
             return False
-        if flush.unusual.only_for:
-            is_up_to_date = bool(entry.firing) and flush.unusual.only_for.intersection(
-                alerts.firing
-            ).issubset(entry.firing)
+        if only_for := flush.unusual.only_for:
+            is_up_to_date = bool(entry.firing) and only_for.intersection(alerts.firing).issubset(entry.firing)
             return is_up_to_date and entry.timestamp_ns >= flush.regular_ns
         return entry.timestamp_ns >= flush.now_ns and listed.issuperset(alerts.firing)
 

@@ -110,7 +110,7 @@ def texts_to_log(due: Due, record: Record, notification: Notification) -> Mappin
         texts = {**texts, ALL_LISTED_AT: str(all_listed_ns(due.entry)), **listed_text(notification.listed)}
     if acknowledged is not None and not acknowledged.firing.isdisjoint(due.firing):
         texts = {**texts, ACKNOWLEDGED_AT: str(flush.now_ns)}
-    if key_suffix := _key_suffix_of(due):
+    if key_suffix := notification.group_key.removeprefix(flush.group_key):
         texts = {**texts, KEY_SUFFIX: key_suffix}
     if send_resolved and len(due.sent_alerts) < len(case.alerts):
         texts = {**texts, **listed_text(set(due.resolved).difference(due.sent_alerts.resolved), LEFT_OUT)}
@@ -131,10 +131,9 @@ def _must_be_noticed(flush: Flush, due: Due) -> bool:
     """Whether an acknowledgement has ended, or a new alert escalates, falls back or joins acknowledged ones."""
     if due.reminders:
         return True
-    has_acknowledged = flush.unusual.acknowledged is not None and flush.unusual.acknowledged.hashes
-    return bool(
-        (flush.is_escalation or flush.unusual.fallback_for or has_acknowledged) and due.newly_firing()
-    )
+    unusual = flush.unusual
+    has_acknowledged = unusual.acknowledged is not None and unusual.acknowledged.hashes
+    return bool((flush.is_escalation or unusual.fallback_for or has_acknowledged) and due.newly_firing())
 
 
 def carried_receiver_data(due: Due) -> bytes:

@@ -188,10 +188,9 @@ class Outgoing:
             queue.on_announced(notification.announced_rate)
         if left_out:
             self._note_reached(left_out)
-        queue.end(ticket, is_counted=True)
         self._report.succeeded()
         queue.on_delivered(ticket)
-        if queue.in_line or destination.shared or queue.rates(destination.pace):
+        if queue.in_line or destination.shared or destination.pace.rates or queue.announced:
             self._context.outbox.report_use(destination, is_delivered=True)
         if (wait := self._wait) is not None:
             wait.error = None

@@ -53,11 +53,13 @@ class Receiver:
         self.began_s.append(self._now_s())
         try:
             await self.clock.sleep(self.takes_s)
-        finally:
+        except asyncio.CancelledError:
             self.queue.end(ticket, is_counted=False)
+            raise
         if self.works:
             self.queue.on_delivered(ticket)
         else:
+            self.queue.end(ticket, is_counted=False)
             self.queue.on_failed(DOWN)
         return self.works
 

@@ -61,7 +61,6 @@ class Sender:
         return round((ticket.began_us - self.clock.us_at(0)) / 1e6, 2)
 
     def deliver(self, ticket: Ticket) -> None:
-        self.queue.end(ticket, is_counted=True)
         self.queue.on_delivered(ticket)
 
     def fail(self, ticket: Ticket, error: NotifyError) -> bool:
