@@ -105,7 +105,7 @@ def longest_wait_ns(config: Config) -> int:
     return within_ns + max(wait_ns(route.options) for route in build_routes(config.route).walk())
 
 
-class _DryIntegration:
+class _ReplayedIntegration:
     """An integration that sends nothing."""
 
     def __init__(self, node: DryNode, whom: str, index: int, config: IntegrationConfig) -> None:
@@ -236,7 +236,7 @@ class DryNode:
         targets = []
         only_changes = receiver.extra.only_changes
         for whom, index, config in named(receiver):
-            integration: Integration = _DryIntegration(self, whom, index, config)
+            integration: Integration = _ReplayedIntegration(self, whom, index, config)
             if self._records_listed and only_changes:
                 integration = OnlyChanges(integration)
             destination = self._find_destination(whom, config, receiver)

@@ -16,7 +16,7 @@ URGENT_RUN_MAX: Final = 10
 _JUST_COME_US: Final = 1_000_000
 
 
-class Claim(NamedTuple):
+class LineClaim(NamedTuple):
     """What a message that has to wait brings to the line. Times are monotonic."""
 
     order_us: int = 0
@@ -37,7 +37,7 @@ class Claim(NamedTuple):
     """Whether it may cut its back-off short, to learn whether the destination works again."""
 
 
-NO_CLAIM: Final = Claim()
+NO_CLAIM: Final = LineClaim()
 
 
 @dataclass(slots=True, eq=False)
@@ -47,7 +47,7 @@ class Ticket:
     pace: Pace
     reserves: float = 1
     """How many reserves of a rate it has to leave; 0 for a new critical alert."""
-    claim: Claim = NO_CLAIM
+    claim: LineClaim = NO_CLAIM
     spent_us: int = 0
     """The arrival that the rates count for an earlier attempt without an answer. This attempt takes its place."""
 

@@ -31,7 +31,7 @@ from amfast.notify.log.record import NO_HASHES, NO_RECORD, Hashes
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget, Renew, Rest
 from amfast.notify.sending.fallback_clock import FIRST_LOOK_S, FallbackClock, Watched
 from amfast.notify.sending.fallback_debts import FallbackDebts
-from amfast.notify.sending.progress import State
+from amfast.notify.sending.progress import MessageState
 
 FOR_LABEL: Final = "amfast_fallback_for"
 """This route label has the name of the receiver that has failed."""
@@ -285,7 +285,7 @@ class Fallback:
         watched = Watched(delivery, flush, alerts, self._context)
         # The stagger keeps nodes apart that find an old failure at the same moment, as after a reload of all.
         pending = await delivery.deliver(*await renew_all(flush, alerts), renew_all, stagger_s, watched.watch)
-        if watched.outgoing is not None and watched.outgoing.state is State.DELIVERED:
+        if watched.outgoing is not None and watched.outgoing.state is MessageState.DELIVERED:
             attrs = {"receiver": self.settings.owner, "fallback": self.settings.receiver, "err": reason}
             attrs["aggrGroup"] = flush.group_key
             self._context.log.warning("Notified the fallback", extra={"attrs": attrs})

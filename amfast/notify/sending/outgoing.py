@@ -25,7 +25,7 @@ from amfast.notify.queue.outage import Outage
 from amfast.notify.queue.urgency import RESERVES_OF_OLD_NEWS, is_firing_news, order_in_line, ranking
 from amfast.notify.sending.back_off import back_off, follows_pause
 from amfast.notify.sending.outbox import DeferredError
-from amfast.notify.sending.progress import FlushWait, Retrying, State, Takeover, Waiting
+from amfast.notify.sending.progress import FlushWait, MessageState, Retrying, Takeover, Waiting
 from amfast.runtime.slices import in_steps
 
 ANSWER_MIN_S: Final = 10.0
@@ -87,7 +87,7 @@ class Outgoing:
         due: Due,
         notification: Notification,
     ) -> None:
-        self.state = State.NEW
+        self.state = MessageState.NEW
         self.due = due
         self.notification = notification
         self.ticket = Ticket(destination.pace, RESERVES_OF_OLD_NEWS)
@@ -122,7 +122,7 @@ class Outgoing:
         outbox.add(key, flush.group, self)
         self._task = asyncio.current_task(outbox.loop)
         try:
-            while self.state is not State.DELIVERED:
+            while self.state is not MessageState.DELIVERED:
                 if (queue := self._begin_at_once() or await self._get_turn(refresh)) is None:
                     # Without send_resolved, the end of a group is only logged.
                     return not self.notification.alerts
@@ -132,8 +132,8 @@ class Outgoing:
             raise
         finally:
             outbox.remove(key, flush.group)
-            if self.state is not State.DELIVERED:
-                self.state = State.ENDED
+            if self.state is not MessageState.DELIVERED:
+                self.state = MessageState.ENDED
             self._task = None  # The task's error would refer to this object.
             if self._takeover is not None:
                 self._let_successor_go(self._takeover)
@@ -151,7 +151,7 @@ class Outgoing:
 
     async def _attempt(self, queue: DestinationQueue) -> None:
         """Use the turn for one attempt, and end it. Raises NotifyError if no retry can help."""
-        self.state = State.ATTEMPTING
+        self.state = MessageState.ATTEMPTING
         context, case = self._context, self.due.case
         notification, destination = self.notification, self._destination
         # An answer may take half of a long time that is left, so that another attempt is possible.
@@ -199,7 +199,7 @@ class Outgoing:
             self._served = None
             self._prepare()
             return
-        self.state = State.DELIVERED
+        self.state = MessageState.DELIVERED
         queued_us = ticket.claim.queued_us
         waited_us = ticket.began_us - queued_us if queued_us else 0
         self._report.delivered(notification, waited_us)
@@ -214,7 +214,7 @@ class Outgoing:
         return self._wait
 
     def _prepare(self) -> FlushWait:
-        self.state = State.PREPARING
+        self.state = MessageState.PREPARING
         return self._begin_wait()
 
     def _note_waiting(self) -> Waiting:
@@ -302,11 +302,11 @@ class Outgoing:
         if held_until_us != first_turn_us and left_us > TIMER_RESOLUTION_US:
             # In a rollout each node is the last for a while, and all would keep that same peer wait.
             first_turn = clock.call_later(left_us / 1e6, self.look_again)
-        self.state = State.QUEUED
+        self.state = MessageState.QUEUED
         try:
             return await queue.turn(self.ticket, max(not_before_us, held_until_us))
         finally:
-            self.state = State.PREPARING
+            self.state = MessageState.PREPARING
             if first_turn is not None:
                 first_turn.cancel()
 
@@ -348,7 +348,7 @@ class Outgoing:
 
     def look_again(self) -> None:
         """End the present wait, as when a peer has delivered a notification of the same group."""
-        if self.state is State.QUEUED:
+        if self.state is MessageState.QUEUED:
             self.queue.wake(self.ticket)
 
     def _has_only_stood_in_line(self) -> bool:
@@ -485,7 +485,7 @@ class Outgoing:
         """End, so that a later flush can take over. An attempt that is under way may take until its flush's limit."""
         if (takeover := self._takeover) is None:
             now_us = self._context.clock.monotonic_us()
-            began_us = self.ticket.began_us if self.state is State.ATTEMPTING else now_us
+            began_us = self.ticket.began_us if self.state is MessageState.ATTEMPTING else now_us
             left_s = max(self.flush.deadline_us, began_us + ANSWER_MIN_S * 1e6) / 1e6 - now_us / 1e6
             takeover = Takeover(self._context.clock.call_later(max(left_s, 0), self._cut_off))
             self._takeover = takeover
@@ -564,7 +564,7 @@ class Outgoing:
     @property
     def is_in_line(self) -> bool:
         """Whether it waits for nothing but its turn."""
-        return self.state is State.QUEUED and self.queue.is_in_line(self.ticket)
+        return self.state is MessageState.QUEUED and self.queue.is_in_line(self.ticket)
 
     @property
     def is_backlog(self) -> bool:
@@ -614,7 +614,7 @@ class Outgoing:
         """
         context = self._context
         error = self._error
-        if self.state is State.DELIVERED or self._has_peer_delivered():
+        if self.state is MessageState.DELIVERED or self._has_peer_delivered():
             return None
         is_only_late = not self.queue.outage.failures and not self._report.is_unanswered
         has_news = self.due.newly_firing() or self.due.reminders

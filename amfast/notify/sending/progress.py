@@ -9,8 +9,8 @@ Most messages go from ``NEW`` through ``ATTEMPTING`` to ``DELIVERED``, and need 
      │                          ▼      │
      └───────────────────────▶ PREPARING ◀──────▶ QUEUED
 
-``ENDED`` can follow each of the three states in the middle. :class:`State` says what holds in each state, and the
-following holds in all. ``tests/unit/notify/test_progress.py`` checks both.
+``ENDED`` can follow each of the three states in the middle. :class:`MessageState` says what holds in each state, and
+the following holds in all. ``tests/unit/notify/test_progress.py`` checks them at every turn of the event loop.
 
 * A message is in ``Outbox.sending`` from when it leaves ``NEW`` until it is ``DELIVERED`` or ``ENDED``. A group has at
   most one there for an integration, so a later flush has to take over before it sends.
@@ -45,11 +45,11 @@ from amfast.model.notification import NotifyError
 from amfast.notify.health.attempts import Attempt
 from amfast.notify.log.log_keys import Key
 from amfast.notify.queue.destination_queue import DestinationQueue
-from amfast.notify.queue.line import NO_CLAIM, Claim
+from amfast.notify.queue.line import NO_CLAIM, LineClaim
 from amfast.runtime.clock import Timer
 
 
-class State(Enum):
+class MessageState(Enum):
     """Where a message is on its way."""
 
     NEW = auto()
@@ -90,7 +90,7 @@ class FlushWait:
     """So many attempts were made before the destination worked again. The back-off begins anew after them."""
     is_extra: bool = False
     may_probe: bool = False
-    """These two are for the :class:`amfast.notify.queue.line.Claim` of its next ticket."""
+    """These two are for the :class:`amfast.notify.queue.line.LineClaim` of its next ticket."""
     in_line_us: int = 0
     """How long the delivered message has stood in line, unless a failure of the service has held it up."""
 
@@ -124,7 +124,7 @@ class Waiting:
     since_us: int
     """When the first flush began that had it to send."""
     hold: Hold | None = None
-    claim: Claim = NO_CLAIM
+    claim: LineClaim = NO_CLAIM
     """What each of its tickets begins with."""
     queue: DestinationQueue | None = None
     """Where it has last waited."""

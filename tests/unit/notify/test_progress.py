@@ -9,7 +9,7 @@ from amfast.model.pace import UNPACED, Pace, Rate
 from amfast.notify.sending.delivery import Delivery, DeliveryTarget
 from amfast.notify.sending.fallback import Fallback, FallbackSettings
 from amfast.notify.sending.outgoing import Outgoing
-from amfast.notify.sending.progress import State
+from amfast.notify.sending.progress import MessageState
 from tests.support.one_integration import (
     DOWN,
     DROPPED,
@@ -24,7 +24,7 @@ from tests.support.one_integration import (
     too_many,
 )
 
-ON_ITS_WAY = State.PREPARING, State.QUEUED, State.ATTEMPTING
+ON_ITS_WAY = MessageState.PREPARING, MessageState.QUEUED, MessageState.ATTEMPTING
 
 
 class Observed(OneIntegration):
@@ -32,7 +32,7 @@ class Observed(OneIntegration):
 
     def __init__(self, **settings) -> None:
         super().__init__(**settings)
-        self.states: dict[Outgoing, list[State]] = {}
+        self.states: dict[Outgoing, list[MessageState]] = {}
 
     def _watch(self, outgoing: Outgoing) -> None:
         super()._watch(outgoing)
@@ -44,7 +44,7 @@ class Observed(OneIntegration):
             for outgoing, states in self.states.items():
                 self._check(outgoing)
                 if outgoing.state is not states[-1]:
-                    assert states[-1] not in (State.DELIVERED, State.ENDED)
+                    assert states[-1] not in (MessageState.DELIVERED, MessageState.ENDED)
                     states.append(outgoing.state)
 
     def _check(self, outgoing: Outgoing) -> None:
@@ -52,12 +52,12 @@ class Observed(OneIntegration):
         is_sending = self.context.outbox.sending.get(due.key, {}).get(outgoing.flush.group) is outgoing
         assert is_sending == (state in ON_ITS_WAY)
         assert outgoing.notification.alerts is due.sent_alerts
-        assert state is State.QUEUED or outgoing.ticket not in queue.tickets
-        if state in (State.PREPARING, State.QUEUED):
+        assert state is MessageState.QUEUED or outgoing.ticket not in queue.tickets
+        if state in (MessageState.PREPARING, MessageState.QUEUED):
             assert outgoing._wait is not None
-        if state is State.QUEUED and not self.nflog.has_peer_delivered(due.key, due.entry):
+        if state is MessageState.QUEUED and not self.nflog.has_peer_delivered(due.key, due.entry):
             assert due.newly_firing() <= self.nflog.record_of(due.key).owed
-        if state is State.ATTEMPTING:
+        if state is MessageState.ATTEMPTING:
             assert outgoing.ticket.began_us in queue.under_way_us
         if not self.context.outbox.sending:
             assert queue.under_way_us == []
@@ -81,7 +81,7 @@ def test_the_invariants_hold_whatever_the_service_the_peers_and_the_groups_do(pa
             node.step(1)
         node.stop()
         node.step(1)
-        assert {state for states in node.states.values() for state in states} == set(State)
+        assert {state for states in node.states.values() for state in states} == set(MessageState)
         assert node.context.outbox.traffic.under_way == 0
 
 
@@ -93,7 +93,11 @@ def test_a_message_that_is_taken_at_once_makes_nothing_for_a_wait():
         assert node.context.outbox.waiting == {}
         node.until(2)
         node.step()
-        assert node.states[node.outgoing] == [State.NEW, State.ATTEMPTING, State.DELIVERED]
+        assert node.states[node.outgoing] == [
+            MessageState.NEW,
+            MessageState.ATTEMPTING,
+            MessageState.DELIVERED,
+        ]
         assert node.outgoing._wait is None
 
 

@@ -10,7 +10,7 @@ from aiosmtplib import SMTPResponseException
 from amfast.config.addresses import HostPort
 from amfast.model.notification import ANSWER_S, NotifyError
 from amfast.model.pace import UNPACED
-from amfast.notify.queue.line import URGENT_RUN_MAX, Claim, Line, Ticket
+from amfast.notify.queue.line import URGENT_RUN_MAX, Line, LineClaim, Ticket
 from amfast.receivers.mail.errors import recipient_refusal, refusal
 from tests.support.every_kind import entry
 from tests.support.services.base import Rate, as_text
@@ -294,7 +294,11 @@ def test_groups_that_always_get_an_error_leave_turns_to_others(
 
 
 def test_a_critical_alert_that_has_failed_keeps_every_second_turn_among_fresh_warnings() -> None:
-    line, critical, warning = Line(waiting := set()), Ticket(UNPACED, 0, Claim(failures=9)), Ticket(UNPACED)
+    line, critical, warning = (
+        Line(waiting := set()),
+        Ticket(UNPACED, 0, LineClaim(failures=9)),
+        Ticket(UNPACED),
+    )
     for ticket in (critical, warning):
         waiting.add(ticket)
         line.add(ticket, 2)

@@ -9,7 +9,7 @@ from amfast.model.pace import Pace, Rate
 from amfast.notify.decision.due import FIRST, Due
 from amfast.notify.log.log_keys import LogKey
 from amfast.notify.queue.destination_queue import DestinationQueue, Traffic
-from amfast.notify.queue.line import Claim, Ticket
+from amfast.notify.queue.line import LineClaim, Ticket
 from tests.support.alerts import alert
 from tests.support.cases import case_of
 from tests.support.flush_alerts import flushed_alerts
@@ -42,7 +42,7 @@ class Sender:
     def ticket(self, reserves: float = WARNING, **fields) -> Ticket:
         """A ticket for an alert that has just begun to fire, unless the fields of its claim say otherwise."""
         times = dict.fromkeys(("order_us", "queued_us", "news_us"), self.clock.monotonic_us())
-        return Ticket(self.pace, reserves, Claim(**times | fields))
+        return Ticket(self.pace, reserves, LineClaim(**times | fields))
 
     def begin(self, **fields) -> Ticket:
         ticket = self.ticket(**fields)
