@@ -32,7 +32,7 @@ from amfast.runtime.tasks import Tasks
 BATCHES: Final = "batches"
 """A member that takes batches announces the version of their format in this field."""
 GOSSIPED_MAX: Final = 8
-"""Gossip takes a record while fewer messages than this are in its queue. That is about what one packet holds."""
+"""Gossip takes a lone record while fewer messages than this are in its queue. That is about what a packet holds."""
 BATCH_BYTES_MAX: Final = STEP_BYTES
 """A member merges a batch without a pause, so it takes no longer one."""
 PASSED_TO: Final = 2
@@ -46,8 +46,8 @@ AFTER_JOIN_S: Final = 3.0
 
 _VERSION: Final = "1"
 _US: Final = 1_000_000
-_LONE_LARGE_US: Final = _US
-"""A record that is too large for gossip goes in a batch if it follows another within this time."""
+_BURST_GAP_US: Final = _US
+"""A burst begins with a record that gossip has no room for, and ends this long after the last such record."""
 
 
 @dataclass(slots=True, eq=False)
@@ -89,7 +89,7 @@ class Batches:
         self._departure: Timer | None = None
         """This timer sends the gathered records. It is set whenever there are any."""
         self._is_hurried = False
-        self._large_is_lone_from_us = clock.monotonic_us()
+        self._burst_ends_us = clock.monotonic_us()
         self._under_way: dict[_SentBatch, Timer] = {}
         """These batches are neither confirmed nor given to gossip. Each has the timer that gives it to gossip."""
         self._none_under_way = Gate()
@@ -118,13 +118,7 @@ class Batches:
             self._channel.broadcast(record)
             return
         is_small = size <= self._channel.record_bytes_max
-        if is_small:
-            is_lone = self._node.core.queued_user_messages() < GOSSIPED_MAX
-        else:
-            now_us = self._clock.monotonic_us()
-            is_lone = now_us >= self._large_is_lone_from_us
-            self._large_is_lone_from_us = now_us + _LONE_LARGE_US
-        if is_lone or self._late:
+        if self._is_lone(is_small=is_small) or self._late:
             self._channel.broadcast(record)
             # During a burst it joins the batch too, because an overdue batch would bury it in the queue of gossip.
             if not (self._gathered or self._queues):
@@ -170,9 +164,20 @@ class Batches:
             self._end(batch)
         await self._tasks.cancel()
 
-    # Whether batches reach all whom gossip would
+    # Which way a record goes
+
+    def _is_lone(self, *, is_small: bool) -> bool:
+        """Return whether a record is cheaper without a batch, and note a burst if it is not."""
+        now_us = self._clock.monotonic_us()
+        is_burst = now_us < self._burst_ends_us
+        # In a burst gossip keeps one message, so that its rounds go on and the batches can leave with them.
+        if is_small and self._node.core.queued_user_messages() < (1 if is_burst else GOSSIPED_MAX):
+            return True
+        self._burst_ends_us = now_us + _BURST_GAP_US
+        return not (is_small or is_burst)
 
     def _is_usable(self) -> bool:
+        """Return whether batches reach every member that gossip would."""
         is_calm = self._clock.monotonic_us() >= self._gossips_until_us
         return is_calm and self._all_take_batches and not self._has_finished
 

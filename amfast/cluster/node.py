@@ -33,7 +33,7 @@ LARGE_BYTES = 256 << 10
 
 _SAMPLES = 8
 _SAMPLE_BYTES = 4 << 10
-_COMPRESSED_SHARE_MAX = 0.85
+_COMPRESSED_SHARE_MAX = 0.7
 """A large message is compressed if its samples shrink to this share. The hashes of alerts do not shrink at all."""
 
 _LABEL_TYPE = 244

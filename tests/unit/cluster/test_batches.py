@@ -328,6 +328,13 @@ def test_silences_arrive_no_later_than_by_gossip_alone(fault, apart_s):
     assert max(ours - theirs for ours, theirs in zip(*delays_s, strict=True)) <= CONNECTING_S
 
 
+def test_a_script_that_makes_silences_leaves_the_other_members_no_backlog():
+    with Cluster("bbb") as cluster:
+        cluster.members[0].broadcast = cluster.members[0].broadcast_silence
+        cluster.write(300, apart_s=0.01)
+        assert max(member.peer.core.queued_user_messages() for member in cluster.members) < 50
+
+
 def test_hurry_sends_a_batch_that_would_have_waited():
     with Cluster("bbb") as cluster:
         cluster.write(GOSSIPED_MAX)
