@@ -434,6 +434,8 @@ class Group(GroupSchedule):
             self._deliver_in_task(running, rest)
 
     def _deliver_in_task(self, running: RunningFlush, rest: Rest) -> None:
+        if running.snapshot is not None:
+            running.snapshot.hold_texts()  # A message may outlast the flush, as in the list of failed attempts.
         self._in_task(running, partial(self._deliver_rest, running, rest))
         self._set_deadline(running)
 

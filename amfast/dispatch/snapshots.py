@@ -20,11 +20,14 @@ _COMPARISONS: Final = 20
 def snapshot_at_once(
     rows: GroupRows, arrivals: Arrivals, now_ns: int, *, with_texts: bool
 ) -> Snapshot | None:
-    """What :func:`snapshot_between_requests` gives, if that takes one step and no wait; otherwise None."""
+    """What :func:`snapshot_between_requests` gives, if that takes one step and no wait; otherwise None.
+
+    Most flushes send nothing, so the texts are left in the table until ``Snapshot.hold_texts``.
+    """
     if len(rows) > STEP_ITEMS or arrivals.is_under_way or not rows.sort(STEP_ITEMS * _COMPARISONS):
         return None
     snapshot = Snapshot(rows, now_ns, make_alert)
-    snapshot.read(STEP_ITEMS, with_texts)
+    snapshot.read_states(with_texts)
     return snapshot
 
 

@@ -92,6 +92,11 @@ class Alerts(Protocol):
         """The alerts of :meth:`marked`, with those together that agree in the tested labels."""
         ...
 
+    @property
+    def digest(self) -> int:
+        """A number that stands for these alerts in their order, with their starts. Valid only during the flush."""
+        ...
+
     def labels_at(self, position: int, /) -> Labels:
         """The labels of one alert. Valid only during the flush."""
         ...

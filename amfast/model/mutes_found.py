@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from amfast.model.alert import NEVER_NS
@@ -12,11 +13,15 @@ class MutesFound(NamedTuple):
 
     positions: list[int]
     digest: int = 0
-    """Stands for the alerts that were asked about. It is 0 if the answer is not worth remembering."""
+    """See ``Alerts.digest``. It is 0 if the answer is not worth remembering."""
+    sources: Sequence[tuple[int, int | None]] = ()
+    """For inhibition: the key of one alert of each cohort, and the fingerprint of the alert that inhibits it."""
     version: int = 0
-    """That of the silences or of the inhibiting alerts."""
+    """For silences: their version, and the times between which none that matches an alert begins or ends."""
     since_ns: int = 0
     until_ns: int = NEVER_NS
+    asked: int = 0
+    """For how many alerts the silences were looked up, which Alertmanager's metrics count at each flush."""
 
 
 NO_MUTES: Final = MutesFound([])

@@ -22,8 +22,9 @@ The *verdict* names only the first rule that applies, whose ``name`` may be empt
 *cohort*, the alerts that no rule can tell apart, and again after each wait. Lists and explain ask too, so muted
 alerts are counted in ``notify/pipeline.py`` and not here.
 
-**A group remembers its mutes** (``model/mutes_found.py``). Its next flush asks nothing if the alerts are the same,
-no silence or source has changed, and none of the silences that match them has begun or ended since.
+**A group remembers its mutes** (``model/mutes_found.py``). While its alerts are the same, a flush asks the silences
+again only if one has changed, or one that matches has begun or ended. Of the rules it asks only whether each cohort
+still has the same source.
 
 **In doubt an alert is not muted.** A match that exceeds its budget goes on in a thread. A flush waits 10 s for it, and
 then notifies.

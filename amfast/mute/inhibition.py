@@ -436,10 +436,6 @@ class Inhibitor:
         self.expire()
         return self._ends.next_ns
 
-    def is_up_to_date(self) -> bool:
-        """Have :attr:`version` take in the passing of time, and say whether it now stands for all answers."""
-        return self.expire() and not self._undecided
-
     def expire(self) -> bool:
         """Forget sources that have ended; the result is False if there are more than one call handles."""
         return self._ends.expire(self._clock.now_ns(), self._forget)

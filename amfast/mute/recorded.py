@@ -73,13 +73,6 @@ def _hashes_of(alerts: Alerts, cohort: Cohort) -> list[int]:
     return [hashes[position] for position, _, _ in cohort]
 
 
-def _digest_of(alerts: Alerts, asked: Asked) -> int:
-    """See :attr:`MutesFound.digest`. The starts count too, because the history records the mute of each firing."""
-    if len(asked) < _WORTH_REMEMBERING:
-        return 0
-    return hash((*asked, *alerts.starts_ns(0, STEP_ITEMS)))
-
-
 class _Searches:
     """Waits for long searches on behalf of flushes, until one deadline for each alert.
 
@@ -154,16 +147,16 @@ class RecordingInhibitor:
     ) -> MutesFound | None:
         """See :meth:`amfast.notify.view.stage.Muter.muted_at_once`."""
         inhibitor = self._inhibitor
-        if not inhibitor.rules or not (asked := alerts.marked(0, STEP_ITEMS, marks := self._marks())):
+        if not inhibitor.rules:
             return NO_MUTES
-        digest = _digest_of(alerts, asked)
-        if digest and not inhibitor.is_up_to_date():
-            return None
-        if digest and (digest, inhibitor.version) == (before.digest, before.version):
+        if before.digest and before.digest == alerts.digest and self._are_unchanged(before.sources, now_ns):
             return before
+        if not (cohorts := alerts.cohorts(0, STEP_ITEMS, self._marks(), inhibitor.tested)):
+            return NO_MUTES
+        sources = []
         muted = []
         budget = Budget(_AT_ONCE_STEPS)
-        for cohort in alerts.cohorts(0, STEP_ITEMS, marks, inhibitor.tested):
+        for cohort in cohorts:
             first, key, _ = cohort[0]
             verdict, is_known = inhibitor.known(key, now_ns)
             if not is_known:
@@ -172,12 +165,23 @@ class RecordingInhibitor:
                 except OverBudgetError:
                     return None
             self._searches.deadlines.pop(key, None)
+            sources.append((key, None if verdict is None else verdict[1].fingerprint))
             if verdict is not None:
                 muted += [position for position, _, _ in cohort]
             if is_recorded:
                 self._record(alerts, cohort, verdict)
         muted.sort()
-        return MutesFound(muted, digest, inhibitor.version)
+        if len(alerts) < _WORTH_REMEMBERING:
+            return MutesFound(muted)
+        return MutesFound(muted, alerts.digest, tuple(sources))
+
+    def _are_unchanged(self, sources: Sequence[tuple[int, int | None]], now_ns: int) -> bool:
+        """Whether each cohort is inhibited by the same alert as before, or still by none."""
+        for key, fingerprint in sources:
+            verdict, is_known = self._inhibitor.known(key, now_ns)
+            if not is_known or fingerprint != (None if verdict is None else verdict[1].fingerprint):
+                return False
+        return True
 
     async def muted(self, alerts: Alerts, now_ns: int, *, is_recorded: bool) -> list[int]:
         """The positions of the alerts that are inhibited. The first alert of a cohort is asked about for all."""
@@ -304,13 +308,12 @@ class RecordingSilences:
         silences = self._silences
         if not silences.are_indexed:
             return None
+        is_unchanged = before.digest and before.version == silences.version and before.digest == alerts.digest
+        if is_unchanged and before.since_ns <= now_ns < before.until_ns:
+            silences.count_known(before.asked)
+            return before
         if not (asked := alerts.marked(0, STEP_ITEMS, self._marks())):
             return NO_MUTES
-        digest, version = _digest_of(alerts, asked), silences.version
-        is_unchanged = digest and (digest, version) == (before.digest, before.version)
-        if is_unchanged and before.since_ns <= now_ns < before.until_ns:
-            silences.count_known(len(asked))
-            return before
         if (matches := self._matching_at_once(alerts, asked)) is None:
             return None
         muted = []
@@ -319,11 +322,13 @@ class RecordingSilences:
                 muted.append(position)
             if is_recorded:
                 self._record(alerts, position, key, ids)
-        if not digest:
+        if len(alerts) < _WORTH_REMEMBERING:
             return MutesFound(muted)
         # A silence that begins or ends at this very moment is a change too.
         until_ns = silences.next_change_ns(set().union(*matches), now_ns - 1)
-        return MutesFound(muted, digest, version, now_ns, until_ns or NEVER_NS)
+        return MutesFound(
+            muted, alerts.digest, (), silences.version, now_ns, until_ns or NEVER_NS, len(asked)
+        )
 
     def _matching_at_once(self, alerts: Alerts, asked: Asked) -> list[tuple[str, ...]] | None:
         """The silences that match each alert. None if that takes long, or one of them is an acknowledgement."""

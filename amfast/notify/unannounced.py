@@ -40,6 +40,8 @@ class Departures:
     def sorting_out(self, alerts: Alerts, now_ns: int) -> Generator[None, None, None]:
         """Find the causes, in steps. ``alerts`` are all of the flush, also the muted."""
         resolved = frozenset(alerts.resolved)
+        if all(announced.send_resolved and announced.hashes >= resolved for announced in self._before):
+            return
         stale = [_of_earlier_firings(alerts, resolved, announced) for announced in self._before]
         no_news = frozenset[int]().union(*stale)
         unknown = resolved.difference(

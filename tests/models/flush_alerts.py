@@ -65,6 +65,10 @@ class PlainAlerts:
         )
         return PlainAlerts(tuple(shown), self.now_ns)
 
+    @property
+    def digest(self) -> int:
+        return hash((self.hashes, *self.starts_ns(0, len(self))))
+
     def has_ended(self, position: int) -> bool:
         return self.alerts[position].resolved_at(self.now_ns)
 

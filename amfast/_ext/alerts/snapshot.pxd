@@ -17,11 +17,13 @@ cdef class Snapshot:
     cdef uint32_t* rows
     cdef uint32_t* changes
     cdef uint32_t size, read_count
+    cdef bint lacks_texts  # whether ``read_states`` has left the texts for later
     cdef Seen* seen  # NULL in a snapshot without texts
     cdef uint32_t* pairs  # the pairs of all alerts in ``seen``, each with a reference
     cdef size_t pairs_size, pairs_room
 
     cpdef bint read(self, uint32_t count, bint with_texts) except -1
+    cpdef int hold_texts(self) except -1
     cpdef SnapshotAlerts alerts(self)
     cpdef uint32_t forget_resolved(self, pending=*) except? 0xFFFFFFFF
     cdef int _note_states(self, bint with_texts) except -1
@@ -38,6 +40,7 @@ cdef class SnapshotAlerts:
 
     cdef uint32_t _index(self, uint32_t i) noexcept
     cdef Seen* _seen(self) except NULL
+    cdef Seen* _seen_with_texts(self) except NULL
     cdef SnapshotAlerts _select(self, uint32_t* indexes, uint32_t size)
     cdef object _alert(self, Seen* seen)
     cdef bint _is_marked(self, uint32_t i, uint32_t marks) except -1

@@ -24,6 +24,12 @@ class Snapshot:
         The first call copies the times of all alerts, and decides whether the snapshot has texts.
         """
 
+    def read_states(self, with_texts: bool) -> None:
+        """Do as :meth:`read` does for all alerts, but leave their texts until something asks for them."""
+
+    def hold_texts(self) -> int:
+        """Copy the texts that were left, as they are now. Raises ValueError if the group has let go of an alert."""
+
     def alerts(self) -> SnapshotAlerts:
         """All alerts. Raises ValueError before all were read."""
 
@@ -48,6 +54,8 @@ class SnapshotAlerts:
     def cohorts(
         self, start: int, count: int, marks: int, tested: dict[str, set[str] | None]
     ) -> list[list[tuple[int, int, int]]]: ...
+    @property
+    def digest(self) -> int: ...
     def stored_at(self, i: int) -> StoredAlert: ...
     def labels_at(self, i: int) -> dict[str, str]: ...
     def has_ended(self, i: int) -> bool: ...

@@ -6,13 +6,14 @@ The group goes on changing. So a snapshot copies the state of each alert and hol
 
 cimport cython
 from cpython.bytes cimport PyBytes_FromStringAndSize
-from libc.stdint cimport int64_t, uint32_t, uint64_t
+from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcpy
 
 from amfast._ext.alerts.grouping cimport GroupRows
 from amfast._ext.codec.instant cimport Instant, Second, instant_of, is_before, is_unset, total_ns
-from amfast._ext.messages.message cimport Seen, Text, hash_of, keep_common, object_of, write_alert
+from amfast._ext.codec.xxh64 cimport xxh64_with
+from amfast._ext.messages.message cimport Seen, Text, keep_common, object_of, row_hash, write_alert
 from amfast._ext.containers.numbers cimport is_roomy
 from amfast._ext.alerts.pool cimport ALL_MARKS, Pair, Pool
 from amfast._ext.containers.slots cimport NOTHING
@@ -79,6 +80,31 @@ cdef class Snapshot:
         self.read_count = end
         return self.read_count == self.size
 
+    def read_states(self, bint with_texts):
+        cdef uint32_t i
+        self._note_states(with_texts)
+        if with_texts:
+            for i in range(self.size):
+                self.seen[i].hash = row_hash(self.table.pool, &self.table.rows[self.rows[i]])
+        self.read_count = self.size
+        self.lacks_texts = with_texts
+
+    cpdef int hold_texts(self) except -1:
+        cdef uint32_t i, row
+        if not self.lacks_texts:
+            return 0
+        for i in range(self.size):
+            row = self.rows[i]
+            if (
+                row >= self.table.rows_size
+                or self.table.rows[row].labels == NULL
+                or self.table.rows[row].hash != self.seen[i].hash
+            ):
+                raise ValueError("an alert of the snapshot is gone")
+        read_texts(self, 0, self.size)
+        self.lacks_texts = False
+        return 0
+
     @property
     def has_texts(self):
         return self.seen != NULL
@@ -94,8 +120,6 @@ cdef class Snapshot:
             row = &self.table.rows[self.rows[i]]
             self.changes[i] = row.changes
             if with_texts:
-                prefetch(row.labels)
-                prefetch(&self.table.forms[row.current_form].notes)
                 seen = &self.seen[i]
                 seen.starts, seen.ends, seen.updated = row.starts, row.ends, row.updated
                 seen.began_us = row.incident.began_us
@@ -108,6 +132,7 @@ cdef class Snapshot:
         cdef Row* row = &self.table.rows[id]
         cdef Form* form = &self.table.forms[row.current_form]
         seen.fingerprint = row.fingerprint
+        seen.hash = row_hash(self.table.pool, row)
         seen.first = self.pairs_size
         seen.labels_size = row.labels_size
         seen.notes_size = form.notes_size
@@ -189,13 +214,17 @@ cdef inline void bring_pairs_near(Snapshot snapshot, size_t first) noexcept:
 
 
 cdef int read_texts(Snapshot snapshot, uint32_t start, uint32_t end) except -1:
-    """Hold the texts of some alerts, and hash their labels.
+    """Hold the texts of some alerts.
 
     Since the last flush they have left the processor's caches. In a short loop it fetches many of them side by side.
     """
     cdef Pool pool = snapshot.table.pool
     cdef size_t i, first_pair = snapshot.pairs_size
-    cdef Seen* seen
+    cdef Row* row
+    for i in range(start, end):
+        row = &snapshot.table.rows[snapshot.rows[i]]
+        prefetch(row.labels)
+        prefetch(&snapshot.table.forms[row.current_form].notes)
     try:
         for i in range(start, end):
             snapshot._see(snapshot.rows[i], &snapshot.seen[i])
@@ -204,9 +233,6 @@ cdef int read_texts(Snapshot snapshot, uint32_t start, uint32_t end) except -1:
             if (i - first_pair) % PAIRS_AHEAD == 0:
                 bring_pairs_near(snapshot, i)
             pool.pairs[snapshot.pairs[i]].refs += 1
-    for i in range(start, end):
-        seen = &snapshot.seen[i]
-        seen.hash = hash_of(pool, snapshot.pairs + seen.first, seen.labels_size)
     return 0
 
 
@@ -250,6 +276,10 @@ cdef class SnapshotAlerts:
             raise ValueError("the snapshot has no texts")
         return self.snapshot.seen if self.own_seen is None else <Seen*><char*>self.own_seen
 
+    cdef Seen* _seen_with_texts(self) except NULL:
+        self.snapshot.hold_texts()
+        return self._seen()
+
     cdef SnapshotAlerts _select(self, uint32_t* indexes, uint32_t size):
         """Select the alerts at these indexes of the snapshot. The result owns the malloc'ed array."""
         cdef SnapshotAlerts selection = SnapshotAlerts.__new__(SnapshotAlerts)
@@ -262,7 +292,7 @@ cdef class SnapshotAlerts:
     def __iter__(self):
         cdef uint32_t i
         for i in range(self.size):
-            yield self._alert(&self._seen()[self._index(i)])
+            yield self._alert(&self._seen_with_texts()[self._index(i)])
 
     cdef object _alert(self, Seen* seen):
         cdef Table table = self.snapshot.table
@@ -304,6 +334,20 @@ cdef class SnapshotAlerts:
                 cohort = by_pairs.setdefault(tested_pairs(table.pool, &table.rows[row], tested), [])
                 cohort.append((i, table.key_of(row), starts_ns))
         return list(by_pairs.values())
+
+    @property
+    def digest(self):
+        cdef Table table = self.snapshot.table
+        cdef uint64_t digest = table.seed
+        cdef uint64_t words[3]
+        cdef Instant* starts
+        cdef uint32_t i
+        for i in range(self.size):
+            starts = start_of(self.snapshot, self._index(i))
+            words[0] = row_hash(table.pool, &table.rows[self.snapshot.rows[self._index(i)]])
+            words[1], words[2] = starts.s, starts.ns
+            digest = xxh64_with(<const uint8_t*>words, sizeof(words), digest, table.factor)
+        return digest
 
     def labels_at(self, uint32_t i):
         if i >= self.size:
@@ -354,7 +398,7 @@ cdef class SnapshotAlerts:
 
     def as_firing(self, hashes):
         cdef uint32_t i
-        cdef Seen* seen = self._seen()
+        cdef Seen* seen = self._seen_with_texts()
         cdef uint32_t* indexes = NULL if self.indexes == NULL else copied(self.indexes, self.size)
         cdef SnapshotAlerts shown = self._select(indexes, self.size)
         shown.own_seen = PyBytes_FromStringAndSize(<char*>seen, self.snapshot.size * sizeof(Seen))
@@ -476,7 +520,7 @@ cdef class SnapshotWalk:
         cdef Seen* first
         self.chosen = chosen
         if chosen.size:
-            first = &chosen._seen()[chosen._index(0)]
+            first = &chosen._seen_with_texts()[chosen._index(0)]
             self.labels = copied(chosen.snapshot.pairs + first.first, first.labels_size)
             self.labels_size = first.labels_size
             self.notes = copied(chosen.snapshot.pairs + first.first + first.labels_size, first.notes_size)

@@ -26,6 +26,7 @@ cdef enum:
 cdef struct Row:
     # One label set. The row lives while the table stores it, a group holds it or a Python object refers to it.
     uint64_t fingerprint
+    uint64_t hash  # of the labels, as the notification log keeps it; 0 until ``row_hash`` is first asked
     Instant starts
     Instant ends
     Instant updated

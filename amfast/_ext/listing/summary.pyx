@@ -30,7 +30,7 @@ from amfast._ext.alerts.pool cimport WORD_BYTES, Pool
 from amfast._ext.containers.sections cimport Sections, section_of, sections_free, sections_init
 from amfast._ext.containers.slots cimport NOTHING, Slots, slots_add, slots_home, slots_next
 from amfast._ext.alerts.table cimport Form, Row, StoredAlert, Table, notes_of
-from amfast._ext.messages.message cimport hash_of
+from amfast._ext.messages.message cimport row_hash
 
 cdef enum:
     UNMUTED = 1 << 16  # above any rank, because an active alert matters more than a muted one of any severity
@@ -424,7 +424,7 @@ cdef class SummaryWriter:
             state = self._state(self.states.rows[id].mutes)
             if state == ACTIVE or state == ACKNOWLEDGED:
                 row = &self.table.rows[id]
-                alert_hash = hash_of(self.table.pool, row.labels, row.labels_size)
+                alert_hash = row_hash(self.table.pool, row)
                 alerts[state == ACKNOWLEDGED][alert_hash] = row.incident.began_us * 1000
         self.at = 0
         return True

@@ -14,7 +14,7 @@ from amfast._ext.alerts.grouping cimport GroupRows, Places
 from amfast._ext.alerts.snapshot cimport SnapshotAlerts
 from amfast._ext.codec.instant cimport ZERO_S, Instant, instant_of, is_before, is_unset
 from amfast._ext.codec.xxh64 cimport xxh64
-from amfast._ext.messages.message cimport Seen, Text, hash_of, put_text, reserve
+from amfast._ext.messages.message cimport Seen, Text, row_hash, put_text, reserve
 from amfast._ext.alerts.pieces cimport put, put_hex, put_pairs
 from amfast._ext.alerts.pool cimport WORD_BYTES, Pair, Pool
 from amfast._ext.containers.slots cimport NOTHING
@@ -152,7 +152,7 @@ cdef class ChangeFinder:
         cdef Row* row
         for id in range(self.table.rows_size):
             row = &self.table.rows[id]
-            if row.labels != NULL and <int64_t>hash_of(self.table.pool, row.labels, row.labels_size) in hashes:
+            if row.labels != NULL and <int64_t>row_hash(self.table.pool, row) in hashes:
                 self.revived[id] = row.fingerprint
 
     cdef int _write_relapses(self, Instant* now, Instant* first, identify) except -1:
@@ -181,7 +181,7 @@ cdef class ChangeFinder:
 
     cdef int _write_start(self, uint32_t id, Instant* starts, identify) except -1:
         cdef Row* row = &self.table.rows[id]
-        write_number(&self.began, <int64_t>hash_of(self.table.pool, row.labels, row.labels_size))
+        write_number(&self.began, <int64_t>row_hash(self.table.pool, row))
         write_number(&self.since, near_ns(starts))
         self._note_digest(id)
         self._write_alert(id)
@@ -194,7 +194,7 @@ cdef class ChangeFinder:
 
     cdef int _write_end(self, uint32_t id) except -1:
         cdef Row* row = &self.table.rows[id]
-        write_number(&self.ended, <int64_t>hash_of(self.table.pool, row.labels, row.labels_size))
+        write_number(&self.ended, <int64_t>row_hash(self.table.pool, row))
         write_number(&self.ended_at, near_ns(&row.ends))
         write_number(&self.reported_at, near_ns(&row.updated))
         return 0
@@ -305,7 +305,7 @@ cdef class ChangeFinder:
         cdef bint is_own = alerts.snapshot.table is self.table
         try:
             for i in range(alerts.size):
-                seen = &alerts._seen()[alerts._index(i)]
+                seen = &alerts._seen_with_texts()[alerts._index(i)]
                 notes = alerts.snapshot.pairs + seen.first + seen.labels_size
                 if is_own and not self._is_revised(alerts.snapshot.rows[alerts._index(i)], seen, notes):
                     continue

@@ -5,6 +5,7 @@ from libc.stdlib cimport realloc
 
 from amfast._ext.codec.instant cimport Instant, Second
 from amfast._ext.alerts.pool cimport Pool
+from amfast._ext.alerts.table cimport Row
 
 cdef struct Seen:
     uint64_t fingerprint
@@ -39,6 +40,13 @@ cdef inline int reserve(Text* text, size_t more) except -1:
     return 0
 
 cdef uint64_t hash_of(Pool pool, const uint32_t* labels, uint32_t size) except? 0
+
+cdef inline uint64_t row_hash(Pool pool, Row* row) except? 0:
+    # Every flush needs the hash, and the labels have left the processor's caches since the last one.
+    if row.hash == 0:
+        row.hash = hash_of(pool, row.labels, row.labels_size)
+    return row.hash
+
 cdef int write_alert(Text* text, Pool pool, Seen* alert, const uint32_t* pairs, Second* second, bint follows) except -1
 cdef int put_text(Text* text, str source) except -1
 cdef bytes object_of(Pool pool, const uint32_t* pairs, uint32_t size)

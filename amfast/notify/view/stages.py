@@ -60,13 +60,13 @@ class Inhibit(_MuteStage):
 
     def at_once(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts] | None:
         group = flush.group
-        found = self._muters.inhibitions.muted_at_once(
+        mutes = self._muters.inhibitions.muted_at_once(
             alerts, alerts.now_ns, group.inhibited, is_recorded=flush.group_info is not None
         )
-        if found is None or (found is not NO_MUTES and self._may_put_off(flush, alerts)):
+        if mutes is None or (mutes is not NO_MUTES and self._may_put_off(flush, alerts)):
             return None
-        group.inhibited = found if found.digest else NO_MUTES
-        return flush, alerts.without(found.positions)
+        group.inhibited = mutes if mutes.digest else NO_MUTES
+        return flush, alerts.without(mutes.positions)
 
     async def annotate(self, flush: Flush, alerts: Alerts) -> Flush:
         if not self._may_put_off(flush, alerts):
@@ -205,13 +205,13 @@ class SilenceStage(_MuteStage):
 
     def at_once(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts] | None:
         group = flush.group
-        found = self._muters.silences.muted_at_once(
+        mutes = self._muters.silences.muted_at_once(
             alerts, flush.now_ns, group.silenced, is_recorded=flush.group_info is not None
         )
-        if found is None or (found is not NO_MUTES and self._may_put_off(flush, alerts)):
+        if mutes is None or (mutes is not NO_MUTES and self._may_put_off(flush, alerts)):
             return None
-        group.silenced = found if found.digest else NO_MUTES
-        return flush, alerts.without(found.positions)
+        group.silenced = mutes if mutes.digest else NO_MUTES
+        return flush, alerts.without(mutes.positions)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> Alerts:
         is_recorded = flush.group_info is not None
