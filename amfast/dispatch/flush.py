@@ -281,6 +281,11 @@ class Flush(NamedTuple):
     """Whether a time interval has dropped the muted alerts."""
 
     @property
+    def has_hours(self) -> bool:
+        """Whether time intervals have a say on the route, or on a twin of it."""
+        return bool(self.active_time_intervals or self.mute_time_intervals) or len(self.shifts) > 1
+
+    @property
     def is_off_duty(self) -> bool:
         """Whether the route is quiet while a twin notifies the same group, under the same keys of the log."""
         return self.is_quiet_time and self.unusual.has_twin_on_duty

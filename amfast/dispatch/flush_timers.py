@@ -14,7 +14,7 @@ from typing import Final, Protocol
 from amfast.dispatch.flush import TIMER_RESOLUTION_US
 from amfast.runtime.clock import Clock, Timer
 from amfast.runtime.pacer import BUDGET_US
-from amfast.runtime.tasks import attempt
+from amfast.runtime.tasks import report_failure
 
 SPACING_US: Final = 100_000
 """Flushes after a group's first are made together if they are due within this time of one another.
@@ -63,7 +63,7 @@ class FlushTimers:
         """Have ``due`` called once, at a monotonic time."""
         due.due_us = due_us
         heappush(self._heap, (due_us, next(self._numbers), due))
-        if self._timer is None or max(due_us, self._not_before_us) < self._timer_us:
+        if self._timer is None or (due_us < self._timer_us and self._not_before_us < self._timer_us):
             self._set_timer()
 
     def clear(self) -> list[Entry]:
@@ -82,8 +82,8 @@ class FlushTimers:
         )
 
     def _call_due(self) -> None:
-        heap = self._heap
-        now_us = self._clock.monotonic_us()
+        heap, monotonic_us = self._heap, self._clock.monotonic_us
+        now_us = monotonic_us()
         self._timer_us = _BUSY  # What is put meanwhile sets no timer.
         for _ in range(self._at_once):
             if not heap or heap[0][0] > now_us + TIMER_RESOLUTION_US:
@@ -95,9 +95,13 @@ class FlushTimers:
             if due.due_us != due_us:
                 continue
             self._not_before_us = now_us + self._spacing_us
-            if not attempt(due.tick) and due.due_us == due_us:
-                self.put(now_us + _RETRY_US, due)
-            if self._clock.monotonic_us() - now_us >= BUDGET_US:
+            try:
+                due.tick()
+            except Exception as defect:  # noqa: BLE001 - it is logged, and the other calls go on
+                report_failure(defect)
+                if due.due_us == due_us:
+                    self.put(now_us + _RETRY_US, due)
+            if monotonic_us() - now_us >= BUDGET_US:
                 break
         self._timer = asyncio.get_running_loop().create_task(self._go_on())
 

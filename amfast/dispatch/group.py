@@ -11,7 +11,7 @@ import logging
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 from weakref import WeakKeyDictionary
 
 from amfast._ext.alerts.grouping import GroupRows, Places
@@ -37,6 +37,7 @@ from amfast.dispatch.group_schedule import GroupSchedule
 from amfast.dispatch.group_state import (
     BEFORE_DELIVERING,
     NO_HASHES,
+    STOPPED,
     USUAL_GROUP,
     Awaited,
     GroupState,
@@ -57,8 +58,6 @@ from amfast.runtime.arrivals import Arrivals
 from amfast.runtime.clock import Clock
 from amfast.runtime.slices import STEP_ITEMS, in_steps
 from amfast.runtime.tasks import attempt
-
-T = TypeVar("T")
 
 LATE_MAX_US: Final = 2 * SPACING_US
 """A flush that begins no later than this counts as on time, so that load does not decide in which flush a notification
@@ -332,17 +331,14 @@ class Group(GroupSchedule):
             return
         latest = self._running[-1]
         latest.due_us = None
-        if latest.snapshot is not None:
-            resolved = latest.snapshot.alerts().resolved
-            if resolved or self._unusual.undelivered:
-                self._unusual = self._unusual._replace(undelivered=frozenset(resolved))
+        alerts = None if latest.snapshot is None else latest.snapshot.alerts()
+        if alerts is not None and (alerts.resolved or self._unusual.undelivered):
+            self._unusual = self._unusual._replace(undelivered=frozenset(alerts.resolved))
         if self.state is GroupState.OVERDUE:
             self._begin_flush(self._shared.context.clock.monotonic_us())
             return
         self.state = GroupState.DELIVERING
-        if latest.snapshot is None:
-            return
-        if not (latest.snapshot.alerts().still_firing() or self._has_firing()):
+        if alerts is not None and len(alerts.resolved) == len(alerts) and not self._has_firing():
             self._await_new_life(latest.only_for)
 
     def _has_firing(self, since_ns: int = 0) -> bool:
@@ -353,33 +349,39 @@ class Group(GroupSchedule):
     # The flush
 
     def _begin_flush(self, due_us: int) -> None:
-        shared, timer, unusual = self._shared, self.timer, self._unusual
+        shared = self._shared
         context = shared.context
+        now_us = context.clock.monotonic_us()
+        limit_us = shared.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
         self.state = GroupState.PREPARING
         self._flushes += 1
-        is_extra = self._awaited is Awaited.EXTRA_FLUSH and timer.is_extra(due_us)
-        only_for = unusual.fired if is_extra else NO_HASHES
-        may_await = self._awaited is not Awaited.NONE or unusual is not USUAL_GROUP
-        if may_await and not self._keeps_awaiting(due_us):
-            self._await(Awaited.NONE)
-        timer.forget_asked()
-        timer.ask_for_second_phase(due_us)
-        flushed_before_us = self.flushed_us
-        now_us = self.flushed_us = context.clock.monotonic_us()
+        running = RunningFlush(self._flushes, now_us, now_us + limit_us, self.flushed_us)
+        if self._unusual is not USUAL_GROUP or self._awaited is not Awaited.NONE:
+            self._begin_unusual(running, due_us)
+        self.timer.begin_flush(due_us)
+        self.flushed_us = now_us
         self.rows.has_flushed = True
-        deadline_us = (
-            now_us + shared.route.options.flush_limit_us + int(context.timing.cluster_wait_s() * 1e6)
-        )
-        began_us = unusual.cut_off_began_us or now_us
-        running = RunningFlush(self._flushes, began_us, deadline_us, flushed_before_us, only_for)
-        if unusual is not USUAL_GROUP:
-            self._unusual = unusual._replace(cut_off_began_us=0, fired=only_for)
+        is_alone = not self._running
         self._running += (running,)
         # The event recorder gets each mute of each flush, so it would miss those that a group remembers.
-        if shared.has_short_way and len(self._running) == 1 and context.recording.to_recorder is None:
-            self._without_task(self._take_short_way, running, due_us)
+        if is_alone and shared.has_short_way and context.recording.to_recorder is None:
+            try:
+                self._take_short_way(running, due_us)
+            except Exception as defect:  # noqa: BLE001 - a defect must not end the group
+                self._on_defect(running, defect)
         else:
             self._in_task(running, partial(self._take_long_way, running, due_us))
+
+    def _begin_unusual(self, running: RunningFlush, due_us: int) -> None:
+        """Hand a flush what was waiting for it."""
+        unusual = self._unusual
+        if self._awaited is Awaited.EXTRA_FLUSH and self.timer.is_extra(due_us):
+            running.only_for = unusual.fired
+        if not self._keeps_awaiting(due_us):
+            self._await(Awaited.NONE)
+        running.began_us = unusual.cut_off_began_us or running.began_us
+        if unusual.cut_off_began_us or unusual.fired:
+            self._unusual = unusual._replace(cut_off_began_us=0, fired=running.only_for)
 
     def _keeps_awaiting(self, due_us: int) -> bool:
         """Whether the flush that begins comes too early for the awaited alerts, which then stay awaited."""
@@ -396,34 +398,39 @@ class Group(GroupSchedule):
 
     def _take_short_way(self, running: RunningFlush, due_us: int) -> None:
         """Do as :meth:`_take_long_way` does, and leave to a task only what has to wait for more than the peers."""
-        shared = self._shared
-        context = shared.context
-        has_receivers = shared.pipeline.has_receivers
+        context, pipeline = self._shared.context, self._shared.pipeline
         now_ns = self._time_of_flush_ns(due_us)
         snapshot = snapshot_at_once(
-            self.rows, context.arrivals, context.clock.now_ns(), with_texts=has_receivers
+            self.rows, context.arrivals, context.clock, with_texts=pipeline.has_receivers
         )
-        if snapshot is not None:
-            info = self.info if context.recording.to_history else None
-            flush = self.flush_at(now_ns, running.deadline_us, self, info, running.began_us, running.number)
-            alerts = snapshot.alerts()
-            running.staged = shared.pipeline.stage_at_once(self._with_unusual(flush, running), alerts)
-        if snapshot is None or (staged := running.staged) is None:
+        if snapshot is None:
             self._in_task(running, partial(self._take_long_way, running, due_us))
             return
-        self._note_snapshot(running, snapshot, alerts, now_ns)
-        if not staged.wait_s:
-            self._deliver(running, staged)
+        info = (self._info or self.info) if context.recording.to_history else None
+        flush = self.flush_at(now_ns, running.deadline_us, self, info, running.began_us, running.number)
+        if self._unusual is not USUAL_GROUP:
+            flush = self._with_unusual(flush, running)
+        alerts = snapshot.alerts()
+        if (staged := pipeline.stage_at_once(flush, alerts)) is None:
+            self._in_task(running, partial(self._take_long_way, running, due_us))
             return
-        # The flush keeps its snapshot, so an alert that ends meanwhile still goes out if the peers do not send it.
-        peer_wait = context.peer_waits[self] = PeerWait(
-            partial(self._without_task, self._on_turn, running, staged)
-        )
-        context.timing.on_time.put(running.began_us + int(staged.wait_s * 1e6), peer_wait)
+        running.staged = staged
+        self._note_snapshot(running, snapshot, alerts, now_ns)
+        if staged.wait_s:
+            # The flush keeps its snapshot, so an alert that ends meanwhile still goes out if no peer sends it.
+            peer_wait = context.peer_waits[self] = PeerWait(self._on_turn)
+            context.timing.on_time.put(running.began_us + int(staged.wait_s * 1e6), peer_wait)
+        else:
+            self._deliver(running, staged)
 
-    def _on_turn(self, running: RunningFlush, staged: Staged) -> None:
+    def _on_turn(self) -> None:
         del self._shared.context.peer_waits[self]
-        self._deliver(running, staged)
+        (running,) = self._running
+        try:
+            if running.staged is not None:
+                self._deliver(running, running.staged)
+        except Exception as defect:  # noqa: BLE001 - a defect must not end the group
+            self._on_defect(running, defect)
 
     def _deliver(self, running: RunningFlush, staged: Staged) -> None:
         if isinstance(rest := staged.deliver(), frozenset):
@@ -471,17 +478,23 @@ class Group(GroupSchedule):
     ) -> None:
         """Keep the snapshot of a flush, and see which alerts are to be awaited from now on."""
         running.snapshot = snapshot
+        pipeline = self._shared.pipeline
         if self._shared.context.log.isEnabledFor(logging.DEBUG):
             self._log(logging.DEBUG, "Flushing", alerts=len(alerts))
-        if self._shared.pipeline.has_receivers and not self._shared.pipeline.min_age_ns:
-            if alerts.resolved or self._unusual is not USUAL_GROUP or not alerts:
-                self._note_ended(running, alerts, now_ns)
-            self._note_copies(alerts.still_firing() if alerts.resolved else alerts)
+        if not pipeline.has_receivers or pipeline.min_age_ns:
+            return
+        if alerts.resolved or self._unusual is not USUAL_GROUP or not alerts:
+            self._note_ended(running, alerts, now_ns)
+            alerts = alerts.still_firing()
+        self._note_copies(alerts)
 
     def _note_copies(self, firing: SnapshotAlerts) -> None:
         """Await an alert from a sender if all that fire come from members."""
-        stored = map(firing.stored_at, range(len(firing)))
-        if firing and all(map(self._shared.context.is_shared_copy, stored)):
+        is_shared_copy = self._shared.context.is_shared_copy
+        for position in range(len(firing)):
+            if not is_shared_copy(firing.stored_at(position)):
+                return
+        if firing:
             self.await_post()
 
     def _note_ended(self, running: RunningFlush, alerts: SnapshotAlerts, now_ns: int) -> None:
@@ -552,21 +565,21 @@ class Group(GroupSchedule):
         return Flush(
             group,
             self.rows.receiver,
-            self.key,
-            self.labels,
+            self._key or self.key,
+            self._labels or self.labels,
             route.options.repeat_interval_ns,
             now_ns,
             deadline_us,
             began_us,
-            self.due_us,
+            self.timer.due_us,
             route.options.labels,
             route.active_time_intervals,
             route.mute_time_intervals,
             number,
             info,
-            interval_us=self._shared.interval_us,
-            shifts=route.shifts,
-            pager_of=self._pager_of,
+            self._shared.interval_us,
+            route.shifts,
+            self._pager_of,
         )
 
     async def _prepare(
@@ -618,17 +631,12 @@ class Group(GroupSchedule):
         if pending and len(pending) == len(self.rows) and not self._has_firing():
             self._await_new_life(flush.unusual.only_for)
 
-    def _without_task(
-        self, step: Callable[[RunningFlush, T], None], running: RunningFlush, argument: T
-    ) -> None:
-        """Do a step of the short way, with the care that :meth:`_run_flush` takes of a task."""
-        try:
-            step(running, argument)
-        except Exception as defect:  # noqa: BLE001 - a defect must not end the group
-            self._log_failure(f"{type(defect).__name__}: {defect}")
-            if running in self._running and running.task is None:
-                self._end_flush(running, has_failed=True)
-                self._go_on(is_latest=True)
+    def _on_defect(self, running: RunningFlush, defect: Exception) -> None:
+        """End a flush without a task as :meth:`_run_flush` would."""
+        self._log_failure(f"{type(defect).__name__}: {defect}")
+        if running in self._running and running.task is None:
+            self._end_flush(running, has_failed=True)
+            self._go_on(is_latest=True)
 
     def _in_task(self, running: RunningFlush, work: Callable[[], Awaitable[None]]) -> None:
         task = running.task = asyncio.get_running_loop().create_task(self._run_flush(running, work))
@@ -659,7 +667,8 @@ class Group(GroupSchedule):
 
     def _end_flush(self, running: RunningFlush, *, has_failed: bool) -> None:
         self.has_failed = has_failed
-        self._running = tuple([other_flush for other_flush in self._running if other_flush is not running])
+        position = self._running.index(running)
+        self._running = self._running[:position] + self._running[position + 1 :]
         if running.task is not None:
             del self._shared.context.flushing[running.task]
         staged = running.staged
@@ -670,7 +679,7 @@ class Group(GroupSchedule):
 
     def _go_on(self, *, is_latest: bool) -> None:
         """After a flush: end the group if it is empty, or else begin the flush that is overdue, or rest."""
-        if self.is_halted:
+        if self.state in STOPPED:
             return
         if not self.rows and not self._running:
             self.state = GroupState.HALTED

@@ -88,7 +88,7 @@ class RunningFlush:
     deadline_us: int
     flushed_before_us: int | None
     """When the flush before this one began."""
-    only_for: frozenset[int]
+    only_for: frozenset[int] = NO_HASHES
     """See :attr:`amfast.dispatch.flush.Unusual.only_for`."""
     task: asyncio.Task[None] | None = None
     """A flush on the short way gets one only when it has something to send."""

@@ -142,11 +142,12 @@ class GroupTimer:
         return self.due_us != self.due_after(self.due_us - 1)
 
     def forget_asked(self) -> None:
-        """Note that a flush begins, which asks anew for what it needs."""
+        """Take back what was asked for."""
         self._asked_us = None
 
-    def ask_for_second_phase(self, due_us: int) -> None:
-        """When a flush begins: ask for the next time of the second phase, if there is one."""
+    def begin_flush(self, due_us: int) -> None:
+        """Note that a flush begins, which asks anew for what it needs, and for the next time of a second phase."""
+        self._asked_us = None
         if self._second_phase_us is not None:
             began_us = max(due_us, self._timing.clock.monotonic_us())
             self.ask_for(
@@ -172,7 +173,7 @@ class GroupTimer:
         if group is None or due_us is None:
             return
         now_us = timing.clock.monotonic_us()
-        if postponement_s := self.postponement_s(timing.take_collision):
+        if timing.collided_us() and (postponement_s := self.postponement_s(timing.take_collision)):
             other_us = self._second_phase_us
             if other_us is not None and (due_us - other_us) % self._interval_us == 0:
                 other_us = self._phase_us

@@ -18,7 +18,7 @@ _COMPARISONS: Final = 20
 
 
 def snapshot_at_once(
-    rows: GroupRows, arrivals: Arrivals, now_ns: int, *, with_texts: bool
+    rows: GroupRows, arrivals: Arrivals, clock: Clock, *, with_texts: bool
 ) -> Snapshot | None:
     """What :func:`snapshot_between_requests` gives, if that takes one step and no wait; otherwise None.
 
@@ -26,7 +26,7 @@ def snapshot_at_once(
     """
     if len(rows) > STEP_ITEMS or arrivals.is_under_way or not rows.sort(STEP_ITEMS * _COMPARISONS):
         return None
-    snapshot = Snapshot(rows, now_ns, make_alert)
+    snapshot = Snapshot(rows, clock.now_ns(), make_alert)
     snapshot.read_states(with_texts)
     return snapshot
 

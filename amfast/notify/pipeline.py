@@ -70,6 +70,7 @@ class Pipeline:
             self._all_deliveries += self.fallback.deliveries
         self.has_receivers = bool(integrations)
         self.min_age_ns = min_age_ns
+        self._stages_without_hours = [stage for stage in stages if not stage.is_by_route_hours]
         self.has_short_way = self._skips_idle_stages and not any(stage.needs_background for stage in stages)
 
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
@@ -107,16 +108,15 @@ class Pipeline:
             flush = self.fallback.annotate(flush)
         passed = alerts
         drops = []
-        for stage in self.stages:
-            if not passed:
-                break
-            before = passed
-            if (staged := stage.at_once(flush, passed)) is None:
+        for stage in self.stages if flush.has_hours else self._stages_without_hours:
+            if (outcome := stage.at_once(flush, passed)) is None:
                 return None
-            flush, passed = staged
-            if passed is not before and (dropped := len(before) - len(passed)):
+            flush, left = outcome
+            if left is not passed and (dropped := len(passed) - len(left)):
                 drops.append((stage.reason, dropped))
                 flush = flush._replace(is_quiet_time=True) if stage.is_by_time else flush
+                if not (passed := left):
+                    break
         if drops:
             flush = self._note_drops(flush, alerts, passed, drops, is_counted=True)
         if (departures := self._departures(flush, alerts)) is not None:

@@ -108,6 +108,8 @@ class Stage(ABC):
     """Why alerts do not pass, as metrics and traces name it."""
     is_by_time: ClassVar[bool] = False
     """Whether it drops alerts because of the time of day, and not because of anything about them."""
+    is_by_route_hours: ClassVar[bool] = False
+    """Whether it is idle for every flush without ``has_hours``."""
     needs_background: ClassVar[bool] = False
     """Whether the stage reads ``flush.unusual.background``. Such a stage runs even if no alert has reached it."""
 

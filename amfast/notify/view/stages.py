@@ -63,7 +63,9 @@ class Inhibit(_MuteStage):
         mutes = self._muters.inhibitions.muted_at_once(
             alerts, alerts.now_ns, group.inhibited, is_recorded=flush.group_info is not None
         )
-        if mutes is None or (mutes is not NO_MUTES and self._may_put_off(flush, alerts)):
+        if mutes is NO_MUTES:
+            return flush, alerts
+        if mutes is None or self._may_put_off(flush, alerts):
             return None
         group.inhibited = mutes if mutes.digest else NO_MUTES
         return flush, alerts.without(mutes.positions)
@@ -92,10 +94,10 @@ class _IntervalStage(Stage):
     keeps failing, later flushes carry it on until the fallback has got it.
     """
 
-    is_by_time = True
+    is_by_time = is_by_route_hours = True
 
     def is_idle(self, flush: Flush, _alerts: Alerts) -> bool:
-        return not (flush.active_time_intervals or flush.mute_time_intervals or len(flush.shifts) > 1)
+        return not flush.has_hours
 
     @abstractmethod
     def _muting(self, flush: Flush, at_ns: int) -> tuple[str, ...]:
@@ -105,8 +107,6 @@ class _IntervalStage(Stage):
         return flush
 
     def at_once(self, flush: Flush, alerts: Alerts) -> tuple[Flush, Alerts]:
-        if self.is_idle(flush, alerts):
-            return flush, alerts
         flush = self._annotated(flush, alerts)
         return flush, self._passing(flush, alerts)
 
@@ -208,7 +208,9 @@ class SilenceStage(_MuteStage):
         mutes = self._muters.silences.muted_at_once(
             alerts, flush.now_ns, group.silenced, is_recorded=flush.group_info is not None
         )
-        if mutes is None or (mutes is not NO_MUTES and self._may_put_off(flush, alerts)):
+        if mutes is NO_MUTES:
+            return flush, alerts
+        if mutes is None or self._may_put_off(flush, alerts):
             return None
         group.silenced = mutes if mutes.digest else NO_MUTES
         return flush, alerts.without(mutes.positions)

@@ -454,7 +454,12 @@ def test_a_group_that_collides_with_another_node_moves_to_another_phase() -> Non
         dispatcher, recorder, put = await build(clock)
         met: set[str] = {'{}:{team="t"}'}
         take_collision = partial(_taken_from, met)
-        in_cluster(dispatcher, cluster_wait_s=lambda: 3.0, take_collision=take_collision)
+        in_cluster(
+            dispatcher,
+            cluster_wait_s=lambda: 3.0,
+            take_collision=take_collision,
+            collided_us=lambda: -(10**12),
+        )
         put(alert(team="t", i="1"))
         await clock.sleep(6)
         assert met == set(), "what a group of the same name did before is forgotten"

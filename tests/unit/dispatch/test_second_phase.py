@@ -20,8 +20,7 @@ def test_a_collision_with_a_peer_moves_only_the_phase_that_has_collided(collides
         def flush(due_us):
             nonlocal collided_us
             flushed_s.append(round((due_us - began_us) / 1e6))
-            timer.forget_asked()
-            timer.ask_for_second_phase(due_us)
+            timer.begin_flush(due_us)
             if flushed_s[-1] == collides_s:
                 collisions.append(True)
                 collided_us = due_us + 15_000_000
