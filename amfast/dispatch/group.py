@@ -191,7 +191,8 @@ class Group(GroupSchedule):
 
         With ``at_once`` the group flushes now, unless it still waits for its first flush, and then keeps its phase.
         """
-        self._unusual = self._unusual._replace(escalation=old.escalation, blips=old._unusual.blips)
+        if old._unusual is not USUAL_GROUP:
+            self._unusual = self._unusual._replace(escalation=old.escalation, blips=old._unusual.blips)
         if old.route.options != self.route.options or (due_us := old.next_due_us()) is None:
             return
         if self.route.active_time_intervals or self.route.mute_time_intervals:

@@ -76,6 +76,7 @@ class Pipeline:
     async def __call__(self, flush: Flush, alerts: Alerts) -> frozenset[int]:
         """Run one flush."""
         context = self.context
+        context.counts.long_flushes += 1
         least_wait_s = 0.0
         if context.cluster is not None and not context.cluster.is_settled:
             # The position among the peers means nothing before the cluster has settled.
@@ -121,6 +122,7 @@ class Pipeline:
             flush = self._note_drops(flush, alerts, passed, drops, is_counted=True)
         if (departures := self._departures(flush, alerts)) is not None:
             exhaust(departures.sorting_out(alerts, flush.now_ns))
+        context.counts.short_flushes += 1
         return self._staged(flush, passed, departures)
 
     def _departures(self, flush: Flush, alerts: Alerts) -> Departures | None:

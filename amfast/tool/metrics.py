@@ -56,7 +56,7 @@ _RULES: Final = """## Alerts about the node
 
 _SECTIONS: Final = (
     ("Alerts", ("alertmanager_alerts", "amfast_alerts")),
-    ("Groups", ("alertmanager_dispatcher",)),
+    ("Groups", ("alertmanager_dispatcher", "amfast_flushes", "amfast_decisions")),
     (
         "Notifications",
         ("alertmanager_notification", "amfast_notifications", "amfast_destinations", "amfast_integration"),

@@ -18,6 +18,7 @@ from amfast.mute.recorded import RecordingInhibitor, RecordingSilences
 from amfast.mute.silences import Silences
 from amfast.notify.decision import plain, rules
 from amfast.notify.decision.case import Case
+from amfast.notify.pipeline import Pipeline
 from amfast.notify.sending import delivery
 
 
@@ -88,3 +89,9 @@ def the_rules_agree_with_the_short_way(predictions: Predictions) -> Iterator[Non
     yield
     disagreements, predictions.disagreements = predictions.disagreements, []
     assert not disagreements, disagreements[0]
+
+
+def leave_all_to_the_rules(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Switch the short way off, so that a fault which a test plants in a stage or a rule takes effect."""
+    monkeypatch.setattr(Pipeline, "stage_at_once", lambda *_: None)
+    monkeypatch.setattr(delivery, "predict", lambda _case: None)

@@ -46,6 +46,8 @@ class NotifyCounts:
         self._shown: Iterable[tuple[str, ...]] = self._sent
         self.suppressed: defaultdict[str, int] = defaultdict(int)
         """The alerts that stages have dropped, by reason."""
+        self.short_flushes = self.long_flushes = 0
+        self.decisions = self.decisions_of_rules = 0
 
     def of(self, integration: str, receiver: str) -> IntegrationCounts:
         """The counters for the notifications of a receiver through a kind of integration."""
@@ -94,4 +96,19 @@ class NotifyCounts:
             "Alerts that were not notified, by what held them back.",
             [((reason,), count) for reason, count in self.suppressed.items()],
             ("reason",),
+        )
+        yield Family(
+            "amfast_flushes_total",
+            "counter",
+            "Flushes of groups. On the short way, they need no task of the event loop unless they send something.",
+            [(("short",), self.short_flushes), (("long",), self.long_flushes)],
+            ("way",),
+        )
+        predicted = self.decisions - self.decisions_of_rules
+        yield Family(
+            "amfast_decisions_total",
+            "counter",
+            "Decisions whether an integration is notified. Those of plain flushes are predicted, which costs less.",
+            [(("prediction",), predicted), (("rules",), self.decisions_of_rules)],
+            ("by",),
         )

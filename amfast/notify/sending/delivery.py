@@ -266,7 +266,11 @@ class Delivery:
     def _decide(self, before: Case) -> Due | None:
         """Ask the rules, and do all that they say except for the sending."""
         context = self.context
-        why, case, due = predict(before) or decide(before)
+        context.counts.decisions += 1
+        if (decision := predict(before)) is None:
+            context.counts.decisions_of_rules += 1
+            decision = decide(before)
+        why, case, due = decision
         if context.log.isEnabledFor(logging.DEBUG):
             group_key, receiver, kind, index = case.key
             attrs = {"receiver": receiver, "integration": f"{kind}[{index}]", "aggrGroup": group_key.decode()}

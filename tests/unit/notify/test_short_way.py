@@ -15,6 +15,7 @@ from amfast.notify.sending import delivery
 from amfast.runtime.slices import STEP_ITEMS
 from tests.support.escalation import got
 from tests.support.nodes import Nodes
+from tests.support.predictions import leave_all_to_the_rules
 from tests.support.seed import SEED
 from tests.support.virtual import run_virtual
 
@@ -91,6 +92,17 @@ def test_a_group_that_is_too_large_for_one_step_takes_the_long_way_and_is_still_
         nodes.pass_s(100)
         assert got(nodes, "page") == [(40, STEP_ITEMS + 1, 0)]
         assert ways == {"long": 2, "tasks": 2}
+
+
+def test_the_metrics_count_the_flushes_and_decisions_of_each_way():
+    with cluster() as nodes:
+        nodes.post(*hosts("a"), *({"alertname": "Many", "host": str(host)} for host in range(STEP_ITEMS + 1)))
+        nodes.pass_s(80)
+        assert nodes.request("POST", "/acknowledgements?filter=host%3Da", {"createdBy": "ops"})[0] == 200
+        nodes.pass_s(60)
+        counts = {family.name: dict(family.samples) for family in nodes.nodes[0].app._counts.metrics()}
+        assert counts["amfast_flushes_total"] == {("short",): 2, ("long",): 4}
+        assert counts["amfast_decisions_total"] == {("prediction",): 10, ("rules",): 2}
 
 
 def test_an_acknowledgement_sends_only_its_own_group_to_the_rules(ways):
@@ -221,8 +233,7 @@ def play(seed: int, extra: str) -> list[tuple[object, ...]]:
 @pytest.mark.parametrize("extra", ["", FALLBACK], ids=["alone", "with a fallback"])
 def test_both_ways_send_the_same_at_the_same_times(monkeypatch, extra):
     short = play(SEED, extra)
-    monkeypatch.setattr(Pipeline, "stage_at_once", lambda *_: None)
-    monkeypatch.setattr(delivery, "predict", lambda _case: None)
+    leave_all_to_the_rules(monkeypatch)
     assert len(short) > 50
     assert short == play(SEED, extra)
 

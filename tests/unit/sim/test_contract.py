@@ -31,6 +31,7 @@ from amfast.sim.contract.run import run
 from amfast.sim.contract.world import ContractWorld
 from amfast.storage.alerts import AlertsFile, Restored
 from amfast.virtual.disk import VirtualDisk
+from tests.support.predictions import leave_all_to_the_rules
 
 ROOT = Path(__file__).parents[3]
 
@@ -114,6 +115,7 @@ def test_a_task_that_fails_while_nobody_looks_is_noticed():
 
 
 def test_a_broken_dedup_is_noticed(monkeypatch):
+    leave_all_to_the_rules(monkeypatch)
     monkeypatch.setattr(rules, "REASONS", [row for row in rules.REASONS if rules.Why.UNCHANGED not in row])
     assert "allowed are 0" in found("calm", 101)
 
@@ -146,19 +148,22 @@ def test_a_log_that_is_not_gossiped_is_noticed(monkeypatch):
 
 
 def test_a_node_that_notifies_nobody_of_new_alerts_is_noticed(monkeypatch):
+    leave_all_to_the_rules(monkeypatch)
     silent = [(applies, why, None if word == MORE_FIRING else word) for applies, why, word in rules.REASONS]
     monkeypatch.setattr(rules, "REASONS", silent)
     assert "was not notified that" in found("calm", 101)
 
 
 def test_a_node_that_forgets_its_silences_is_noticed(monkeypatch):
+    leave_all_to_the_rules(monkeypatch)
     monkeypatch.setattr("amfast.mute.silences.Silences.marshal", lambda _silences: b"")
     monkeypatch.setattr("amfast.notify.view.stages.SilenceStage.__call__", pass_everything)
     assert "is not silenced, and has known better" in found("calm", 101)
 
 
 def test_a_resolution_that_nobody_notifies_as_the_alert_was_muted_is_noticed(monkeypatch):
-    monkeypatch.setattr(rules, "_muted_alerts_stay_open", lambda case: case)
+    leave_all_to_the_rules(monkeypatch)
+    monkeypatch.setattr(rules, "muted_alerts_stay_open", lambda case: case)
     quick = Promises(2, 5, 30, 3600, 3, answer_s=2, evaluation_s=15)
     texts = [text for seed in (3, 5, 7) for text in run("calm", seed, promises=quick).violation_texts]
     assert re.search("was not notified that .* is over", " ".join(texts))
